@@ -61,7 +61,7 @@ clouduler_library(sim ROOT ${PROJECT_SOURCE_DIR}/sim
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/app/main.cc)
   add_executable(clouduler src/app/main.cc)
-  target_link_libraries(clouduler PRIVATE app warnings allocator)
+  target_link_libraries(clouduler PRIVATE app warnings allocator quick_to_compile)
   clouduler_pch(clouduler async)
   set_target_properties(clouduler PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()

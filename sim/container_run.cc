@@ -88,6 +88,7 @@ void ContainerRun::make_host(std::size_t index) {
   host->files().mounted = drives;
   SimMachine& machine = host->machine();
   machine.registry = {"good", "stubborn", "job", "crash"};
+  machine.keeps_containers = index % 2 == 0;
   machine.programs["stubborn"].ignores_signals = true;
   machine.programs["job"].ends_after = milliseconds(700);
   machine.programs["crash"].ends_after = milliseconds(300);
@@ -211,6 +212,8 @@ std::string ContainerRun::settle() {
   }
   core::Time calm_since = world_.now();
   while (world_.now() < end && broken_.empty()) {
+    // One that was being turned off when all was healed goes off after that.
+    for (const auto& host : hosts_) host->restore_power();
     world_.run_for(milliseconds(500));
     if (!unrest().empty()) calm_since = world_.now();
     if (world_.now() - calm_since >= seconds(3)) return container::check_state(*newest_view());

@@ -65,6 +65,12 @@ StackSpec ContainerRun::draw_stack(const std::string& name) {
   }
   if (chance_.chance(30)) stack.services["crash"] = service("crash", "crash");
   if (chance_.chance(30)) {
+    // Ends with its machine or its engine, and by itself never.
+    ServiceSpec plain = service("plain", "good");
+    plain.restart.when = container::RestartWhen::never;
+    stack.services["plain"] = plain;
+  }
+  if (chance_.chance(30)) {
     ServiceSpec local = service("local", "good");
     local.mounts.push_back(on_drive("fast", "x"));
     stack.services["local"] = local;

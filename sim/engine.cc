@@ -72,6 +72,21 @@ Task<Result<std::vector<ports::ContainerSeen>>> SimEngine::list(std::string labe
   co_return co_await ask(std::move(work), ports::kLookLimit);
 }
 
+Task<Result<std::map<std::string, ports::EndedBy>>> SimEngine::endings(
+    std::vector<std::string> ids) {
+  using Endings = std::map<std::string, ports::EndedBy>;
+  std::function<Result<Endings>()> work = [&machine = machine_, ids = std::move(ids)] {
+    Endings endings;
+    for (const std::string& id : ids) {
+      const auto seen = machine.endings_.find(id);
+      const bool is_known = seen != machine.endings_.end();
+      endings.emplace(id, is_known ? seen->second : ports::EndedBy::engine);
+    }
+    return Result<Endings>(std::move(endings));
+  };
+  co_return co_await ask(std::move(work), ports::kLookLimit);
+}
+
 Task<Result<std::string>> SimEngine::create(ports::ContainerConfig config) {
   std::function<Result<std::string>()> work = [&machine = machine_, config] {
     return machine.create(config);
@@ -97,7 +112,7 @@ Task<Result<void>> SimEngine::stop(std::string id, std::string /*signal*/, core:
   // Without the engine's word nothing is confirmed, whatever became of the container.
   if (sent && co_await ends_by(id, kill_at)) co_return Result<void>();
   std::function<Result<void>()> kill = [&machine = machine_, id] {
-    machine.end(id, 137);
+    machine.end(id, 137, ports::EndedBy::engine);
     return Result<void>();
   };
   co_return co_await ask(std::move(kill), ports::kKillLimit);
@@ -137,8 +152,8 @@ Task<Result<std::string>> SimEngine::digest(std::string image) {
 }
 
 Task<Result<void>> SimEngine::ensure_network(ports::NetworkConfig config) {
-  std::function<Result<void>()> work = [&machine = machine_, name = config.name] {
-    machine.networks_.insert(name);
+  std::function<Result<void>()> work = [&machine = machine_, config] {
+    machine.networks_.emplace(config.name, config.labels);
     return Result<void>();
   };
   co_return co_await ask(std::move(work), ports::kChangeLimit);
@@ -155,6 +170,20 @@ Task<Result<void>> SimEngine::remove_network(std::string name) {
     return Result<void>();
   };
   co_return co_await ask(std::move(work), ports::kChangeLimit);
+}
+
+Task<Result<std::map<std::string, std::map<std::string, std::string>>>> SimEngine::networks(
+    std::string label, std::string value) {
+  using Networks = std::map<std::string, std::map<std::string, std::string>>;
+  std::function<Result<Networks>()> work = [&machine = machine_, label, value] {
+    Networks found;
+    for (const auto& [name, labels] : machine.networks_) {
+      const auto held = labels.find(label);
+      if (held != labels.end() && held->second == value) found.emplace(name, labels);
+    }
+    return Result<Networks>(std::move(found));
+  };
+  co_return co_await ask(std::move(work), ports::kLookLimit);
 }
 
 Task<Result<bool>> SimEngine::has_volume(std::string name) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class SimEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<ports::EngineFacts>> facts() override;
   ports::Task<core::Result<std::vector<ports::ContainerSeen>>> list(std::string label,
                                                                     std::string value) override;
+  ports::Task<core::Result<std::map<std::string, ports::EndedBy>>> endings(
+      std::vector<std::string> ids) override;
   ports::Task<core::Result<std::string>> create(ports::ContainerConfig config) override;
   ports::Task<core::Result<void>> start(std::string id) override;
   ports::Task<core::Result<void>> stop(std::string id, std::string signal,
@@ -41,6 +44,8 @@ class SimEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
+      std::string label, std::string value) override;
   ports::Task<core::Result<bool>> has_volume(std::string name) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;

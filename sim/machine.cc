@@ -36,19 +36,21 @@ void SimMachine::resume() {
 void SimMachine::stop_engine() {
   is_gone_ = true;
   held_.clear();
+  endings_.clear();
   tell();
 }
 
 void SimMachine::start_engine() {
   is_gone_ = is_hung_ = false;
   if (!keeps_containers) {
-    for (auto& [id, container] : containers_) end(id, kKilled);
+    for (auto& [id, container] : containers_) end(id, kKilled, ports::EndedBy::engine);
   }
   tell();
 }
 
 void SimMachine::power_off() {
   for (auto& [id, container] : containers_) end(id, kKilled);
+  endings_.clear();
   held_.clear();
   dead_groups_.clear();
   is_gone_ = is_hung_ = false;
@@ -144,11 +146,14 @@ void SimMachine::later(const std::string& id, core::Time after,
   });
 }
 
-void SimMachine::end(const std::string& id, std::int64_t exit_code) {
+void SimMachine::end(const std::string& id, std::int64_t exit_code, ports::EndedBy by) {
   const auto found = containers_.find(id);
   if (found == containers_.end() || !found->second.span) return;
   Container& container = found->second;
   spans_[*container.span].ended = world_.now();
+  container.seen.ran_for = world_.now() - spans_[*container.span].began;
+  // What ends while the engine is away is found by its next process, if that finds anything.
+  if (!is_gone_ || keeps_containers) endings_[id] = by;
   container.span.reset();
   container.seen.state = State::exited;
   container.seen.health = Health::none;
@@ -160,13 +165,15 @@ core::Result<void> SimMachine::signal(const std::string& id) {
   if (!is_running(id)) return {};
   const SimProgram program = program_of(containers_.at(id));
   if (program.ignores_signals) return {};
-  later(id, program.stops_after, [this, id](Container&) { end(id, kTerminated); });
+  later(id, program.stops_after,
+        [this, id](Container&) { end(id, kTerminated, ports::EndedBy::engine); });
   return {};
 }
 
 core::Result<void> SimMachine::remove(const std::string& id) {
   end(id, kKilled);
   containers_.erase(id);
+  endings_.erase(id);
   return {};
 }
 
@@ -177,6 +184,7 @@ std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
     const auto held = container.seen.labels.find(label);
     if (held != container.seen.labels.end() && (value.empty() || held->second == value)) {
       found.push_back(container.seen);
+      if (container.span) found.back().ran_for = world_.now() - spans_[*container.span].began;
     }
   }
   return found;

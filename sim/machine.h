@@ -68,7 +68,13 @@ class SimMachine {
   bool is_populated(const std::string& parent) const;
 
   /// Ends a container as if by itself.
-  void end(const std::string& id, std::int64_t exit_code);
+  void end(const std::string& id, std::int64_t exit_code) {
+    end(id, exit_code, ports::EndedBy::itself);
+  }
+
+  const std::map<std::string, std::map<std::string, std::string>>& networks() const {
+    return networks_;
+  }
 
  private:
   friend class SimEngine;
@@ -79,6 +85,7 @@ class SimMachine {
     std::optional<std::size_t> span;  // While it runs.
   };
 
+  void end(const std::string& id, std::int64_t exit_code, ports::EndedBy by);
   bool is_running(const std::string& id) const;
   SimProgram program_of(const Container& container) const;
 
@@ -96,7 +103,8 @@ class SimMachine {
 
   SimWorld& world_;
   std::map<std::string, Container> containers_;
-  std::set<std::string> networks_;
+  std::map<std::string, std::map<std::string, std::string>> networks_;  // Labels by name.
+  std::map<std::string, ports::EndedBy> endings_;  // That the engine's present process has seen.
   std::set<std::string> dead_groups_;
   std::vector<Span> spans_;
   std::vector<std::function<void()>> held_;  // Asked of an engine that hangs.

@@ -14,6 +14,7 @@ struct LinkFaults {
   bool is_cut = false;   // Requests are refused; answers that were on their way are lost.
   bool is_hung = false;  // Requests wait until it is not.
   core::Time delay{0};   // Each way.
+  std::string out_of_reach{};  // Names with this in them are refused; empty: none.
 };
 
 /// One node's way to a store that others reach by theirs.
@@ -32,7 +33,7 @@ class StoreLink final : public ports::ObjectStore {
   ports::Task<core::Result<void>> remove(std::string name) override;
 
  private:
-  ports::Task<core::Result<void>> reach();
+  ports::Task<core::Result<void>> reach(std::string name);
   /// `lost` is what a caller makes of an answer that did not come.
   ports::Task<core::Result<void>> come_back(core::Errc lost);
 

@@ -2,19 +2,24 @@
 """Removes one check at a time from copies of the tree and demands that the simulation notices.
 
     tools/mutants.py [NAME...]     all of tests/mutants, or those named
+    MUTANT_MINUTES=12 tools/mutants.py
+                                   as many as that takes, each day beginning with others
 
 A mutant is a file: what it breaks, and then once or more a source file, the text that goes and the
 text that comes. Those below tests/mutants/cluster are for the simulated cluster of stream nodes to
 notice, those below tests/mutants/containers for that of container nodes, those below
 tests/mutants/raft for simulated groups that keep one log, those below tests/mutants/transactions for
-Kafka's transactions on a simulated node. What takes many runs to notice lies below
-tests/mutants/long and is tried if CLOUDULER_LONG is set. As many are tried at once as there are
-cores.
+Kafka's transactions on a simulated node. Those below tests/mutants/drivers, log and stream are for the
+unit tests of that folder. What takes many runs to notice lies below tests/mutants/long and is tried
+if CLOUDULER_LONG is set. As many are tried at once as there are cores. One that the simulated runs
+did not come across gets four times as many before it counts as a survivor.
 Exit 1 if the unchanged tree fails, if a mutant survives, or if its text is not there any more.
 """
+import datetime
 import os
 import pathlib
 import queue
+import random
 import shutil
 import subprocess
 import sys
@@ -23,18 +28,21 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 WORK = ROOT / "build" / "mutants"
-# By folder below tests/mutants: what has to notice, and in how many runs.
+# By folder below tests/mutants: the program and the tests that have to notice, and in how many runs.
 NOTICED_BY = {
-    "mutants": ("EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*", "60"),
-    "cluster": ("ClusterSimTest.AnyCluster*", "1000"),
-    "containers": ("ContainerNodeTest.*:ContainerSimTest.AnyContainers*", "300"),
-    "raft": ("RaftSimTest.*", "100"),
-    "transactions": ("TransactionSimTest.*", "60"),
+    "mutants": ("sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*", 60),
+    "cluster": ("sim_test", "ClusterSimTest.AnyCluster*", 1000),
+    "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerSimTest.AnyContainers*", 300),
+    "raft": ("sim_test", "RaftSimTest.*", 100),
+    "transactions": ("sim_test", "TransactionSimTest.*", 60),
+    "drivers": ("drivers_test", "*", 1),
+    "log": ("log_test", "*", 1),
+    "stream": ("stream_test", "*", 1),
 }
 PARTS = ("src", "sim", "tests", "bench", "fuzz", "cmake", "tools", "CMakeLists.txt",
          "CMakePresets.json")
 MADE = {"node_modules", "__pycache__"}  # By installing and running, not by us.
-CRASHES, CALM_SEEDS = "40", "10"
+CRASHES, CALM_SEEDS = "40", 10
 LONGER = 5  # So many times the runs for those that take many.
 PATIENCE = 1200  # Seconds; a run that does not end has not noticed anything.
 
@@ -81,14 +89,14 @@ class Tree:
             subprocess.run(["cmake", "--preset", "release"], cwd=self.root, check=True,
                            capture_output=True)
 
-    def build(self):
-        return subprocess.run(["ninja", "-C", str(self.build_dir), "sim_test"],
+    def build(self, program):
+        return subprocess.run(["ninja", "-C", str(self.build_dir), program],
                               capture_output=True, text=True)
 
-    def simulate(self, tests, seeds):
+    def run(self, program, tests, seeds):
         """The line that says what broke; None if nothing did. TimeoutExpired: it does not end."""
-        env = dict(os.environ, SIM_SEEDS=seeds, SIM_CRASHES=CRASHES)
-        command = [str(self.build_dir / "sim_test"), f"--gtest_filter={tests}", "--gtest_fail_fast"]
+        env = dict(os.environ, SIM_SEEDS=str(seeds), SIM_CRASHES=CRASHES)
+        command = [str(self.build_dir / program), f"--gtest_filter={tests}", "--gtest_fail_fast"]
         done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=PATIENCE)
         if done.returncode == 0:
             return None
@@ -121,15 +129,18 @@ class Tree:
         if before is None:
             print(f"{path.stem}: a source does not have its text once; bring it up to date", flush=True)
             return False
-        built = self.build()
+        program, tests, seeds = NOTICED_BY[path.parent.name]
+        if "long" in path.parts:
+            seeds *= LONGER
+        built = self.build(program)
         broken = None
         if built.returncode:
             print(built.stdout[-2000:])
         else:
             try:
-                tests, seeds = NOTICED_BY[path.parent.name]
-                times = LONGER if "long" in path.parts else 1
-                broken = self.simulate(tests, str(times * int(seeds)))
+                broken = self.run(program, tests, seeds)
+                if broken is None and program == "sim_test":
+                    broken = self.run(program, tests, 4 * seeds)
             except subprocess.TimeoutExpired:
                 pass
         self.write(before)
@@ -143,30 +154,36 @@ class Tree:
 
 def main(names):
     folder = ROOT / "tests" / "mutants"
-    paths = queue.SimpleQueue()
-    for path in sorted(folder.rglob("*.mutant")):
-        is_due = "long" not in path.parts or "CLOUDULER_LONG" in os.environ
-        if path.stem in names or not names and is_due:
-            paths.put(path)
+    due = [path for path in sorted(folder.rglob("*.mutant"))
+           if path.stem in names or not names and ("long" not in path.parts or "CLOUDULER_LONG" in os.environ)]
+    minutes = float(os.environ.get("MUTANT_MINUTES", "inf"))
+    if minutes < float("inf"):
+        random.Random(datetime.date.today().toordinal()).shuffle(due)
+    paths, programs = queue.SimpleQueue(), {NOTICED_BY[path.parent.name][0] for path in due}
+    for path in due:
+        paths.put(path)
     first = Tree(0)
     first.update()
-    built = first.build()
-    if built.returncode:
-        print(built.stdout[-3000:])
-        return 1
-    everything = ":".join(tests for tests, _ in NOTICED_BY.values())
-    if broken := first.simulate(everything, CALM_SEEDS):
-        print(f"mutants: the unchanged tree fails already: {broken}")
-        return 1
-    tried, caught = paths.qsize(), []
+    for program in sorted(programs):
+        built = first.build(program)
+        if built.returncode:
+            print(built.stdout[-3000:])
+            return 1
+        everything = ":".join(tests for its, tests, _ in NOTICED_BY.values() if its == program)
+        if broken := first.run(program, everything, CALM_SEEDS):
+            print(f"mutants: the unchanged tree fails already: {broken}")
+            return 1
+    tried, caught = [], []
+    deadline = time.monotonic() + 60 * minutes
 
     def work(tree):
         tree.update()
-        while not paths.empty():
+        while time.monotonic() < deadline:
             try:
                 path = paths.get_nowait()
             except queue.Empty:
                 return
+            tried.append(path)
             if tree.try_out(path):
                 caught.append(path)
 
@@ -176,8 +193,8 @@ def main(names):
         thread.start()
     for thread in threads:
         thread.join()
-    print(f"{len(caught)} mutants caught, {tried - len(caught)} not")
-    return 1 if len(caught) != tried else 0  # One that could not be tried was not caught.
+    print(f"{len(caught)} mutants caught, {len(tried) - len(caught)} not, {len(due) - len(tried)} left for another day")
+    return 1 if len(caught) != len(tried) else 0  # One that could not be tried was not caught.
 
 
 if __name__ == "__main__":

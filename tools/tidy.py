@@ -43,6 +43,8 @@ BANNED = [
     ("pure", r"\bnew \w|\bdelete \w", "ownership is held by a value or a smart pointer"),
     ("tests", r"sleep_for|sleep_until\(std|\b(u|nano)?sleep\(", "a test waits for a fact, not for time"),
     ("all", r"using namespace std;", "write std::"),
+    ("all", r"\} while \([^;{]*\bco_await\b",
+     "g++ 12 makes a trap of a co_await in the condition of a do loop: name its result first"),
     ("all", r'#include "[^/"]+"', "include by path from src/ or the root"),
     ("all", r'#include "(src/|\.\.?/)', "include by path from src/ or the root"),
 ]

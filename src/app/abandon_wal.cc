@@ -3,6 +3,7 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "adapters/files/directory_lock.h"
 #include "adapters/postgres/postgres_log.h"
 #include "adapters/sqlite/sqlite_log.h"
+#include "app/abandoned_place.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
 #include "app/command.h"
@@ -22,11 +24,14 @@ namespace {
 
 constexpr const char* kCommand = "admin abandon-wal";
 constexpr int kTries = 50;
+constexpr core::Time kLookAgain = std::chrono::milliseconds(100);
 
 struct Abandonment {
   core::Life life;
   MetaUrl meta;
   bool is_accepted = false;
+  bool is_unreachable = false;  // The operator says that its place will never answer again.
+  core::Time node_timeout{};
 };
 
 core::Result<std::uint64_t> number(const std::string& text, const char* what) {
@@ -82,6 +87,84 @@ ports::Task<core::Result<cmdlog::Outcome>> propose_as_shown(drivers::Proposer& p
   }
 }
 
+/// What is there is not given up: a start, or the other nodes, recover it.
+ports::Task<core::Result<void>> check_that_it_is_lost(core::ClusterIdentity cluster,
+                                                      cluster::LifeRow row, bool is_unreachable) {
+  using State = drivers::WalLook::State;
+  const std::string log =
+      fmt::format("the write-ahead log of {} in {}", name_of(row.life), row.wal.url);
+  const drivers::WalLook seen = co_await look_where_it_was(cluster, row);
+  if (seen.state == State::whole) {
+    co_return core::fail(core::Errc::conflict,
+                         log +
+                             " is there, and all of it can be read: nothing is lost. Start its "
+                             "node, or leave it to the nodes that run");
+  }
+  if (seen.state == State::in_use) {
+    co_return core::fail(core::Errc::conflict, log + " is in use: " + seen.why);
+  }
+  if (seen.state == State::unseen && !is_unreachable) {
+    co_return core::fail(core::Errc::unavailable,
+                         log + " cannot be looked at from here: " + seen.why +
+                             ". If its place never answers again, add --unreachable");
+  }
+  co_return core::Result<void>{};
+}
+
+/// Whether `id` has said something between the two.
+bool has_beaten(const cluster::Nodes& now, const cluster::Nodes& before, core::NodeId id) {
+  const cluster::NodeRow* newer = now.find(id);
+  const cluster::NodeRow* older = before.find(id);
+  return newer != nullptr && older != nullptr && !newer->fenced && newer->beats != older->beats;
+}
+
+/// With a log in PostgreSQL the other nodes fence who falls silent. Where none is left, this
+/// command does, after as long a silence: then this returns, and the life is not over yet.
+ports::Task<core::Result<void>> wait_for_its_end(drivers::Proposer& proposer, ports::Timers& timers,
+                                                 core::Life life, core::Time node_timeout) {
+  const stream::ViewPtr before = proposer.view();
+  const core::Time until = timers.now() + node_timeout;
+  const auto refusal = [life](const std::string& why) {
+    return core::fail(core::Errc::conflict, fmt::format("{} is live: {}", name_of(life), why));
+  };
+  while (proposer.view()->nodes.is_live(life)) {
+    if (has_beaten(proposer.view()->nodes, before->nodes, life.node)) {
+      co_return refusal("its node runs and uses that log; stop it first");
+    }
+    if (timers.now() >= until) break;
+    co_await timers.sleep_until(timers.now() + kLookAgain);
+  }
+  const stream::ViewPtr now = proposer.view();
+  if (!now->nodes.is_live(life)) co_return core::Result<void>{};
+  for (const auto& [id, row] : before->nodes.rows) {
+    if (!has_beaten(now->nodes, before->nodes, id)) continue;
+    co_return refusal(fmt::format("node {} runs and will fence it; try again then", raw(id)));
+  }
+  co_return core::Result<void>{};
+}
+
+/// Sees to it that the life is over and its log lost; else nothing is given up.
+ports::Task<core::Result<void>> prepare(drivers::Proposer& proposer, ports::Timers& timers,
+                                        Abandonment what) {
+  const stream::ViewPtr before = proposer.view();
+  const cluster::LifeRow* found = before->nodes.find(what.life);
+  if (found == nullptr) co_return core::fail(core::Errc::conflict, "it is recovered by now");
+  const cluster::LifeRow row = *found;
+  if (what.meta.postgres) {  // Nobody else has one in a file open, so that life's process is gone.
+    CO_TRY_VOID(co_await wait_for_its_end(proposer, timers, what.life, what.node_timeout));
+  }
+  const core::ClusterIdentity cluster = before->nodes.cluster.identity;
+  CO_TRY_VOID(co_await check_that_it_is_lost(cluster, row, what.is_unreachable));
+  if (!proposer.view()->nodes.is_live(what.life)) co_return core::Result<void>{};
+  const stream::Command fence = cluster::FenceSelf{what.life};
+  CO_TRY_VOID(co_await proposer.propose(fence));
+  const cluster::NodeRow* node = proposer.view()->nodes.find(what.life.node);
+  if (node->beats == before->nodes.find(what.life.node)->beats) co_return core::Result<void>{};
+  co_return core::fail(core::Errc::conflict, name_of(what.life) +
+                                                 " was running after all, and is fenced now: what "
+                                                 "it left is recovered, nothing is given up");
+}
+
 /// Needs a proposer that runs.
 ports::Task<int> abandon(drivers::Proposer& proposer, ports::Timers& timers, Abandonment what) {
   const cluster::LifeRow* row = proposer.view()->nodes.find(what.life);
@@ -101,20 +184,11 @@ ports::Task<int> abandon(drivers::Proposer& proposer, ports::Timers& timers, Aba
     co_return complain(kCommand, "nothing was changed; to accept that, add --i-accept-loss",
                        kUsage);
   }
-  const bool is_live = proposer.view()->nodes.is_live(what.life);
-  if (is_live && what.meta.postgres) {
-    co_return complain(kCommand,
-                       fmt::format("{} is live: nodes of the cluster may be using that log; stop "
-                                   "it first, and wait until it is fenced",
-                                   name_of(what.life)),
-                       kFailed);
+  const core::Life life = what.life;
+  if (const auto ready = co_await prepare(proposer, timers, std::move(what)); !ready) {
+    co_return complain(kCommand, ready.error().context, kFailed);
   }
-  if (is_live) {  // Nobody else has a log in a file open, so that life's process is gone.
-    const stream::Command fence = cluster::FenceSelf{what.life};
-    const auto fenced = co_await proposer.propose(fence);
-    if (!fenced) co_return complain(kCommand, fenced.error().context, kFailed);
-  }
-  const auto outcome = co_await propose_as_shown(proposer, timers, what.life);
+  const auto outcome = co_await propose_as_shown(proposer, timers, life);
   if (!outcome) co_return complain(kCommand, outcome.error().context, kFailed);
   if (!outcome->holds()) {
     co_return complain(kCommand,
@@ -164,6 +238,8 @@ core::Result<Abandonment> parse(const Invocation& invocation) {
   }
   what.meta = meta;
   TRY(what.is_accepted, invocation.flags.on("i-accept-loss"));
+  TRY(what.is_unreachable, invocation.flags.on("unreachable"));
+  TRY(what.node_timeout, invocation.flags.seconds("node-timeout-sec", kLookAgain));
   return what;
 }
 
@@ -189,14 +265,18 @@ CommandSpec abandon_wal_command() {
           .arguments = {"NODE", "EPOCH"},
           .flags = {{"data-dir", "DIR", "./data", "Where meta.db lies unless --meta-url says so"},
                     {"meta-url", "URL", "", "The command log: sqlite:PATH or postgres://..."},
-                    {"i-accept-loss", "", "", "What was acknowledged and is only there is lost"}},
+                    {"i-accept-loss", "", "", "What was acknowledged and is only there is lost"},
+                    {"unreachable", "", "", "The place of the log will never answer again"},
+                    {"node-timeout-sec", "SECONDS", "30",
+                     "With a log in PostgreSQL: silence after which the node counts as gone, if no "
+                     "other one runs that would say so"}},
           .examples =
               "  clouduler admin abandon-wal 1 7\n"
               "      shows what would be given up and changes nothing\n"
               "  clouduler admin abandon-wal 1 7 --i-accept-loss\n"
-              "The node must not be running, and with a log in PostgreSQL it must be fenced. Bring "
-              "the log\n"
-              "back instead, if you can.\n",
+              "The node must not be running. A log that is there and can be read is not given up: "
+              "start the\n"
+              "node instead. Bring a lost one back, if you can.\n",
           .run = run};
 }
 

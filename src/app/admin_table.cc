@@ -13,7 +13,7 @@ using Json = nlohmann::ordered_json;
 std::string cell(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_boolean()) return value.get<bool>() ? "yes" : "no";
-  if (value.is_null()) return "-";
+  if (value.is_null() || (value.is_array() && value.empty())) return "-";
   return value.dump();
 }
 
@@ -45,6 +45,13 @@ bool is_table(const Json& value) {
          std::all_of(value.begin(), value.end(), [](const Json& row) { return row.is_object(); });
 }
 
+/// What is said of one thing after the other: a line for each, since they are sentences.
+std::string lines_of(const std::string& name, const Json& list) {
+  std::string text = name + "\n";
+  for (const Json& one : list) text += "  " + cell(one) + "\n";
+  return text;
+}
+
 /// Objects within objects become `outer.inner`.
 void flatten(const std::string& prefix, const Json& object,
              std::vector<std::pair<std::string, std::string>>& facts, std::string& tables) {
@@ -54,6 +61,8 @@ void flatten(const std::string& prefix, const Json& object,
       flatten(full, value, facts, tables);
     } else if (is_table(value)) {
       tables += rows(value);
+    } else if (value.is_array() && !value.empty()) {
+      tables += lines_of(full, value);
     } else {
       facts.emplace_back(full, cell(value));
     }

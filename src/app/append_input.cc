@@ -13,11 +13,13 @@ AppendInput::AppendInput(bool json, std::uint64_t lines)
                              : 1) {}
 
 std::vector<AppendBatch> AppendInput::feed(std::string_view piece) {
+  std::size_t looked_at = rest_.size();  // Not again: a line may be as long as the whole input.
   rest_ += piece;
   std::vector<AppendBatch> batches;
   std::size_t from = 0;
-  for (std::size_t end = 0; (end = rest_.find('\n', from)) != std::string::npos; from = end + 1) {
+  for (std::size_t end = 0; (end = rest_.find('\n', looked_at)) != std::string::npos;) {
     take_line(std::string_view(rest_).substr(from, end + 1 - from), batches);
+    from = looked_at = end + 1;
   }
   rest_.erase(0, from);
   close_batch(batches);

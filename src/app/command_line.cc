@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "app/client_flags.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -178,7 +179,7 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
 }
 
 int complain(const std::string& command, const std::string& line, int status) {
-  fmt::print(stderr, "clouduler {}: {}\n", command, one_line(line));
+  tell("clouduler {}: {}\n", command, one_line(line));
   return status;
 }
 

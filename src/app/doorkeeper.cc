@@ -11,14 +11,13 @@
 namespace app {
 namespace {
 
-constexpr const char* kFirst = "bootstrap";
 constexpr std::size_t kSalt = 32;
 constexpr std::size_t kLeastSecret = 32;
 
 core::Result<void> write_first_token(const std::string& path) {
   const std::filesystem::path file(path);
   const std::string folder = file.has_parent_path() ? file.parent_path().string() : ".";
-  const permit::Claim claim{kFirst, adapters::make_secret()};
+  const permit::Claim claim{std::string(drivers::kFirstToken), adapters::make_secret()};
   return adapters::replace_file(folder, file.filename().string(), permit::text_of(claim) + "\n",
                                 0600);
 }

@@ -1,11 +1,10 @@
 #include "app/endpoints.h"
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "app/connection.h"
+#include "app/terminal.h"
 
 namespace app {
 
@@ -13,7 +12,7 @@ std::vector<FlagSpec> with_connection(std::vector<FlagSpec> flags) {
   flags.push_back({"tls-ca", "FILE", "",
                    "Who signed the certificate of an https:// node, as PEM (default: whom this "
                    "system trusts)"});
-  flags.push_back({"token-file", "FILE", "", "The token by which the node knows you"});
+  flags.push_back({"token-file", "FILE", "", "The token by which the node knows you; - is stdin"});
   return flags;
 }
 
@@ -24,11 +23,9 @@ core::Result<Endpoints> endpoints_of(const Flags& flags, const std::string& name
 }
 
 core::Result<std::string> read_token(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::stringstream content;
-  content << file.rdbuf();
-  if (!file) return core::fail(core::Errc::invalid, "cannot be read");
-  std::string token = content.str();
+  auto read = read_text(path);
+  if (!read) return core::fail(core::Errc::invalid, "cannot be read");
+  std::string token = std::move(*read);
   while (token.ends_with('\n') || token.ends_with('\r')) token.pop_back();
   const bool is_one_word =
       std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });
@@ -36,6 +33,11 @@ core::Result<std::string> read_token(const std::string& path) {
     return core::fail(core::Errc::invalid, "must hold one token and nothing else");
   }
   return token;
+}
+
+core::Result<void> keep_stdin(const Flags& flags) {
+  if (flags.text("token-file") != "-") return {};
+  return flags.refuse("token-file", "stdin has what is to be sent: name a file");
 }
 
 }  // namespace app

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <string_view>
 
+#include "app/argument_secrets.h"
 #include "core/check.h"
 
 namespace app {
@@ -12,19 +13,9 @@ namespace {
 
 /// A URL without the password in it: it may end up in anybody's log.
 std::string without_password(std::string text) {
-  const std::size_t scheme = text.find("://");
-  if (scheme == std::string::npos) return text;
-  const std::size_t begin = scheme + 3;
-  const std::size_t end = text.find_last_of('@', text.find_first_of("/?", begin));
-  if (end != std::string::npos && end > begin) {
-    const std::size_t colon = text.find(':', begin);
-    if (colon < end) text.replace(colon + 1, end - colon - 1, "***");
-  }
-  constexpr std::string_view kOption = "password=";
-  const std::size_t option = text.find(kOption);
-  if (option == std::string::npos) return text;
-  const std::size_t from = option + kOption.size();
-  return text.replace(from, std::min(text.find('&', from), text.size()) - from, "***");
+  const std::vector<TextRange> found = passwords_in(text);
+  for (auto it = found.rbegin(); it != found.rend(); ++it) text.replace(it->at, it->size, "***");
+  return text;
 }
 
 }  // namespace

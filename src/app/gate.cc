@@ -1,13 +1,18 @@
 #include "app/gate.h"
 
+#include "drivers/http/patient_exchange.h"
+
 namespace app {
 
 ports::Task<void> Gate::handle(ports::HttpExchange& exchange) {
-  if (ports::HttpHandler* handler = handler_.load(std::memory_order_acquire)) {
-    co_await handler->handle(exchange);
-    co_return;
+  ports::HttpHandler* const handler = handler_.load(std::memory_order_acquire);
+  if (drivers::is_event_source(exchange.request())) {
+    drivers::PatientExchange patient(exchange);
+    if (handler == nullptr) co_return patient.respond(closed_());
+    co_return co_await handler->handle(patient);
   }
-  exchange.respond(closed_());
+  if (handler == nullptr) co_return exchange.respond(closed_());
+  co_await handler->handle(exchange);
 }
 
 ports::Task<bool> Gate::refuse(ports::HttpExchange& exchange) {

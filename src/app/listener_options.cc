@@ -38,6 +38,12 @@ core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
   return {};
 }
 
+/// As a browser names where a page comes from: `https://dash.example:8443`.
+bool is_origin(const std::string& text) {
+  const auto url = parse_http_url(text);
+  return url && url->path.empty() && !text.ends_with('/');
+}
+
 /// The flag of the first listener that other machines can reach; null: none is.
 const char* remote_listener(const ServeOptions& options) {
   if (!options.listen.is_loopback()) return "listen";
@@ -98,6 +104,11 @@ core::Result<void> parse_listeners(const Flags& flags, ServeOptions& options) {
     if (const char* rule = durable::StreamRoots::broken_rule(prefix); rule != nullptr) {
       return flags.refuse("stream-prefix", rule);
     }
+  }
+  options.admin_origins = flags.list("admin-origin");
+  for (const std::string& origin : options.admin_origins) {
+    if (origin == "*" || is_origin(origin)) continue;
+    return flags.refuse("admin-origin", "must be http://HOST, https://HOST:PORT or the like, or *");
   }
   if (flags.is_set("http-address")) {
     TRY(options.http_address, flags.http_url("http-address"));

@@ -1,8 +1,11 @@
 #include <csignal>
 
+#include "app/argument_secrets.h"
 #include "app/command_line.h"
 
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // A closed connection or pipe is an error of that write.
-  return app::run_command_line(std::vector<std::string>(argv + 1, argv + argc));
+  const std::vector<std::string> words(argv + 1, argv + argc);
+  app::cross_out_secrets(argc, argv);
+  return app::run_command_line(words);
 }

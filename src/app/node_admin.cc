@@ -9,6 +9,7 @@
 
 #include "app/access_samples.h"
 #include "app/process_samples.h"
+#include "app/stream_count.h"
 #include "drivers/serve/admin_handler.h"
 #include "drivers/slice.h"
 
@@ -67,7 +68,7 @@ ports::Task<drivers::ClusterFacts> NodeAdmin::cluster() {
   facts.lease_holder = lease_holder();
   facts.pending_transfers = view->transfers.size();
   facts.nodes = view->nodes.rows.size();
-  facts.streams = view->streams.size();
+  facts.streams = streams_of_users(*view);
   drivers::Slice slice(context().ports.executor);
   for (const auto& [id, row] : view->objects) {
     if (slice.is_full()) co_await slice.pause();
@@ -85,13 +86,15 @@ ports::Task<drivers::ClusterFacts> NodeAdmin::cluster() {
     if (slice.is_full()) co_await slice.pause();
   }
   facts.damage = damage();
+  const LossList lost = co_await losses_in(view, context().ports.executor);
+  facts.damage.insert(facts.damage.end(), lost.lines.begin(), lost.lines.end());
   facts.format_level = view->nodes.cluster.format_level;
   facts.has_kafka = kafka_ != nullptr;
   facts.clock_doubted_ms = context().clock.doubted();
   co_return facts;
 }
 
-/// What readers met so far, what recovery found, and what was given up.
+/// What readers met so far, and what recovery found: known to this node alone.
 std::vector<std::string> NodeAdmin::damage() const {
   std::vector<std::string> found;
   for (const auto& [id, why] : context().blocks.damaged()) {
@@ -222,7 +225,7 @@ std::vector<Sample> NodeAdmin::samples() {
   const stream::ViewPtr view = context().view();
   const std::size_t damaged = context().blocks.damaged().size();
   const auto& lives = view->nodes.lives;
-  const auto is_over = [&](const cluster::LifeRow& row) { return row.life != context().life; };
+  const auto is_over = [&](const cluster::LifeRow& row) { return !view->nodes.is_live(row.life); };
   const auto unrecovered =
       static_cast<std::uint64_t>(std::count_if(lives.begin(), lives.end(), is_over));
   std::vector<Sample> samples{
@@ -244,7 +247,7 @@ std::vector<Sample> NodeAdmin::samples() {
       counter("block_fetched_bytes_total", "Bytes fetched from the object store",
               blocks.bytes_fetched),
       gauge("applied_index", "Last command applied", core::raw(view->applied)),
-      gauge("streams", "Streams that exist", view->streams.size()),
+      gauge("streams", "Streams that exist", streams_of_users(*view)),
       gauge("active_streams", "Streams in memory", context().active.size()),
       gauge("damaged_streams", "Streams that lost records to damage", stats.damaged_streams),
       gauge("damaged_objects", "Data objects that were asked for and are missing or damaged",
@@ -261,6 +264,11 @@ std::vector<Sample> NodeAdmin::samples() {
       gauge("epoch", "Epoch of this node's life", core::raw(context().life.epoch)),
       gauge("fenced", "1 if this life is over", is_fenced() ? 1 : 0),
   };
+  if (const auto lost = losses_.get(view, context().ports.executor)) {
+    samples.push_back(gauge("given_up_streams",
+                            "Streams that may have lost records with a log that was given up",
+                            *lost));
+  }
   for (Sample& one : process_samples()) samples.push_back(std::move(one));
   add_cluster(samples);
   add_connections(samples);
@@ -292,6 +300,17 @@ void NodeAdmin::add_kafka(std::vector<Sample>& samples) const {
     samples.push_back(counter("kafka_malformed_total", "Those of them that made no sense",
                               kafka_->meter(i).malformed.load()));
     samples.back().labels = {{"api", kafka::apis()[i].name}};
+  }
+  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+    const auto& errors = kafka_->meter(i).errors;
+    for (std::size_t place = 0; place < errors.size(); ++place) {
+      const std::uint64_t count = errors[place].load();
+      if (count == 0) continue;  // Most errors are none of most requests.
+      samples.push_back(
+          counter("kafka_errors_total", "Errors in answers to Kafka's clients", count));
+      samples.back().labels = {{"api", kafka::apis()[i].name},
+                               {"error", kafka::name_of(drivers::KafkaApiMeter::code_at(place))}};
+    }
   }
   for (const drivers::GroupLag& lag : kafka_->groups().lags(kMostLags)) {
     samples.push_back(

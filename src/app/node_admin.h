@@ -6,6 +6,7 @@
 #include "adapters/frames/frame_server.h"
 #include "adapters/http/server.h"
 #include "adapters/tls/certificate_files.h"
+#include "app/loss_list.h"
 #include "app/online_fsck.h"
 #include "app/serve_options.h"
 #include "drivers/access/token_book.h"
@@ -77,6 +78,7 @@ class NodeAdmin final : public drivers::AdminService {
   const adapters::CertificateFiles* certificate_ = nullptr;  // Null: no TLS.
   const ServeOptions& options_;
   std::unique_ptr<OnlineFsck> fsck_;  // The last one.
+  LossCount losses_;
   bool is_stopping_ = false;
 };
 

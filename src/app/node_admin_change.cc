@@ -60,9 +60,16 @@ ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
     if (row.fenced || row.newest_format >= level) continue;
     old += fmt::format("{}node {} ({})", old.empty() ? "" : ", ", raw(id), row.build);
   }
+  if (!old.empty()) {
+    co_return core::fail(core::Errc::unavailable, "older builds are still running: " + old);
+  }
+  for (const cluster::LifeRow& row : view->nodes.lives) {
+    if (row.newest_format >= level) continue;
+    old += fmt::format("{}node {}, epoch {}", old.empty() ? "" : "; ", raw(row.life.node),
+                       raw(row.life.epoch));
+  }
   co_return core::fail(core::Errc::unavailable,
-                       old.empty() ? "a write-ahead log of an older build is not recovered yet"
-                                   : "older builds are still running: " + old);
+                       "a write-ahead log of an older build is not recovered yet: " + old);
 }
 
 core::WallMs NodeAdmin::believe_clock() {

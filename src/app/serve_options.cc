@@ -229,6 +229,10 @@ const std::vector<FlagSpec>& serve_flags() {
       {"slots", "N", "1", "This node's share of the streams, relative to others"},
       {"listen", "ADDRESS:PORT", "127.0.0.1:4437", "Where clients reach the streams over HTTP"},
       {"admin-listen", "ADDRESS:PORT", "127.0.0.1:9090", "Where /health, /metrics and /admin are"},
+      {"admin-origin", "ORIGIN", "",
+       "A web page from elsewhere may read administration: https://dash.example, or * for any; may "
+       "be repeated",
+       true},
       {"http-address", "URL", "", "Where other nodes send clients to (default: --listen)"},
       {"data-dir", "DIR", "./data", "Where the three below lie unless they say otherwise"},
       {"meta-url", "URL", "",

@@ -72,6 +72,7 @@ struct ServeOptions {
   core::Time sse_max_duration{};
   core::Time sse_heartbeat{};
   std::vector<std::string> stream_prefixes;  // Beside /v1/stream/.
+  std::vector<std::string> admin_origins;    // Whose web pages may read administration.
 
   std::optional<std::size_t> network_threads;  // None: see network_threads() in stream_node.cc.
   std::size_t max_body_bytes = 0;

@@ -24,11 +24,18 @@
 namespace app {
 namespace {
 
+/// A signal that is ignored is heard all the same once it is blocked, so it must not be.
+bool is_ignored(int signal) {
+  struct sigaction now {};
+  return ::sigaction(signal, nullptr, &now) == 0 && now.sa_handler == SIG_IGN;
+}
+
 sigset_t stop_signals() {
   sigset_t set;
   sigemptyset(&set);
   sigaddset(&set, SIGINT);
   sigaddset(&set, SIGTERM);
+  if (!is_ignored(SIGHUP)) sigaddset(&set, SIGHUP);
   return set;
 }
 
@@ -101,10 +108,13 @@ void StopGuard::run() {
 }
 
 void StopGuard::hear(int signal) {
-  if (is_stopping_) {
+  const bool is_order = signal != SIGHUP;
+  if (is_stopping_ && is_order && is_told_to_) {
     end_at_once(fmt::format("signal {} came again, while waiting for {}", signal, phase_.load()),
                 kFailed);
   }
+  is_told_to_ = is_told_to_ || is_order;
+  if (is_stopping_) return;
   std::function<void(int)> ask;
   {
     const std::scoped_lock lock(mutex_);

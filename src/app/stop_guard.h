@@ -9,12 +9,16 @@
 
 namespace app {
 
-/// Hears SIGINT and SIGTERM on a thread of its own, and sees to it that the process ends, whatever
-/// hangs: the logic thread, a store, the disk, or the pipe that the log goes to.
+/// Hears SIGINT, SIGTERM and SIGHUP on a thread of its own, and sees to it that the process ends,
+/// whatever hangs: the logic thread, a store, the disk, or the pipe that the log goes to.
 ///
 ///     before arm():  a signal ends the process at once; nothing has been served
 ///     first signal:  asks for a stop, which then has its time
 ///     second signal, or time over: ends the process at once; the next start recovers
+///
+/// SIGHUP says that the terminal is gone. Whoever ignored it before this process began, as nohup
+/// does, is obeyed. It comes from the kernel, the shell and who ends the session alike, so it never
+/// counts as the second signal, nor as the first of two.
 ///
 /// Make it before all other threads: they must not take the signals.
 class StopGuard {
@@ -46,7 +50,8 @@ class StopGuard {
   std::function<void(int)> ask_;  // Guarded by mutex_, as is the next.
   core::Time at_most_{};
 
-  bool is_stopping_ = false;  // These two are the thread's.
+  bool is_stopping_ = false;  // These three are the thread's.
+  bool is_told_to_ = false;   // By somebody, not by a terminal that went away.
   core::Time deadline_{};
   std::thread thread_;  // Last: uses all of the above.
 };

@@ -12,6 +12,7 @@
 #include "app/client_loop.h"
 #include "app/stream_client.h"
 #include "app/stream_commands.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -59,10 +60,9 @@ class Appender {
   ports::Task<int> run() {
     const auto done = co_await append_all();
     if (done || requests_ > 0) {
-      fmt::print(stderr, "{}: appended {} records in {} requests{}, next offset {}\n", wish_.name,
-                 records_, requests_,
-                 repeated_ > 0 ? fmt::format(" ({} were there already)", repeated_) : "",
-                 next_offset_);
+      tell("{}: appended {} records in {} requests{}, next offset {}\n", wish_.name, records_,
+           requests_, repeated_ > 0 ? fmt::format(" ({} were there already)", repeated_) : "",
+           next_offset_);
     }
     if (!done) co_return complain_about("stream append", wish_.name, done.error());
     co_return kDone;
@@ -70,9 +70,7 @@ class Appender {
 
  private:
   ports::Task<core::Result<void>> append_all() {
-    CO_TRY(const auto head,
-           co_await client_.call(core::HttpMethod::head, stream_target(wish_.name)));
-    if (head.status != 200) co_return tl::unexpected<core::Error>(error_of(head));
+    CO_TRY(const auto head, co_await look());
     next_offset_ = field_of(head, "Stream-Next-Offset");
     if (wish_.content_type.empty()) wish_.content_type = field_of(head, "Content-Type");
     if (wish_.file.empty()) {
@@ -85,6 +83,22 @@ class Appender {
     AppendBatch nothing_more;
     if (wish_.close) CO_TRY_VOID(co_await append_one(std::move(nothing_more)));
     co_return core::Result<void>{};
+  }
+
+  /// The stream as it is. Who has a producer waits for the node here, too.
+  ports::Task<core::Result<adapters::HttpAnswer>> look() {
+    const auto give_up_at = Clock::now() + wish_.patience;
+    for (;;) {
+      auto head = co_await client_.call(core::HttpMethod::head, stream_target(wish_.name));
+      if (head && head->status == 200) co_return head;
+      core::Error error = head ? error_of(*head) : head.error();
+      const bool passing =
+          error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
+      if (!passing || wish_.producer.empty() || Clock::now() >= give_up_at) {
+        co_return tl::unexpected<core::Error>(std::move(error));
+      }
+      co_await pause_for(backoff_.next());
+    }
   }
 
   ports::Task<core::Result<void>> append_lines() {
@@ -131,8 +145,7 @@ class Appender {
         co_return core::Result<void>{};
       }
       error = answer ? error_of(*answer) : answer.error();
-      // 503 may come after the write was begun, so only 429 and no answer at all mean "not done".
-      const bool not_done = answer ? answer->status == 429 : error.code == core::Errc::unavailable;
+      const bool not_done = answer ? is_undone(*answer) : error.code == core::Errc::unavailable;
       const bool passing =
           error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
       if (!passing || Clock::now() >= give_up_at) {
@@ -172,10 +185,11 @@ class Appender {
 core::Result<AppendWish> append_wish(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   AppendWish wish;
+  wish.file = flags.text("file");
+  if (wish.file.empty()) TRY_VOID(keep_stdin(flags));
   TRY(wish.endpoints, endpoints_of(flags, "endpoint"));
   wish.name = invocation.arguments.at(0);
   wish.content_type = flags.text("content-type");
-  wish.file = flags.text("file");
   wish.producer = flags.text("producer");
   TRY(wish.producer_epoch, flags.count("producer-epoch", 0, (1ULL << 53) - 1));
   if (flags.is_set("producer-epoch") && wish.producer.empty()) {

@@ -4,6 +4,7 @@
 #include "app/client_loop.h"
 #include "app/stream_client.h"
 #include "app/stream_commands.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -28,7 +29,7 @@ ports::Task<int> run_change(ports::asio::any_io_executor executor, Change change
   if (answer->status < 200 || answer->status > 299) {
     co_return complain_about(change.command, change.name, error_of(*answer));
   }
-  fmt::print(stderr, "{}\n", report(change, *answer));
+  tell("{}\n", report(change, *answer));
   co_return kDone;
 }
 

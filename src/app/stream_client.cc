@@ -86,6 +86,14 @@ core::Result<adapters::HttpClient*> StreamClient::connection(const std::string& 
   return slot.get();
 }
 
+bool is_undone(const adapters::HttpAnswer& answer) {
+  if (answer.status == 429) return true;
+  // Streams tell it by a header, administration and the API of containers in their JSON.
+  const bool is_unknown = core::equal_without_case(field_of(answer, "Stream-Outcome"), "unknown") ||
+                          answer.body.find(R"("error":"unknown")") != std::string::npos;
+  return answer.status == 503 && !is_unknown;
+}
+
 /// Asks one endpoint after the other while nothing can have been acted on.
 ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::enter(Part part,
                                                                     adapters::HttpCall call) {
@@ -95,7 +103,8 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::enter(Part part,
     if (answer && answer->status != 503) co_return answer;
     entry_ = (entry_ + 1) % endpoints_.urls.size();
     const bool is_down = !answer && answer.error().code == core::Errc::unavailable;
-    if (!is_down || left == 1) co_return answer;
+    const bool may_go_on = is_down || (answer && endpoints_.passes_over_503 && is_undone(*answer));
+    if (!may_go_on || left == 1) co_return answer;
   }
 }
 

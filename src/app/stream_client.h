@@ -34,12 +34,16 @@ core::Error error_of(const adapters::HttpAnswer& answer);
 
 std::string field_of(const adapters::HttpAnswer& answer, std::string_view name);
 
+/// Whether the answer says that nothing was done and that it may be tried again, here or elsewhere.
+bool is_undone(const adapters::HttpAnswer& answer);
+
 /// Talks to a node about streams; one call at a time. Follows 307 to a stream's owner. A token goes
 /// nowhere but over TLS, or to this machine.
 /// Errors as HttpClient has them; answers of any status are values.
 class StreamClient {
  public:
-  /// Of several endpoints one is asked until it does not answer or says 503, then the next one.
+  /// Of several endpoints one is asked until it does not answer or says 503, then the next one, for
+  /// the same request too unless something of it may have been done.
   /// `first`: where to begin, modulo their number, so that many clients spread.
   StreamClient(ports::asio::any_io_executor executor, Endpoints endpoints,
                adapters::HttpClientOptions options = {}, std::size_t first = 0);

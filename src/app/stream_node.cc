@@ -25,6 +25,7 @@
 #include "app/command_line.h"
 #include "app/object_stores.h"
 #include "app/phase_file.h"
+#include "drivers/topic_appends.h"
 #include "durable/answer.h"
 
 namespace app {
@@ -54,6 +55,23 @@ drivers::EngineOptions engine_options(const ServeOptions& options) {
   engine.sweep_interval =
       std::chrono::duration_cast<std::chrono::milliseconds>(options.sweep_interval);
   return engine;
+}
+
+drivers::ServeOptions serving_options(const ServeOptions& options, const drivers::Engine& engine) {
+  drivers::ServeOptions serving;
+  serving.long_poll_timeout = options.long_poll_timeout;
+  serving.sse_max_duration = options.sse_max_duration;
+  serving.sse_heartbeat = options.sse_heartbeat;
+  serving.max_answer = options.max_answer_bytes;
+  serving.roots = durable::StreamRoots(options.stream_prefixes);
+  serving.seed = draw_from_system();
+  serving.topic_refusal = [&engine](const std::string& name, std::size_t bytes) {
+    const stream::ViewPtr view = engine.context().view();
+    const auto refusal = drivers::topic_refusal(drivers::topic_rules_for(*view, name), bytes);
+    // The rules have changed meanwhile.
+    return refusal.value_or(durable::Refusal{400, "the stream's topic did not take this"});
+  };
+  return serving;
 }
 
 /// What must not go on ends at once, sockets and all; the next start recovers.
@@ -86,6 +104,7 @@ std::size_t network_threads(const ServeOptions& options) {
 StreamNode::StreamNode(const ServeOptions& options, const DescriptorPlan& descriptors)
     : options_(options),
       descriptors_(descriptors),
+      aside_(std::max<std::size_t>(network_threads(options), 1)),
       stop_asked_(logic_.get_executor()),
       random_(draw_from_system()),
       doorkeeper_(options_, timers_),
@@ -226,17 +245,12 @@ ports::Task<core::Result<void>> StreamNode::start() {
   CO_TRY_VOID(co_await node_->start());
   drivers::Engine& engine = *node_->engine();
 
-  drivers::ServeOptions serving;
-  serving.long_poll_timeout = options_.long_poll_timeout;
-  serving.sse_max_duration = options_.sse_max_duration;
-  serving.sse_heartbeat = options_.sse_heartbeat;
-  serving.max_answer = options_.max_answer_bytes;
-  serving.roots = durable::StreamRoots(options_.stream_prefixes);
-  serving.seed = draw_from_system();
   adapters::HttpServer& server = listeners_.http();
   committed_ = std::make_unique<drivers::CommittedStreams>(engine);
+  drivers::ServeOptions serving = serving_options(options_, engine);
+  serving.aside = aside_.get_executor();
   stream_handler_ = std::make_unique<drivers::StreamHandler>(
-      *committed_, executor, server.executors(), timers_, metrics_, serving);
+      *committed_, executor, server.executors(), timers_, metrics_, std::move(serving));
   make_kafka();
   admin_ = std::make_unique<NodeAdmin>(*node_, server, *log_, doorkeeper_.book(), options_);
   admin_->show_certificate(listeners_.certificate());
@@ -246,11 +260,7 @@ ports::Task<core::Result<void>> StreamNode::start() {
              options_.shutdown_drain + options_.shutdown_timeout + kStopSlack);
   doorkeeper_.update(node_->proposer().view());
   listeners_.streams().open(doorkeeper_.before_streams(front()));
-  operator_handler_ = std::make_unique<drivers::OperatorHandler>(
-      doorkeeper_.with_tokens(*admin_handler_, engine, executor), *relay_handler_,
-      options_.admin_listen.is_loopback());
-  page_handler_ = std::make_unique<PageHandler>(doorkeeper_.before_admin(*operator_handler_));
-  listeners_.admin().open(*page_handler_);
+  listeners_.admin().open(admin_front());
   serve_kafka();
   spdlog::info("listening: {}", listeners_.text());
   spdlog::info("at most {} files open: {} stream and {} admin connections, the rest is kept",
@@ -274,6 +284,7 @@ ports::HttpHandler& StreamNode::front() {
   relaying.silence_timeout =
       std::max(options_.long_poll_timeout, options_.sse_max_duration) + kRelaySlack;
   relaying.trust = std::make_shared<adapters::TlsTrust>(options_.tls_authorities);
+  relaying.trust->follow_file();
   relay_ =
       std::make_unique<adapters::HttpRelay>(listeners_.http().executors(), std::move(relaying));
   ports::HttpHandler& own = group_handler_ ? static_cast<ports::HttpHandler&>(*group_handler_)
@@ -281,6 +292,21 @@ ports::HttpHandler& StreamNode::front() {
   relay_handler_ = std::make_unique<drivers::RelayHandler>(own, *relay_);
   if (options_.relays) return *relay_handler_;
   return own;
+}
+
+/// Who answers operators first.
+ports::HttpHandler& StreamNode::admin_front() {
+  drivers::OperatorHandler::Options how;
+  how.is_loopback = options_.admin_listen.is_loopback();
+  how.readers = options_.admin_origins;
+  ports::HttpHandler& admin =
+      doorkeeper_.with_tokens(*admin_handler_, *node_->engine(), logic_.get_executor());
+  operator_handler_ =
+      std::make_unique<drivers::OperatorHandler>(admin, *relay_handler_, std::move(how));
+  page_handler_ = std::make_unique<PageHandler>(doorkeeper_.before_admin(*operator_handler_));
+  admin_front_ =
+      std::make_unique<drivers::HeadersHandler>(*page_handler_, durable::common_headers());
+  return *admin_front_;
 }
 
 void StreamNode::make_node() {
@@ -322,7 +348,7 @@ ports::Task<void> StreamNode::stop() {
     kafka_service_->end_waits();
     groups_->end();
   }
-  relay_->end();
+  relay_->end_live_reads();
   was_cut_ = !co_await listeners_.drain(options_.shutdown_timeout, timers_);
   if (was_cut_) spdlog::warn("cut the connections that did not end in time");
   guard_.enter("a check of all that is stored");

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <memory>
 #include <optional>
 
@@ -65,6 +66,7 @@ class StreamNode {
   ports::Task<core::Result<void>> start();
   void make_node();
   ports::HttpHandler& front();
+  ports::HttpHandler& admin_front();
   ports::Task<void> stop();
   void make_kafka();
   void serve_kafka();
@@ -74,6 +76,7 @@ class StreamNode {
   const ServeOptions options_;
   const DescriptorPlan descriptors_;
   boost::asio::io_context logic_{1};
+  boost::asio::thread_pool aside_;  // For large bodies.
   adapters::AsioTimers timers_;
   ports::Signal stop_asked_;
   drivers::Phases* phases_ = nullptr;  // Of --phase-file.
@@ -105,6 +108,7 @@ class StreamNode {
   std::unique_ptr<drivers::AdminHandler> admin_handler_;
   std::unique_ptr<drivers::OperatorHandler> operator_handler_;
   std::unique_ptr<PageHandler> page_handler_;
+  std::unique_ptr<drivers::HeadersHandler> admin_front_;
   Doorkeeper doorkeeper_;
   Listeners listeners_;  // Last: their threads call all of the above.
 };

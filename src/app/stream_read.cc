@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <cctype>
+#include <chrono>
 
 #include "app/backoff.h"
 #include "app/client_flags.h"
@@ -8,11 +9,17 @@
 #include "app/json_lines.h"
 #include "app/stream_commands.h"
 #include "app/stream_reader.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
 
+using Clock = std::chrono::steady_clock;
+
 constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
+
+/// How long a read to the tail waits for a node that went away in its middle.
+constexpr auto kPatience = std::chrono::seconds(30);
 
 struct ReadWish {
   Endpoints endpoints;
@@ -62,6 +69,13 @@ bool may_pass(const core::Error& error) {
   return error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
 }
 
+/// With where to go on, if something was printed before.
+core::Error rest_lacks(core::Error error, const StreamReader& reader, const std::string& from) {
+  if (reader.offset() == from) return error;
+  error.context += fmt::format("; the rest follows with --offset {}", reader.offset());
+  return error;
+}
+
 core::Result<ReadWish> read_wish(const Invocation& invocation, ReadMode mode) {
   ReadWish wish;
   TRY(wish.endpoints, endpoints_of(invocation.flags, "endpoint"));
@@ -80,20 +94,25 @@ ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string com
   if (!head) co_return complain_about(command, wish.name, head.error());
   if (head->status != 200) co_return complain_about(command, wish.name, error_of(*head));
 
-  Printer printer(is_json(field_of(*head, "Content-Type")), wish.messages);
+  const bool json = is_json(field_of(*head, "Content-Type"));
+  Printer printer(json, wish.messages);
   // What `now` means must not move while we reconnect.
   const std::string from =
       wish.offset == "now" ? field_of(*head, "Stream-Next-Offset") : wish.offset;
   StreamReader reader(client, wish.name, wish.mode, from);
+  if (!json) reader.keep_line_ends();
   Backoff backoff(std::hash<std::string>{}(wish.name));
   bool lost = false;
+  auto give_up_at = Clock::now() + kPatience;
   while (!printer.full()) {
     const auto chunk = co_await reader.next();
     if (!chunk) {
-      if (wish.mode == ReadMode::catch_up || !may_pass(chunk.error())) {
-        co_return complain_about(command, wish.name, chunk.error());
+      // 500 says that records are damaged, and will say so again.
+      const bool is_final = Clock::now() >= give_up_at || chunk.error().context.starts_with("500 ");
+      if ((wish.mode == ReadMode::catch_up && is_final) || !may_pass(chunk.error())) {
+        co_return complain_about(command, wish.name, rest_lacks(chunk.error(), reader, from));
       }
-      if (!lost) fmt::print(stderr, "{}: {}; reconnecting\n", wish.name, chunk.error().context);
+      if (!lost) tell("{}: {}; reconnecting\n", wish.name, chunk.error().context);
       lost = true;
       client.close();
       co_await pause_for(backoff.next());
@@ -101,6 +120,7 @@ ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string com
     }
     lost = false;
     backoff.reset();
+    give_up_at = Clock::now() + kPatience;
     const auto printed = printer.print_chunk(*chunk);
     if (!printed) {
       co_return finish(command + ": " + wish.name, printed);
@@ -108,7 +128,7 @@ ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string com
     if (chunk->closed || (wish.mode == ReadMode::catch_up && chunk->up_to_date)) break;
   }
   // Stopped inside an answer there is no offset to name.
-  if (!printer.full()) fmt::print(stderr, "next offset {}\n", reader.offset());
+  if (!printer.full()) tell("next offset {}\n", reader.offset());
   co_return kDone;
 }
 

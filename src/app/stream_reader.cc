@@ -55,6 +55,7 @@ ports::Task<core::Result<ReadChunk>> StreamReader::next_answer() {
 ports::Task<core::Result<void>> StreamReader::open_events() {
   std::string target = stream_target(name_) + "?";
   if (!cursor_.empty()) target += "cursor=" + escaped(cursor_) + "&";
+  if (keeps_line_ends_) target += "encoding=base64&";
   target += "live=sse&offset=" + escaped(offset_);
   CO_TRY(auto answer, co_await client_.begin(std::move(target)));
   if (answer.status != 200) {

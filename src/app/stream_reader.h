@@ -28,6 +28,9 @@ class StreamReader {
   StreamReader(StreamClient& client, std::string name, ReadMode mode, std::string offset)
       : client_(client), name_(std::move(name)), mode_(mode), offset_(std::move(offset)) {}
 
+  /// Has events carry text as bytes: else their format makes CR and CR LF the same as LF.
+  void keep_line_ends() { keeps_line_ends_ = true; }
+
   /// catch_up: what is there now. long_poll: waits a while for it; may be empty.
   /// sse: waits until there is something, or the server wishes a new connection (empty then).
   ///
@@ -48,6 +51,7 @@ class StreamReader {
   std::string offset_;
   std::string cursor_;
 
+  bool keeps_line_ends_ = false;
   bool open_ = false;  // An event stream is being read.
   bool base64_ = false;
   SseParser parser_;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/files/whole_file.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -17,7 +18,7 @@ core::Result<std::string> ask(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0) {
     return core::fail(core::Errc::invalid, "there is no terminal to ask at: " + question);
   }
-  fmt::print(stderr, "{}", question);
+  tell("{}", question);
   std::string line;
   std::getline(std::cin, line);
   return line;
@@ -43,7 +44,7 @@ core::Result<std::string> ask_secret(const std::string& question) {
   auto answer = ask(question);
   if (is_terminal) {
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
-    fmt::print(stderr, "\n");
+    tell("\n");
   }
   return answer;
 }

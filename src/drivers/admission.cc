@@ -189,6 +189,10 @@ Task<core::Result<std::vector<FoundWal>>> Admission::find_wals() {
     }
     found.push_back(wal);
   }
+  // That process may have told the command log of it while this one looked, and have used it.
+  const bool is_any_unheard =
+      std::any_of(found.begin(), found.end(), [](const FoundWal& wal) { return wal.has_records; });
+  if (is_any_unheard) CO_TRY_VOID(co_await proposer_.sync());
   co_return found;
 }
 

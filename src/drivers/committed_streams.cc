@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "drivers/topic_appends.h"
 #include "durable/read.h"
+#include "stream/fork_parts.h"
 #include "stream/record/marker.h"
 #include "stream/record/record_batch.h"
 #include "stream/state/participation.h"
@@ -67,6 +69,32 @@ void CommittedStreams::follow(std::string name, std::weak_ptr<TailListener> list
   engine_.follow(std::move(name), ears_.back());
 }
 
+ports::Task<core::Result<stream::CreateReply>> CommittedStreams::create(
+    stream::CreateRequest request) {
+  const stream::ViewPtr view = engine_.context().view();
+  keep_to_topic(*view, request.name, request.at_ms, request.content, request.invalid_body);
+  co_return co_await engine_.create(std::move(request));
+}
+
+ports::Task<core::Result<stream::AppendReply>> CommittedStreams::append(
+    stream::AppendRequest request) {
+  const stream::ViewPtr view = engine_.context().view();
+  keep_to_topic(*view, request.name, request.at_ms, request.batch, request.invalid_body);
+  co_return co_await engine_.append(std::move(request));
+}
+
+ports::Task<core::Result<stream::StreamFacts>> CommittedStreams::facts(std::string name) {
+  auto facts = co_await engine_.facts(name);
+  if (!facts || facts->deleted) co_return facts;
+  const stream::ViewPtr view = engine_.context().view();
+  if (!stream::is_in_transaction(*view, facts->id)) co_return facts;
+  CO_TRY(const core::Offset decided, co_await engine_.decided_end(std::move(name)));
+  if (decided >= facts->tail) co_return facts;
+  facts->tail = std::max(decided, facts->start);
+  facts->closed = false;
+  co_return facts;
+}
+
 ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::ReadRequest request) {
   auto reply = co_await engine_.read(request);
   const stream::ViewPtr view = engine_.context().view();
@@ -77,6 +105,10 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
   if (is_plain) co_return reply;
   // In this order: whatever is decided has its markers in what is read then.
   CO_TRY(const core::Offset decided, co_await engine_.decided_end(request.name));
+  if (request.from == stream::ReadStart::now) {  // What is open may be committed, and is news then.
+    request.from = stream::ReadStart::offset;
+    request.offset = decided;
+  }
   reply = co_await engine_.read(request);
   if (!reply || reply->status != stream::ReadStatus::ok) co_return reply;
   const core::Offset tail = reply->facts.tail;
@@ -86,7 +118,13 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
     reply->facts.closed = false;
     durable::cut_reply(*reply, reply->facts.tail);
   }
-  OutcomeReader::Run run{reply->facts.id, request.name, {}, reply->next, tail};
+  // What was open at a fork point never ends, whatever its producer does in the fork.
+  const stream::ViewPtr now = engine_.context().view();
+  const stream::StreamRow* row = now->find(reply->facts.id);
+  const auto inherited =
+      row == nullptr ? std::nullopt : stream::inherited_until(*now, *row, reply->start);
+  if (inherited) durable::cut_reply(*reply, *inherited);
+  OutcomeReader::Run run{reply->facts.id, request.name, {}, reply->next, inherited.value_or(tail)};
   for (const stream::BatchSlice& slice : reply->slices) run.records.push_back(slice.batches);
   CO_TRY(const auto aborted, co_await outcomes_.aborted_in(std::move(run)));
   CO_TRY(reply->slices, stream::without_aborted(reply->slices, aborted));

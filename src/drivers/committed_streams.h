@@ -12,24 +12,20 @@ namespace drivers {
 
 /// The engine as who knows nothing of transactions sees it: records that Kafka's producers write in
 /// transactions are there once those are committed, and not at all if they are aborted. Until then
-/// readers wait before them. Costs a look at each batch, and nothing in a cluster that never had a
-/// Kafka producer.
+/// the stream ends before them, and its readers wait there. Costs a look at each batch, and nothing
+/// in a cluster that never had a Kafka producer.
+///
+/// What is appended keeps to the rules of the stream's topic, if it is of one (topic_appends.h).
 ///
 /// Lives on the logic thread.
 class CommittedStreams final : public StreamService {
  public:
   explicit CommittedStreams(Engine& engine) : engine_(engine), outcomes_(engine) {}
 
-  ports::Task<core::Result<stream::CreateReply>> create(stream::CreateRequest request) override {
-    return engine_.create(std::move(request));
-  }
-  ports::Task<core::Result<stream::AppendReply>> append(stream::AppendRequest request) override {
-    return engine_.append(std::move(request));
-  }
+  ports::Task<core::Result<stream::CreateReply>> create(stream::CreateRequest request) override;
+  ports::Task<core::Result<stream::AppendReply>> append(stream::AppendRequest request) override;
   ports::Task<core::Result<stream::ReadReply>> read(stream::ReadRequest request) override;
-  ports::Task<core::Result<stream::StreamFacts>> facts(std::string name) override {
-    return engine_.facts(std::move(name));
-  }
+  ports::Task<core::Result<stream::StreamFacts>> facts(std::string name) override;
   ports::Task<core::Result<DeleteStatus>> remove(std::string name) override {
     return engine_.remove(std::move(name));
   }

@@ -23,9 +23,14 @@ std::string name_of(core::Life life) {
   return "node " + std::to_string(raw(life.node)) + " at epoch " + std::to_string(raw(life.epoch));
 }
 
+bool has_another_live(const cluster::Nodes& nodes, core::NodeId self) {
+  return std::any_of(nodes.rows.begin(), nodes.rows.end(),
+                     [self](const auto& row) { return row.first != self && !row.second.fenced; });
+}
+
 }  // namespace
 
-Failover::Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, const LeaseKeeper& lease,
+Failover::Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, LeaseKeeper& lease,
                    FailoverOptions options, std::shared_ptr<Reservations> reservations)
     : ports_(std::move(ports)),
       self_(self),
@@ -53,7 +58,11 @@ ports::Task<void> Failover::run() {
   for (;;) {
     const core::Time next = ports_.timers.now() + options_.tick;
     co_await (ended_.wait() || ports_.timers.sleep_until(next));
-    if (lease_.is_held()) co_await look();
+    if (lease_.is_held()) {
+      co_await look();
+    } else {  // Whoever has it tries; the next time counts from its beginning.
+      for (auto& [node, effort] : efforts_) effort.moved = ports_.timers.now();
+    }
   }
 }
 
@@ -62,7 +71,34 @@ ports::Task<void> Failover::look() {
   stream::FailoverPlan plan = stream::plan_failover(*now, self_, clock_, options_.silence_limit);
   co_await fence(std::move(plan.fences));
   for (const core::Life of : plan.recoveries) recover(of);
+  const bool is_stuck_here = is_stuck(plan.recoveries) && has_another_live(now->nodes, self_.node);
   if (!plan.placements.empty()) co_await place(std::move(plan.placements));
+  if (!is_stuck_here) co_return;
+  log_line("a takeover comes no further here: the lease goes to another node");
+  co_await lease_.hand_on();
+}
+
+/// Whether some takeover waits for what this node alone may be unable to do: it does not reach the
+/// place of the logs, say, or hangs there.
+bool Failover::is_stuck(const std::vector<core::Life>& wanted) {
+  const core::Time now = ports_.timers.now();
+  std::erase_if(efforts_, [&](const auto& one) {
+    const bool is_wanted = std::any_of(wanted.begin(), wanted.end(),
+                                       [&](core::Life of) { return of.node == one.first; });
+    return !is_wanted && !one.second.is_running;
+  });
+  bool is_any_stuck = false;
+  for (auto& [node, effort] : efforts_) {
+    if (effort.under_way != nullptr) {
+      const EngineStats& stats = effort.under_way->stats;
+      const std::uint64_t steps = stats.replayed_records + stats.uploads;
+      if (steps > effort.furthest) effort.moved = now;
+      effort.furthest = std::max(effort.furthest, steps);
+    }
+    const bool is_late = now - effort.moved >= options_.patience;
+    is_any_stuck = is_any_stuck || (is_late && !effort.needs_operator);
+  }
+  return is_any_stuck;
 }
 
 ports::Task<void> Failover::fence(std::vector<cluster::FenceNode> fences) {
@@ -81,7 +117,9 @@ ports::Task<void> Failover::fence(std::vector<cluster::FenceNode> fences) {
 
 /// Each node's by itself: one that is held up holds up no other (P04).
 void Failover::recover(core::Life of) {
-  if (!recovering_.insert(of.node).second) return;
+  Effort& effort =
+      efforts_.try_emplace(of.node, Effort{.moved = ports_.timers.now()}).first->second;
+  if (std::exchange(effort.is_running, true)) return;
   asio::co_spawn(ports_.executor, take_over(of), asio::detached);
 }
 
@@ -100,7 +138,10 @@ ports::Task<void> Failover::take_over(core::Life of) {
     totals_.storing += report.takeover->stored - report.takeover->replayed;
     totals_.releasing += report.takeover->released - report.takeover->stored;
   }
-  recovering_.erase(of.node);
+  Effort& effort = efforts_.at(of.node);
+  effort.is_running = false;
+  effort.needs_operator = !done && done.error().code == core::Errc::corrupt;
+  if (done) efforts_.erase(of.node);
   if (is_news) log_line(name_of(of) + " is not recovered yet: " + kept.failure);
   if (!done) co_return;
   log_line(name_of(of) + " is recovered: " + std::to_string(report.takeover->streams) +
@@ -123,7 +164,10 @@ ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, Failover
                    ports_.timers,   ports_.wal_place, ports_.is_store_checked};
   Takeover takeover(std::move(with), self_, of, options_.engine, reservations_);
   takeover.context().log_line = log_line;
-  CO_TRY_VOID(co_await takeover.run());
+  efforts_.at(of.node).under_way = &takeover.context();
+  const auto taken = co_await takeover.run();
+  efforts_.at(of.node).under_way = nullptr;
+  CO_TRY_VOID(taken);
   report.takeover = takeover.report();
   std::vector<core::Life> lives{of};
   co_await place(std::move(lives));

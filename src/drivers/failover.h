@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +38,8 @@ struct TakeoverTotals {
 struct FailoverOptions {
   core::Time tick = std::chrono::seconds(1);
   core::Beats silence_limit = 6;  // cluster::silence_limit
+  // A takeover that has come no further for so long is left to another node.
+  core::Time patience = std::chrono::seconds(30);
   EngineOptions engine;
   std::size_t reports = 64;  // As many are remembered.
 };
@@ -52,7 +53,7 @@ class Failover {
   using WalStoreAt =
       std::function<ports::Task<core::Result<ports::WalStore*>>(core::WalPlace place)>;
 
-  Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, const LeaseKeeper& lease,
+  Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, LeaseKeeper& lease,
            FailoverOptions options, std::shared_ptr<Reservations> reservations);
 
   /// Hears of every newer view.
@@ -67,7 +68,18 @@ class Failover {
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
 
  private:
+  /// What this node has tried to take over, and how far it came.
+  struct Effort {
+    core::Time moved{0};         // When it last came further than ever before.
+    std::uint64_t furthest = 0;  // Steps, in any one try.
+    const EngineContext* under_way =
+        nullptr;  // None: between two tries, or before the logs are open.
+    bool is_running = false;
+    bool needs_operator = false;  // Another node would come no further.
+  };
+
   ports::Task<void> look();
+  bool is_stuck(const std::vector<core::Life>& wanted);
   ports::Task<void> fence(std::vector<cluster::FenceNode> fences);
   void recover(core::Life of);
   ports::Task<void> take_over(core::Life of);
@@ -79,13 +91,13 @@ class Failover {
   EnginePorts ports_;
   const core::Life self_;
   WalStoreAt wals_at_;
-  const LeaseKeeper& lease_;
+  LeaseKeeper& lease_;
   FailoverOptions options_;
   std::shared_ptr<Reservations> reservations_;
   cluster::HeartbeatClock clock_;
   std::size_t fenced_ = 0;  // Nodes, as last seen.
   ports::Signal ended_;     // One of them is so since.
-  std::set<core::NodeId> recovering_;
+  std::map<core::NodeId, Effort> efforts_;
   std::deque<FailoverReport> reports_;  // Oldest first.
   TakeoverTotals totals_;
 };

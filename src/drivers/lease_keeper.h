@@ -25,6 +25,10 @@ class LeaseKeeper {
   /// Who held it when that was last known.
   std::optional<core::Life> holder() const { return holder_; }
 
+  /// For a holder that cannot do its work: gives it up and asks for it again only after a time to
+  /// live, so that another node, if there is one, has it before.
+  ports::Task<void> hand_on();
+
   /// Gives it up, at a stop: the next holder need not wait for its end.
   ports::Task<void> release();
 
@@ -34,6 +38,7 @@ class LeaseKeeper {
   const core::Life self_;
   const core::Time ttl_;
   core::Time held_until_{0};
+  core::Time rests_until_{0};
   std::optional<core::Life> holder_;
   bool is_released_ = false;
 };

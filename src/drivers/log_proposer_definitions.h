@@ -12,12 +12,20 @@
 #include "drivers/log_end.h"
 #include "drivers/log_proposer.h"
 #include "drivers/on_exit.h"
+#include "drivers/slice.h"
 
 namespace drivers {
 
 using cmdlog::Outcome;
 using core::Errc;
 using ports::Task;
+
+/// Of a slice: an entry has as many at least. About what a stream takes in a command over many.
+inline constexpr std::size_t kPayloadPerStep = 64;
+
+inline std::size_t steps_to_apply(const std::string& payload) {
+  return 1 + payload.size() / kPayloadPerStep;
+}
 
 template <cmdlog::Machine M>
 LogProposer<M>::LogProposer(ports::asio::any_io_executor executor, ports::CommandLog& log,
@@ -178,7 +186,23 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::outcomes_a
     if (broken_) co_return tl::unexpected(*broken_);
     co_return core::fail(Errc::unknown, "appended, but then: " + reached.error().context);
   }
-  co_return apply_own(first, batch);
+  Slice slice(executor_);
+  Outcomes outcomes;
+  for (auto group = batch.begin(); group != batch.end();) {
+    const core::Index at{core::raw(first) + outcomes.size()};
+    Groups piece;
+    bool is_full = false;
+    for (; group != batch.end() && !is_full; ++group) {
+      for (const std::string& payload : (*group)->payloads) {
+        is_full = slice.is_full(steps_to_apply(payload));
+      }
+      piece.push_back(*group);
+    }
+    CO_TRY(const Outcomes some, apply_own(at, piece));
+    outcomes.insert(outcomes.end(), some.begin(), some.end());
+    if (group != batch.end()) co_await slice.pause();
+  }
+  co_return outcomes;
 }
 
 template <cmdlog::Machine M>
@@ -197,9 +221,10 @@ core::Result<typename LogProposer<M>::Outcomes> LogProposer<M>::apply_own(core::
         ++entries;
       } else {
         // The tail was quicker.
-        const auto seen = std::find_if(seen_.begin(), seen_.end(),
-                                       [&](const Seen& s) { return s.index == index; });
-        if (seen == seen_.end()) {
+        const auto seen = std::lower_bound(
+            seen_.begin(), seen_.end(), index,
+            [](const Seen& one, core::Index wanted) { return one.index < wanted; });
+        if (seen == seen_.end() || seen->index != index) {
           return core::fail(Errc::unknown, fmt::format("entry {} came with a snapshot: what became "
                                                        "of it is not told",
                                                        core::raw(index)));
@@ -306,10 +331,11 @@ Task<core::Result<void>> LogProposer<M>::catch_up_to(core::Index wanted) {
   co_return core::Result<void>();
 }
 
-/// Reads and applies a piece of the log: how much, or 0 if it went to the end.
+/// Reads and applies a piece of the log: how much, or 0 if it went to the end. Others go first
+/// again and again: a thousand entries may change a million rows.
 template <cmdlog::Machine M>
 Task<core::Result<std::size_t>> LogProposer<M>::read_once() {
-  const auto entries = co_await log_.read(replica_.applied(), options_.read_limit);
+  auto entries = co_await log_.read(replica_.applied(), options_.read_limit);
   if (!entries) {
     if (entries.error().code == Errc::corrupt) broken_ = entries.error();
     if (entries.error().code != Errc::not_found) co_return tl::unexpected(entries.error());
@@ -317,8 +343,19 @@ Task<core::Result<std::size_t>> LogProposer<M>::read_once() {
     CO_TRY_VOID(co_await install_snapshot());
     co_return std::size_t{1};
   }
-  CO_TRY_VOID(apply_entries(*entries));
-  co_return was_to_the_end(*entries, options_.read_limit) ? std::size_t{0} : entries->size();
+  const bool is_end = was_to_the_end(*entries, options_.read_limit);
+  Slice slice(executor_);
+  std::vector<ports::LogEntry> piece;
+  for (ports::LogEntry& entry : *entries) {
+    const bool is_full = slice.is_full(steps_to_apply(entry.payload));
+    piece.push_back(std::move(entry));
+    if (!is_full) continue;
+    CO_TRY_VOID(apply_entries(piece));
+    piece.clear();
+    co_await slice.pause();
+  }
+  CO_TRY_VOID(apply_entries(piece));
+  co_return is_end ? std::size_t{0} : entries->size();
 }
 
 template <cmdlog::Machine M>
@@ -369,81 +406,6 @@ Task<void> LogProposer<M>::back_off(int tries) {
   co_await timers_.sleep_until(timers_.now() + pause);
 }
 
-// ---- snapshots -------------------------------------------------------------------------------
-
-template <cmdlog::Machine M>
-Task<core::Result<void>> LogProposer<M>::install_snapshot() {
-  CO_TRY(const auto snapshot, co_await log_.load_snapshot());
-  if (!snapshot || snapshot->index <= replica_.applied()) co_return core::Result<void>();
-  const auto installed = replica_.install(snapshot->index, snapshot->checksum, snapshot->parts);
-  if (!installed) {
-    broken_ = installed.error();
-    co_return installed;
-  }
-  last_snapshot_ = snapshot->index;
-  entries_since_snapshot_ = 0;
-  bytes_since_snapshot_ = 0;
-  changed_.notify_all();
-  for (const auto& listener : listeners_) listener(replica_.state());
-  co_return core::Result<void>();
-}
-
-template <cmdlog::Machine M>
-void LogProposer<M>::note_applied(std::uint64_t entries, std::uint64_t bytes) {
-  entries_since_snapshot_ += entries;
-  bytes_since_snapshot_ += bytes;
-  if (entries_since_snapshot_ >= options_.snapshot_entries ||
-      bytes_since_snapshot_ >= options_.snapshot_bytes) {
-    snapshot_due_.notify_all();
-  }
-}
-
-template <cmdlog::Machine M>
-Task<core::Result<void>> LogProposer<M>::run_snapshots() {
-  for (int tries = 0;;) {
-    const bool due = entries_since_snapshot_ >= options_.snapshot_entries ||
-                     bytes_since_snapshot_ >= options_.snapshot_bytes;
-    if (!due) {
-      co_await snapshot_due_.wait();
-      continue;
-    }
-    const auto taken = co_await take_snapshot();
-    tries = taken ? 0 : tries + 1;
-    if (tries > 0) co_await back_off(tries + 4);  // Never urgent: the log is whole without it.
-  }
-}
-
-template <cmdlog::Machine M>
-Task<core::Result<void>> LogProposer<M>::take_snapshot() {
-  const PhaseHold storing(options_.phases, Phase::snapshot);
-  const StatePtr state = view();
-  CHECK(state->applied == replica_.applied());  // Whoever applies also publishes, in one go.
-  const std::uint64_t checksum = replica_.checksum();
-  if (state->applied > last_snapshot_) {
-    const std::uint64_t entries = entries_since_snapshot_;
-    const std::uint64_t bytes = bytes_since_snapshot_;
-    ports::LogSnapshot snapshot;
-    snapshot.index = state->applied;
-    snapshot.checksum = checksum;
-    snapshot.parts = co_await encode_snapshot(state);
-    CO_TRY_VOID(co_await log_.store_snapshot(std::move(snapshot)));
-    last_snapshot_ = std::max(last_snapshot_, state->applied);
-    entries_since_snapshot_ -= std::min(entries_since_snapshot_, entries);
-    bytes_since_snapshot_ -= std::min(bytes_since_snapshot_, bytes);
-  }
-  if (core::raw(last_snapshot_) <= options_.kept_entries) co_return core::Result<void>();
-  const core::Index upto{core::raw(last_snapshot_) - options_.kept_entries};
-  co_return co_await log_.truncate(upto);
-}
-
-/// Gives others their turn between the pieces.
-template <cmdlog::Machine M>
-Task<std::vector<std::string>> LogProposer<M>::encode_snapshot(StatePtr state) {
-  typename M::SnapshotWriter writer(std::move(state));
-  while (!writer.step(options_.snapshot_step)) {
-    co_await ports::asio::post(executor_, ports::asio::use_awaitable);
-  }
-  co_return std::move(writer).finish();
-}
-
 }  // namespace drivers
+
+#include "drivers/log_proposer_snapshots.h"

@@ -1,5 +1,6 @@
 #include "drivers/node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -14,6 +15,13 @@ namespace {
 // How often a node looks whether its write-ahead log hangs, or another's.
 constexpr core::Time kWalWatch = std::chrono::milliseconds(100);
 
+// A start that has replayed nothing for so long hangs. A log in a slow bucket is read from its end
+// to its beginning before its first record is replayed.
+constexpr core::Time kLongestStart = std::chrono::minutes(5);
+
+// What the command log may take for a heartbeat before this node counts as cut off.
+constexpr core::Time kLateBeat = std::chrono::seconds(1);
+
 }  // namespace
 
 Node::Node(NodePorts ports, NodeOptions options)
@@ -21,7 +29,9 @@ Node::Node(NodePorts ports, NodeOptions options)
   options_.proposer.seed = ports_.random.next();
   if (ports_.lease != nullptr) {
     options_.engine.is_log_shared = true;
-    options_.engine.fresh_for = options_.node_timeout / 2;
+    // Longer than from one heartbeat to the next, or each read would wait for a proof.
+    options_.engine.fresh_for =
+        std::min(options_.node_timeout / 2, options_.heartbeat_interval + kLateBeat);
   }
   proposer_ =
       std::make_unique<Proposer>(ports_.executor, ports_.log, ports_.timers, options_.proposer);
@@ -43,7 +53,10 @@ ports::Task<core::Result<void>> Node::start() {
   CO_TRY_VOID(co_await heartbeat_->register_node());
   make_engine(admitted, asked);
   loops_.spawn(run_heartbeat());
+  const auto has_started = std::make_shared<bool>(false);
+  if (ports_.lease != nullptr) loops_.spawn(watch_start(has_started));
   CO_TRY_VOID(co_await engine_->start());
+  *has_started = true;
   loops_.spawn(run_retention());
   loops_.spawn(run_markers());
   loops_.spawn(run_transaction_timeouts());
@@ -121,6 +134,7 @@ void Node::make_failover(const Admission::Admitted& admitted) {
   failing.tick = options_.failover_tick;
   failing.silence_limit =
       cluster::silence_limit(options_.node_timeout, options_.heartbeat_interval);
+  failing.patience = options_.lease_ttl * 3;
   failing.engine = options_.engine;
   failover_ = std::make_unique<Failover>(
       engine_ports(admitted), life(),
@@ -202,19 +216,36 @@ ports::Task<void> Node::run_transaction_timeouts() {
   co_await timeouts.run();
 }
 
+/// Its heartbeats keep the others from taking over, also if its earlier logs never answer.
+ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
+  const core::Time limit = std::max(options_.node_timeout, kLongestStart);
+  core::Time moved = ports_.timers.now();
+  for (std::uint64_t replayed = 0; !*has_started;) {
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
+    const std::uint64_t now_replayed = engine_->context().stats.replayed_records;
+    const core::Time now = ports_.timers.now();
+    // A start needs the command log as well, which is nobody's fault here.
+    const bool is_cut_off = now - engine_->context().alive_at > options_.node_timeout;
+    if (std::exchange(replayed, now_replayed) != now_replayed || is_cut_off) moved = now;
+    if (now - moved >= limit && !*has_started) co_await give_up_if_others_can_write(now - moved);
+  }
+}
+
 /// Rule P13: a node whose log hangs while another's works hands its streams over by its own death.
 ports::Task<void> Node::watch_wal() {
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
-    const core::Time stuck = engine_->wal_stuck_for();
-    const stream::ViewPtr view = proposer_->view();
-    if (!stream::should_give_up(view->nodes, life(), stuck, options_.node_timeout)) continue;
-    (void)co_await heartbeat_->fence_self();
-    on_fatal(core::Error{core::Errc::fenced,
-                         "this node's write-ahead log hangs and another node's does not: this one "
-                         "gives up its streams"});
-    co_return;
+    co_await give_up_if_others_can_write(engine_->wal_stuck_for());
   }
+}
+
+ports::Task<void> Node::give_up_if_others_can_write(core::Time stuck) {
+  const stream::ViewPtr view = proposer_->view();
+  if (!stream::should_give_up(view->nodes, life(), stuck, options_.node_timeout)) co_return;
+  (void)co_await heartbeat_->fence_self();
+  on_fatal(core::Error{core::Errc::fenced,
+                       "this node's write-ahead log hangs and another node's does not: this one "
+                       "gives up its streams"});
 }
 
 /// The other half of P13: who has nothing to write would not notice that its log hangs as well, and

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "drivers/engine/context.h"
 #include "stream/plan/transaction_plan.h"
 
@@ -17,6 +20,8 @@ class TransactionTimeouts {
   ports::Task<void> round();
 
  private:
+  std::vector<stream::Command> look(std::uint64_t& from);
+
   EngineContext& context_;
   stream::TransactionClock clock_;
 };

@@ -149,11 +149,15 @@ core::HttpResponse answer_create(const stream::CreateReply& reply, std::string_v
 }
 
 std::string location_of(std::string_view path, const core::HttpFields& fields) {
-  std::string_view scheme = fields.find("X-Forwarded-Proto").value_or("http");
-  if (scheme != "https") scheme = "http";
-  const auto forwarded = fields.find("X-Forwarded-Host");
-  const std::string_view host = forwarded ? *forwarded : fields.find("Host").value_or("localhost");
-  return fmt::format("{}://{}{}", scheme, host, path);
+  // Of several proxies, each of which adds what it was asked, the client met the first.
+  const auto first_of = [&fields](std::string_view name) {
+    const std::string_view all = fields.find(name).value_or("");
+    return core::trimmed(all.substr(0, all.find(',')));
+  };
+  const bool is_secure = core::equal_without_case(first_of("X-Forwarded-Proto"), "https");
+  std::string_view host = first_of("X-Forwarded-Host");
+  if (host.empty()) host = fields.find("Host").value_or("localhost");
+  return fmt::format("{}://{}{}", is_secure ? "https" : "http", host, path);
 }
 
 }  // namespace durable

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 
 #include "core/number.h"
 #include "durable/answer.h"
@@ -26,13 +27,22 @@ Parsed<void> parse_start(const std::optional<std::string>& offset, ReadQuery& re
   return {};
 }
 
-/// Changes with the data and with the end; the id makes it another one after a deletion.
-/// Each coding is a representation of its own.
-std::string etag_of(core::StreamId id, core::Offset start, core::Offset next, bool at_end,
-                    Coding coding = Coding::identity) {
+/// Changes with the data and with the end; the id makes it another one after a deletion. A part has
+/// another one than the same records had when they were all there was: who was told then that
+/// nothing follows would be told so again. Each coding is a representation of its own. None: the
+/// answer is never kept.
+std::string etag_of(const ReadQuery& query, const stream::ReadReply& reply, Coding coding) {
+  if (query.from == stream::ReadStart::now) return {};
+  const std::string_view state = reply.at_end() ? ":c" : reply.up_to_date() ? "" : ":p";
   const std::string_view suffix = coding == Coding::identity ? "" : name_of(coding);
-  return fmt::format("\"{:x}:{:x}:{:x}{}{}{}\"", core::raw(id), start, next, at_end ? ":c" : "",
-                     suffix.empty() ? "" : "-", suffix);
+  return fmt::format("\"{:x}:{:x}:{:x}{}{}{}\"", core::raw(reply.facts.id), reply.start, reply.next,
+                     state, suffix.empty() ? "" : "-", suffix);
+}
+
+/// The coding that an ETag names is the one that the client is given whatever is long enough for
+/// it, so that it can be told without the body.
+Coding usual_coding(const ReadQuery& query, std::string_view content_type) {
+  return is_worth_coding(content_type) ? query.accepts : Coding::identity;
 }
 
 /// What is true of `offset=-1` ends with a deletion or a trim, and what is at the tail with the
@@ -142,12 +152,9 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
 namespace {
 
 core::HttpResponse head_of(const ReadQuery& query, const stream::ReadReply& reply,
-                           std::optional<std::uint64_t> cursor, Coding coding) {
-  const bool from_now = query.from == stream::ReadStart::now;
-  const std::string etag =
-      from_now ? std::string()
-               : etag_of(reply.facts.id, reply.start, reply.next, reply.at_end(), coding);
-  const bool unchanged = !from_now && matches(query.if_none_match, etag);
+                           std::optional<std::uint64_t> cursor, Coding coding,
+                           const std::string& etag) {
+  const bool unchanged = !etag.empty() && matches(query.if_none_match, etag);
   core::HttpResponse response = answer(unchanged ? 304 : 200);
   core::HttpHeaderText& headers = response.headers;
   const std::string& type = reply.facts.config.content_type;
@@ -174,15 +181,17 @@ Coding coding_of(const ReadQuery& query, std::string_view content_type, std::uin
 
 core::HttpResponse begin_read(const ReadQuery& query, const stream::ReadReply& reply,
                               Coding coding) {
-  return head_of(query, reply, std::nullopt, coding);
+  return head_of(query, reply, std::nullopt, coding, etag_of(query, reply, coding));
 }
 
 core::HttpResponse answer_read(const ReadQuery& query, const stream::ReadReply& reply,
                                std::vector<core::Bytes> body, std::optional<std::uint64_t> cursor) {
   std::uint64_t bytes = 0;
   for (const core::Bytes& part : body) bytes += part.size();
-  const Coding coding = coding_of(query, reply.facts.config.content_type, bytes);
-  core::HttpResponse response = head_of(query, reply, cursor, coding);
+  const std::string& type = reply.facts.config.content_type;
+  const Coding coding = coding_of(query, type, bytes);
+  const std::string etag = etag_of(query, reply, usual_coding(query, type));
+  core::HttpResponse response = head_of(query, reply, cursor, coding, etag);
   if (response.status == 304) return response;
   if (coding == Coding::identity) {
     response.body = std::move(body);
@@ -230,15 +239,24 @@ core::HttpResponse answer_nothing_new(core::Offset tail, bool closed, std::uint6
   return response;
 }
 
-core::HttpResponse answer_facts(const stream::StreamFacts& facts) {
+core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFacts& facts) {
   if (facts.deleted) return answer_text(410, "the stream was deleted");
-  core::HttpResponse response = answer(200);
+  stream::ReadReply whole;
+  whole.facts = facts;
+  whole.start = facts.start;
+  if (query.from == stream::ReadStart::offset) {
+    whole.start = std::clamp(query.offset, facts.start, facts.tail);
+  }
+  whole.next = facts.tail;
+  const std::string etag = etag_of(query, whole, usual_coding(query, facts.config.content_type));
+  const bool unchanged = !etag.empty() && matches(query.if_none_match, etag);
+  core::HttpResponse response = answer(unchanged ? 304 : 200);
   core::HttpHeaderText& headers = response.headers;
   headers.add("Content-Type", facts.config.content_type);
   headers.add(kNextOffset, offset_text(facts.tail));
   headers.add(kStartOffset, offset_text(facts.start));
   if (is_worth_coding(facts.config.content_type)) headers.add("Vary", "Accept-Encoding");
-  headers.add("ETag", etag_of(facts.id, facts.start, facts.tail, facts.closed && !facts.damaged));
+  if (!etag.empty()) headers.add("ETag", etag);
   headers.add("Cache-Control", "no-store");
   if (facts.config.ttl_s) headers.add(kTtl, std::to_string(*facts.config.ttl_s));
   if (!facts.config.expires_at.empty()) headers.add(kExpiresAt, facts.config.expires_at);

@@ -41,8 +41,8 @@ Parsed<ReadQuery> parse_read(std::string_view query, const core::HttpFields& fie
 core::HttpResponse answer_read(const ReadQuery& query, const stream::ReadReply& reply,
                                std::vector<core::Bytes> body, std::optional<std::uint64_t> cursor);
 
-/// The head of such an answer whose body is sent piece by piece, in `coding`. 304 if the client has
-/// it.
+/// The head of such an answer whose body is long and sent piece by piece, in `coding`. 304 if the
+/// client has it.
 core::HttpResponse begin_read(const ReadQuery& query, const stream::ReadReply& reply,
                               Coding coding);
 
@@ -58,7 +58,8 @@ core::HttpResponse answer_unreadable(const stream::ReadReply& reply);
 /// A long poll that saw nothing new: at the tail, after the timeout or at the stream's end.
 core::HttpResponse answer_nothing_new(core::Offset tail, bool closed, std::uint64_t cursor);
 
-/// HEAD.
-core::HttpResponse answer_facts(const stream::StreamFacts& facts);
+/// HEAD: with the ETag that a GET with the same query and headers has, if all that it asks for is
+/// answered at once.
+core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFacts& facts);
 
 }  // namespace durable

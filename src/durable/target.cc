@@ -30,9 +30,11 @@ bool is_plain(char c) {
 }  // namespace
 
 Target split_target(std::string_view target) {
-  if (target.substr(0, 7) == "http://") {
-    const std::size_t slash = target.find('/', 7);
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (!target.starts_with(scheme)) continue;
+    const std::size_t slash = target.find('/', scheme.size());
     target = slash == std::string_view::npos ? "/" : target.substr(slash);
+    break;
   }
   target = target.substr(0, target.find('#'));
   const std::size_t mark = target.find('?');

@@ -1,14 +1,12 @@
 #include "kafka/cluster.h"
 
-#include <limits>
-
 namespace kafka {
 
 core::Result<DescribeClusterRequest> read_describe_cluster(std::string_view body,
                                                            const RequestHeader& header) {
   Reader in(body, header.flexible);
   DescribeClusterRequest request;
-  (void)in.boolean("include authorized operations");
+  request.wants_operations = in.boolean("include authorized operations");
   if (header.version >= 1) request.endpoint_type = in.i8("endpoint type");
   in.end_struct();
   TRY_VOID(in.finish());
@@ -30,7 +28,7 @@ void write_describe_cluster(Writer& out, std::int16_t version, const MetadataAns
     out.nullable_string(std::nullopt);
     out.end_struct();
   }
-  out.i32(std::numeric_limits<std::int32_t>::min());
+  out.i32(answer.operations);
   out.end_struct();
 }
 

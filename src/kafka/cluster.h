@@ -13,6 +13,7 @@ namespace kafka {
 
 struct DescribeClusterRequest {
   std::int8_t endpoint_type = 1;
+  bool wants_operations = false;
 };
 core::Result<DescribeClusterRequest> read_describe_cluster(std::string_view body,
                                                            const RequestHeader& header);

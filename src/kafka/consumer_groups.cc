@@ -1,7 +1,5 @@
 #include "kafka/consumer_groups.h"
 
-#include <limits>
-
 namespace kafka {
 namespace {
 
@@ -104,7 +102,7 @@ core::Result<GroupNames> read_describe_consumers(std::string_view body,
                                                  const RequestHeader& header) {
   Reader in(body, header.flexible);
   GroupNames request = read_group_names(in);
-  (void)in.boolean("include authorized operations");
+  request.wants_operations = in.boolean("include authorized operations");
   in.end_struct();
   TRY_VOID(in.finish());
   return request;
@@ -138,7 +136,7 @@ void write_describe_consumers(Writer& out, std::int16_t version,
       if (version >= kKindsOfMembersFrom) out.i8(kConsumer);
       out.end_struct();
     }
-    out.i32(std::numeric_limits<std::int32_t>::min());  // Nobody is told who may do what.
+    out.i32(group.operations);
     out.end_struct();
   }
   out.end_struct();

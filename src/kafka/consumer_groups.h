@@ -71,6 +71,7 @@ struct DescribedConsumerGroup {
   std::int32_t epoch = 0;
   std::string assignor{};
   std::vector<Member> members{};
+  std::int32_t operations = kNoOperations;
 };
 core::Result<GroupNames> read_describe_consumers(std::string_view body,
                                                  const RequestHeader& header);

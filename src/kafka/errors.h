@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace kafka {
 
@@ -67,5 +68,8 @@ enum class ErrorCode : std::int16_t {
   stale_member_epoch = 113,
   invalid_regular_expression = 128,
 };
+
+/// `UNKNOWN_TOPIC_OR_PARTITION`, as clients call it; a number if it has no name here.
+std::string name_of(ErrorCode error);
 
 }  // namespace kafka

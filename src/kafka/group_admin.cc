@@ -1,7 +1,5 @@
 #include "kafka/group_admin.h"
 
-#include <limits>
-
 namespace kafka {
 
 core::Result<FindCoordinatorRequest> read_find_coordinator(std::string_view body,
@@ -59,7 +57,7 @@ GroupNames read_group_names(Reader& in) {
 core::Result<GroupNames> read_describe_groups(std::string_view body, const RequestHeader& header) {
   Reader in(body, header.flexible);
   GroupNames request = read_group_names(in);
-  if (header.version >= 3) (void)in.boolean("include authorized operations");
+  if (header.version >= 3) request.wants_operations = in.boolean("include authorized operations");
   in.end_struct();
   TRY_VOID(in.finish());
   return request;
@@ -85,7 +83,7 @@ void write_describe_groups(Writer& out, std::int16_t version,
       out.bytes(member.assignment);
       out.end_struct();
     }
-    if (version >= 3) out.i32(std::numeric_limits<std::int32_t>::min());
+    if (version >= 3) out.i32(group.operations);
     out.end_struct();
   }
   out.end_struct();

@@ -30,6 +30,7 @@ void write_find_coordinator(Writer& out, std::int16_t version,
 
 struct GroupNames {
   std::vector<std::string> groups;
+  bool wants_operations = false;  // As with Metadata.
 };
 /// As several requests begin.
 GroupNames read_group_names(Reader& in);
@@ -50,6 +51,7 @@ struct DescribedGroup {
   std::string protocol_type;
   std::string protocol;
   std::vector<Member> members;
+  std::int32_t operations = kNoOperations;
 };
 void write_describe_groups(Writer& out, std::int16_t version,
                            const std::vector<DescribedGroup>& groups);

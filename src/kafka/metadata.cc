@@ -1,12 +1,7 @@
 #include "kafka/metadata.h"
 
-#include <limits>
-
 namespace kafka {
 namespace {
-
-// "Nobody asked who may do what."
-constexpr std::int32_t kNoOperations = std::numeric_limits<std::int32_t>::min();
 
 void write_partition(Writer& out, std::int16_t version,
                      const MetadataAnswer::Partition& partition) {
@@ -41,9 +36,11 @@ core::Result<MetadataRequest> read_metadata(std::string_view body, const Request
   }
   if (header.version >= 4) request.may_create = in.boolean("allow auto topic creation");
   if (header.version >= 8 && header.version <= 10) {
-    (void)in.boolean("include cluster authorized operations");
+    request.wants_cluster_operations = in.boolean("include cluster authorized operations");
   }
-  if (header.version >= 8) (void)in.boolean("include topic authorized operations");
+  if (header.version >= 8) {
+    request.wants_topic_operations = in.boolean("include topic authorized operations");
+  }
   in.end_struct();
   TRY_VOID(in.finish());
   return request;
@@ -73,10 +70,10 @@ void write_metadata(Writer& out, std::int16_t version, const MetadataAnswer& ans
     if (version >= 1) out.boolean(topic.is_internal);
     out.array(topic.partitions.size());
     for (const auto& partition : topic.partitions) write_partition(out, version, partition);
-    if (version >= 8) out.i32(kNoOperations);
+    if (version >= 8) out.i32(topic.operations);
     out.end_struct();
   }
-  if (version >= 8 && version <= 10) out.i32(kNoOperations);
+  if (version >= 8 && version <= 10) out.i32(answer.operations);
   out.end_struct();
 }
 

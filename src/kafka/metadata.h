@@ -1,5 +1,6 @@
 #pragma once
 
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,8 +19,14 @@ struct MetadataRequest {
   };
   std::optional<std::vector<Topic>> topics;  // None: all of them.
   bool may_create = true;
+  // Whether it is to be told what its sender may do, as everywhere.
+  bool wants_cluster_operations = false;
+  bool wants_topic_operations = false;
 };
 core::Result<MetadataRequest> read_metadata(std::string_view body, const RequestHeader& header);
+
+/// Nobody asked what the sender may do; else each operation is a bit, by its number.
+inline constexpr std::int32_t kNoOperations = std::numeric_limits<std::int32_t>::min();
 
 /// Where a node takes Kafka's connections.
 struct Broker {
@@ -42,11 +49,13 @@ struct MetadataAnswer {
     Uuid id;
     bool is_internal = false;
     std::vector<Partition> partitions;
+    std::int32_t operations = kNoOperations;
   };
   std::vector<Broker> brokers;
   std::string cluster_id;
   std::int32_t controller = -1;
   std::vector<Topic> topics;
+  std::int32_t operations = kNoOperations;
 };
 void write_metadata(Writer& out, std::int16_t version, const MetadataAnswer& answer);
 

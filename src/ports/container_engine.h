@@ -85,7 +85,15 @@ struct ContainerSeen {
   State state = State::created;
   Health health = Health::none;
   std::int64_t exit_code = 0;  // If it has exited.
+  core::Time ran_for{};        // Until now or until it ended; at least, as far as the engine tells.
   bool operator==(const ContainerSeen&) const = default;
+};
+
+/// Who ended a container that has exited, as far as the engine's present process knows.
+enum class EndedBy : std::uint8_t {
+  itself,
+  engine,   // It was told to stop, or went down with an earlier process of the engine.
+  unknown,  // That was too long ago.
 };
 
 struct NetworkConfig {
@@ -133,6 +141,10 @@ class ContainerEngine {
   virtual Task<core::Result<std::vector<ContainerSeen>>> list(std::string label,
                                                               std::string value) = 0;
 
+  /// Who ended these containers, by id. Asked soon after each end: an engine remembers little.
+  virtual Task<core::Result<std::map<std::string, EndedBy>>> endings(
+      std::vector<std::string> ids) = 0;
+
   /// Returns its id. conflict: the name is taken. not_found: there is no such image here. invalid:
   /// it makes no sense as it is, with the engine's reason; a bind of a path that is not there, say.
   virtual Task<core::Result<std::string>> create(ContainerConfig config) = 0;
@@ -158,7 +170,12 @@ class ContainerEngine {
 
   /// Makes it if there is none of that name.
   virtual Task<core::Result<void>> ensure_network(NetworkConfig config) = 0;
+  /// conflict: something runs in it.
   virtual Task<core::Result<void>> remove_network(std::string name) = 0;
+
+  /// The labels of all networks that have this label with this value, by the networks' names.
+  virtual Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
+      std::string label, std::string value) = 0;
 
   /// Whether there is a volume of that name: an engine makes one that it is asked to mount.
   virtual Task<core::Result<bool>> has_volume(std::string name) = 0;

@@ -7,7 +7,10 @@
 namespace stream {
 namespace {
 
-constexpr std::string_view kFirst = "/0";
+constexpr char kAfterSlash = '/' + 1;
+
+/// Names below which streams are that HTTP does not show either.
+constexpr std::string_view kReserved[] = {kGroupStreams, "__ds", "__access"};
 
 const StreamRow* live_row(const View& view, core::StreamId id) {
   const StreamRow* row = view.find(id);
@@ -39,7 +42,8 @@ bool is_topic_name(std::string_view name) {
            c == '_' || c == '-';
   };
   return !name.empty() && name.size() <= kMaxTopicName && name != "." && name != ".." &&
-         std::all_of(name.begin(), name.end(), is_legal);
+         std::all_of(name.begin(), name.end(), is_legal) &&
+         std::find(std::begin(kReserved), std::end(kReserved), name) == std::end(kReserved);
 }
 
 std::string partition_name(std::string_view topic, std::int32_t index) {
@@ -48,7 +52,7 @@ std::string partition_name(std::string_view topic, std::int32_t index) {
 
 std::vector<Partition> partitions_of(const View& view, std::string_view topic) {
   std::vector<Partition> found;
-  if (!is_topic_name(topic) || topic == kGroupStreams) return found;
+  if (!is_topic_name(topic)) return found;
   for (std::int32_t index = 0; index < kMaxPartitions; ++index) {
     const Partition one = find(view, partition_name(topic, index));
     if (one.row == nullptr) break;
@@ -61,7 +65,7 @@ std::vector<Partition> partitions_of(const View& view, std::string_view topic) {
 }
 
 Partition partition_of(const View& view, std::string_view topic, std::int32_t index) {
-  if (!is_topic_name(topic) || topic == kGroupStreams) return {};
+  if (!is_topic_name(topic)) return {};
   if (index < 0 || index >= kMaxPartitions) return {};
   const Partition one = find(view, partition_name(topic, index));
   if (one.row == nullptr && index == 0) return find(view, std::string(topic));
@@ -90,21 +94,24 @@ const TopicSettings* settings_of(const View& view, std::string_view topic) {
   return first.row == nullptr || !first.row->topic ? nullptr : &*first.row->topic;
 }
 
+/// Names are in order, so that of all streams below `a/` one look is enough: there may be a
+/// million.
 std::vector<std::string> topics(const View& view) {
   std::vector<std::string> found;
-  for (const auto& [name, id] : view.names) {
-    if (live_row(view, id) == nullptr) continue;
-    const std::size_t slash = name.find('/');
-    if (slash == std::string::npos) {
-      if (is_topic_name(name)) found.push_back(name);
-    } else if (std::string_view(name).substr(slash) == kFirst) {
-      if (is_topic_name(std::string_view(name).substr(0, slash)))
-        found.push_back(name.substr(0, slash));
+  for (auto at = view.names.begin(); at != std::default_sentinel;) {
+    const auto [name, id] = *at;
+    const std::string topic = name.substr(0, name.find('/'));
+    const bool is_alone = topic.size() == name.size();
+    const StreamRow* row = is_alone ? live_row(view, id) : find(view, partition_name(topic, 0)).row;
+    if (row != nullptr && is_topic_name(topic)) found.push_back(topic);
+    if (is_alone) {
+      ++at;
+    } else {
+      at = view.names.from(topic + kAfterSlash);
     }
   }
   std::sort(found.begin(), found.end());  // `a-b` comes between `a` and `a/0`.
   found.erase(std::unique(found.begin(), found.end()), found.end());
-  std::erase(found, kGroupStreams);
   return found;
 }
 

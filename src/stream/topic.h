@@ -22,7 +22,9 @@ inline constexpr std::int32_t kMaxPartitions = 10'000;
 inline constexpr std::string_view kGroupStreams = "__groups";
 bool is_group_stream(std::string_view name);
 
-/// 1 to 249 of [a-zA-Z0-9._-], and neither `.` nor `..`: what Kafka allows.
+/// 1 to 249 of [a-zA-Z0-9._-], and neither `.` nor `..`: what Kafka allows. Names that this server
+/// keeps for itself are none: whoever made a topic of `__groups` would have its settings for
+/// groups.
 bool is_topic_name(std::string_view name);
 
 /// The stream that a new partition is.

@@ -5,13 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "adapters/clock/asio_timers.h"
-#include "adapters/docker/docker_engine.h"
-#include "sim/engine.h"
-#include "sim/machine.h"
-#include "sim/timers.h"
-#include "tests/support/docker_host.h"
-#include "tests/support/place.h"
+#include "tests/adapters/engine_twins.h"
 #include "tests/support/scratch.h"
 #include "tests/support/source_dir.h"
 
@@ -23,76 +17,11 @@ using ports::ContainerConfig;
 using ports::ContainerSeen;
 using State = ContainerSeen::State;
 using Health = ContainerSeen::Health;
-
-/// What a container of these tests does.
-enum class Does { sleep, ignore_signals, end_with_3, nothing_at_all };
-
-/// An engine, where its callers run, and what it has to hang.
-struct Twin {
-  virtual ~Twin() = default;
-  virtual tests::Place& place() = 0;
-  virtual ports::ContainerEngine& engine() = 0;
-  virtual ports::Timers& timers() = 0;
-  virtual void make(Does what, ContainerConfig& config) = 0;
-  virtual void hang() = 0;
-  virtual void resume() = 0;
-};
-
-struct SimTwin final : Twin {
-  SimTwin() {
-    machine.images = {"sleep", "stubborn", "short", "broken"};
-    machine.programs["stubborn"].ignores_signals = true;
-    machine.programs["short"].ends_after = 5ms;
-    machine.programs["short"].exit_code = 3;
-    machine.programs["broken"].cannot_start = true;
-    machine.missing_paths = {"/is/not/there"};
-  }
-  tests::Place& place() override { return here; }
-  ports::ContainerEngine& engine() override { return link; }
-  ports::Timers& timers() override { return clock; }
-  void make(Does what, ContainerConfig& config) override {
-    config.image =
-        std::array{"sleep", "stubborn", "short", "broken"}[static_cast<std::size_t>(what)];
-  }
-  void hang() override { machine.hang(); }
-  void resume() override { machine.resume(); }
-
-  tests::SimPlace here;
-  sim::SimTimers clock{here.world()};
-  sim::SimMachine machine{here.world()};
-  sim::SimEngine link{here.world(), machine, here.executor()};
-};
-
-struct DockerTwin final : Twin {
-  tests::Place& place() override { return here; }
-  ports::ContainerEngine& engine() override { return docker; }
-  ports::Timers& timers() override { return clock; }
-  void make(Does what, ContainerConfig& config) override {
-    config.image = "clouduler/test:1";
-    config.network_mode = "none";  // Quicker.
-    switch (what) {
-      case Does::sleep:
-        config.command = {"sh", "-c", "trap 'exit 0' TERM; echo ready; sleep 1000 & wait"};
-        break;
-      case Does::ignore_signals: config.command = {"sh", "-c", "trap '' TERM; sleep 1000"}; break;
-      case Does::end_with_3: config.command = {"sh", "-c", "exit 3"}; break;
-      case Does::nothing_at_all: config.command = {"no-such-program"}; break;
-    }
-  }
-  void hang() override { host.hang(); }
-  void resume() override { host.resume(); }
-
-  tests::DockerHost& host = tests::DockerHost::shared();
-  tests::RealPlace here;
-  adapters::AsioTimers clock;
-  adapters::DockerEngine docker{here.executor(), host.socket()};
-};
-
-template <class T>
-std::unique_ptr<Twin> make_twin() {
-  return std::make_unique<T>();
-}
-using MakeTwin = std::unique_ptr<Twin> (*)();
+using tests::DockerTwin;
+using tests::Does;
+using tests::MakeTwin;
+using tests::SimTwin;
+using tests::Twin;
 
 class ContainerEngineContract : public testing::TestWithParam<std::pair<const char*, MakeTwin>> {
  protected:
@@ -222,6 +151,21 @@ TEST_P(ContainerEngineContract, TheListHasTheCodeOfWhatEnded) {
   EXPECT_EQ(ended.exit_code, 3);
 }
 
+// Rule Q43.
+TEST_P(ContainerEngineContract, ItTellsWhoEndedAContainer) {
+  const std::string ended = start(Does::end_with_3);
+  wait_until([](const ContainerSeen& seen) { return seen.state == State::exited; });
+  const auto by_itself = run(engine().endings({ended}));
+  ASSERT_TRUE(by_itself) << by_itself.error().context;
+  EXPECT_EQ(by_itself->at(ended), ports::EndedBy::itself);
+  const std::string stopped = start(Does::sleep);
+  ASSERT_TRUE(run(engine().stop(stopped, "", 60s)));
+  const auto both = run(engine().endings({ended, stopped}));
+  ASSERT_TRUE(both) << both.error().context;
+  EXPECT_EQ(both->at(ended), ports::EndedBy::itself);
+  EXPECT_EQ(both->at(stopped), ports::EndedBy::engine);
+}
+
 TEST_P(ContainerEngineContract, HealthIsInTheList) {
   ContainerConfig checked = config(Does::sleep);
   checked.health = ContainerConfig::Health{{"CMD", "true"}, 100ms, 30s, 0s, 3};
@@ -255,9 +199,14 @@ TEST_P(ContainerEngineContract, WhatCannotBeIsRefusedWithTheReason) {
 TEST_P(ContainerEngineContract, ANetworkIsMadeOnceAndRemoved) {
   ports::NetworkConfig network;
   network.name = "contract";
+  network.labels = {{"contract", "yes"}, {"other", "1"}};
   const auto made = run(engine().ensure_network(network));
   ASSERT_TRUE(made) << made.error().context;
   EXPECT_TRUE(run(engine().ensure_network(network)));
+  const std::map<std::string, std::map<std::string, std::string>> ours{
+      {"contract", network.labels}};
+  EXPECT_EQ(run(engine().networks("contract", "yes")).value(), ours);
+  EXPECT_TRUE(run(engine().networks("contract", "no")).value().empty());
   ContainerConfig inside = config(Does::sleep);
   inside.network_mode = "";
   inside.networks = {{"contract", {"web"}}};
@@ -327,8 +276,8 @@ TEST_P(ContainerEngineContract, AHungEngineIsGivenUpAndMayStillDoWhatItWasAsked)
 }
 
 INSTANTIATE_TEST_SUITE_P(Engines, ContainerEngineContract,
-                         testing::Values(std::pair("sim", &make_twin<SimTwin>),
-                                         std::pair("docker", &make_twin<DockerTwin>)),
+                         testing::Values(std::pair("sim", &tests::make_twin<SimTwin>),
+                                         std::pair("docker", &tests::make_twin<DockerTwin>)),
                          [](const auto& param) { return std::string(param.param.first); });
 
 TEST(DockerEngineTest, AnEngineThatIsNotThereIsUnavailable) {

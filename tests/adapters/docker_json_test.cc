@@ -3,8 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 
+#include "adapters/docker/docker_events.h"
 #include "adapters/docker/registry_login.h"
 
 namespace adapters {
@@ -14,6 +16,7 @@ using ports::ContainerConfig;
 using ports::ContainerSeen;
 using Health = ContainerSeen::Health;
 using Json = nlohmann::json;
+using namespace std::chrono_literals;
 
 TEST(DockerJsonTest, WhatTheListSaysInWordsIsRead) {
   EXPECT_EQ(health_in("Up 3 seconds (healthy)"), Health::healthy);
@@ -28,7 +31,8 @@ TEST(DockerJsonTest, WhatTheListSaysInWordsIsRead) {
 TEST(DockerJsonTest, AListIsReadAndAnythingElseIsAnError) {
   const auto all = containers_of(
       R"([{"Id":"1f","Names":["/web"],"Labels":{"a":"b"},"State":"exited","Status":"Exited (3) now"},
-          {"Id":"2f","Names":null,"Labels":null,"State":"removing","Status":"Removal In Progress"}])");
+          {"Id":"2f","Names":null,"Labels":null,"State":"removing","Status":"Removal In Progress"}])",
+      0);
   ASSERT_TRUE(all) << all.error().context;
   ASSERT_EQ(all->size(), 2u);
   EXPECT_EQ(all->at(0).name, "web");
@@ -36,8 +40,48 @@ TEST(DockerJsonTest, AListIsReadAndAnythingElseIsAnError) {
   EXPECT_EQ(all->at(0).exit_code, 3);
   EXPECT_EQ(all->at(1).state, ContainerSeen::State::removing);
   for (const char* bad : {"", "{", "[{}]", R"([{"Id":1}])"}) {
-    EXPECT_EQ(containers_of(bad).error().code, core::Errc::corrupt) << bad;
+    EXPECT_EQ(containers_of(bad, 0).error().code, core::Errc::corrupt) << bad;
   }
+}
+
+TEST(DockerJsonTest, TheListTellsHowLongAContainerRanAtLeast) {
+  const auto ran_for = [](const std::string& status) {
+    const auto all = containers_of(
+        R"([{"Id":"1f","Names":["/web"],"State":"x","Created":1000,"Status":")" + status + "\"}]",
+        1'000'000 + 7200'000);
+    return all.value().at(0).ran_for;
+  };
+  EXPECT_EQ(ran_for("Up Less than a second"), 0s);
+  EXPECT_EQ(ran_for("Up 7 seconds (healthy)"), 7s);
+  EXPECT_EQ(ran_for("Up About a minute"), 60s);
+  EXPECT_EQ(ran_for("Up About an hour"), 30min);
+  EXPECT_EQ(ran_for("Up 2 days"), 48h);
+  EXPECT_EQ(ran_for("Exited (1) 9 seconds ago"), 7200s - 11s);
+  EXPECT_EQ(ran_for("Exited (1) 3 days ago"), 0s);
+  EXPECT_EQ(ran_for("Created"), 0s);
+}
+
+// As Docker 20.10 tells them.
+TEST(DockerEventsTest, WhoWasToldToStopDidNotEndByItself) {
+  const std::string events =
+      R"({"Action":"start","Actor":{"ID":"a","Attributes":{}},"timeNano":1}
+{"Action":"kill","Actor":{"ID":"a","Attributes":{"signal":"15"}},"timeNano":2}
+{"Action":"die","Actor":{"ID":"a","Attributes":{"exitCode":"0"}},"timeNano":3}
+{"Action":"kill","Actor":{"ID":"b","Attributes":{"signal":"1"}},"timeNano":4}
+{"Action":"die","Actor":{"ID":"b","Attributes":{"exitCode":"0"}},"timeNano":5}
+{"Action":"kill","Actor":{"ID":"c","Attributes":{"signal":"15"}},"timeNano":6}
+{"Action":"start","Actor":{"ID":"c","Attributes":{}},"timeNano":7}
+{"Action":"die","Actor":{"ID":"c","Attributes":{"exitCode":"3"}},"timeNano":8}
+)";
+  using ports::EndedBy;
+  const std::map<std::string, EndedBy> expected{
+      {"a", EndedBy::engine}, {"b", EndedBy::itself}, {"c", EndedBy::itself}};
+  EXPECT_EQ(endings_in(events, {"a", "b", "c", "d"}), expected);
+  EXPECT_TRUE(is_whole_past(events));
+  std::string many;
+  for (std::size_t i = 0; i < kEventsKept; ++i) many += "{}\n";
+  EXPECT_FALSE(is_whole_past(many));
+  EXPECT_TRUE(endings_in(many, {"a"}).empty());
 }
 
 TEST(DockerJsonTest, DockerIsTheOneThatRestartsNothing) {

@@ -15,6 +15,7 @@
 #include "adapters/clock/asio_timers.h"
 #include "adapters/files/directory_lock.h"
 #include "adapters/files/file.h"
+#include "core/crc32c.h"
 #include "tests/support/no_descriptors.h"
 #include "tests/support/place.h"
 #include "tests/support/scratch.h"
@@ -70,6 +71,17 @@ TEST_F(FileStoreTest, ObjectsOutliveTheStore) {
   auto store = open();
   EXPECT_EQ(get(*store, "a/b")->view(), "x");
   EXPECT_EQ(put(*store, "a/b", "y").error().code, Errc::conflict);
+}
+
+TEST_F(FileStoreTest, ARangeComesWithItsChecksum) {
+  auto store = open();
+  ASSERT_TRUE(put(*store, "a", "0123456789"));
+  const auto found = place_.run(store->get_checked("a", 1, 8));
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->bytes.view(), "12345678");
+  EXPECT_EQ(found->crc32c, core::crc32c("12345678"));
+  EXPECT_EQ(place_.run(store->get_checked("a", 8, 8))->bytes.view(), "89");
+  EXPECT_EQ(place_.run(store->get_checked("b", 0, 8)).error().code, Errc::not_found);
 }
 
 TEST_F(FileStoreTest, TwoStoresShareADirectory) {

@@ -2,7 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read_until.hpp>
 #include <boost/asio/use_future.hpp>
+#include <boost/asio/write.hpp>
+#include <thread>
 
 #include "adapters/http/client.h"
 #include "adapters/http/server.h"
@@ -103,6 +107,34 @@ TEST_F(HttpClientTest, AServerThatIsNotThereIsUnavailable) {
   const auto answer = run(client.request(call(core::HttpMethod::get, "/")));
   EXPECT_EQ(answer.error().code, core::Errc::unavailable);
   EXPECT_THAT(answer.error().context, HasSubstr("127.0.0.1:1"));
+}
+
+/// Answers one request, takes a second one, and is gone.
+void serve_one_and_a_half(boost::asio::ip::tcp::acceptor& acceptor) {
+  auto socket = acceptor.accept();
+  std::string heard;
+  boost::asio::read_until(socket, boost::asio::dynamic_buffer(heard), "\r\n\r\n");
+  const std::string_view answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+  boost::asio::write(socket, boost::asio::buffer(answer));
+  heard.clear();
+  boost::asio::read_until(socket, boost::asio::dynamic_buffer(heard), "\r\n\r\n");
+  acceptor.close();
+}
+
+// It is sent again if the connection turns out to be dead; but the first one may have arrived.
+TEST_F(HttpClientTest, AChangeThatWasSentOnceIsUnknownThoughTheServerIsGoneThen) {
+  using core::HttpMethod;
+  for (const auto& [method, expected] : {std::pair(HttpMethod::remove, core::Errc::unknown),
+                                         std::pair(HttpMethod::get, core::Errc::unavailable)}) {
+    boost::asio::io_context other;
+    boost::asio::ip::tcp::acceptor acceptor(other, {boost::asio::ip::make_address("127.0.0.1"), 0});
+    const std::string at = std::to_string(acceptor.local_endpoint().port());
+    std::thread owner([&acceptor] { serve_one_and_a_half(acceptor); });
+    HttpClient client(io.get_executor(), "127.0.0.1", at);
+    EXPECT_TRUE(run(client.request(call(method, "/"))));
+    EXPECT_EQ(run(client.request(call(method, "/"))).error().code, expected);
+    owner.join();
+  }
 }
 
 TEST_F(HttpClientTest, AnAnswerOverTheLimitIsRefused) {

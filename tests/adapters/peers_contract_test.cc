@@ -280,4 +280,22 @@ INSTANTIATE_TEST_SUITE_P(
                     std::pair("tls", &make_twin<TlsTwin>)),
     [](const auto& twin) { return std::string(twin.param.first); });
 
+// Nobody else could tell: who is not reached does not follow the log.
+TEST(TlsPeersTest, AMemberThatMovedIsReachedWhereItSaysThatItIs) {
+  TlsTwin twin;
+  Addresses before = twin.addresses();
+  before[kTwo] = "127.0.0.1:1";
+  twin.node(kOne).set_members(before);
+  twin.node(kTwo).set_members(twin.addresses());
+  std::string heard;
+  twin.node(kTwo).on_post(PeerTopic::raft, [&](NodeId, std::string message) { heard = message; });
+  bool has_knocked = false;
+  twin.node(kOne).on_post(PeerTopic::beat, [&](NodeId, std::string) { has_knocked = true; });
+  twin.node(kOne).post(kTwo, PeerTopic::raft, "nobody is there");
+  twin.node(kTwo).post(kOne, PeerTopic::beat, "");
+  ASSERT_TRUE(twin.place().run_until([&] { return has_knocked; }));
+  twin.node(kOne).post(kTwo, PeerTopic::raft, "there?");
+  EXPECT_TRUE(twin.place().run_until([&] { return heard == "there?"; }));
+}
+
 }  // namespace

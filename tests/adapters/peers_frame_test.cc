@@ -47,6 +47,13 @@ TEST(PeerFrameTest, AHelloIsWhatItWasInVersionOne) {
   }
 }
 
+TEST(PeerFrameTest, AHelloMaySayWhereItsSenderIs) {
+  PeerHello hello{.cluster = {1, 2}, .generation = 3, .node = NodeId{4}};
+  hello.address = "10.0.0.1:8421";
+  EXPECT_EQ(parse_hello(encode_hello(hello)), hello);
+  EXPECT_EQ(parse_hello(encode_hello(hello) + "more"), hello);
+}
+
 TEST(PeerFrameTest, AnErrorKeepsItsCodeAndItsLine) {
   for (const Errc code :
        {Errc::unavailable, Errc::unknown, Errc::not_found, Errc::conflict, Errc::fenced,

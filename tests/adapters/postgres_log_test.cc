@@ -11,7 +11,7 @@
 
 #include "adapters/postgres/schema.h"
 #include "core/crc64.h"
-#include "tests/support/place.h"
+#include "tests/adapters/postgres_node_log.h"
 #include "tests/support/postgres_server.h"
 #include "tests/support/statement_proxy.h"
 
@@ -29,37 +29,6 @@ constexpr const char* kAppend = "WITH added AS";
 // Others go on within two seconds, whatever one of them does (P11): no append is tried for longer.
 constexpr PostgresLogOptions kTwoSeconds{.statement_patience = std::chrono::seconds(5),
                                          .append_patience = std::chrono::seconds(2)};
-
-/// One node's log, and the thread that it is called from.
-struct NodeLog {
-  explicit NodeLog(const std::string& url, PostgresLogOptions options = {})
-      : log(std::move(*PostgresLog::open(place.executor(), *parse_postgres_url(url), options))) {}
-
-  core::Result<Index> append(std::vector<std::string> batch) {
-    return place.run(log->append(std::move(batch), ports::LogSpace::ordinary));
-  }
-  core::Result<std::vector<ports::LogEntry>> read(std::uint64_t after) {
-    return place.run(log->read(Index{after}, 10'000));
-  }
-  /// Until something holds that happens elsewhere.
-  bool run_until(const std::function<bool()>& done) {
-    return place.run_until([&] {
-      const bool is_done = done();
-      boost::asio::post(place.executor(), [] {});  // So that it looks again at once.
-      return is_done;
-    });
-  }
-  std::vector<std::string> payloads() {
-    std::vector<std::string> found;
-    const auto entries = read(0);
-    EXPECT_TRUE(entries);
-    for (const auto& entry : *entries) found.push_back(entry.payload);
-    return found;
-  }
-
-  tests::RealPlace place;
-  std::unique_ptr<PostgresLog> log;
-};
 
 class PostgresLogTest : public testing::Test {
  protected:
@@ -284,29 +253,6 @@ TEST_F(PostgresLogTest, WhatCannotBeFoundOutInTimeIsUnknown) {
   ASSERT_TRUE(node.place.run_until([&] { return answer.has_value(); }));
   EXPECT_EQ(answer->error().code, Errc::unknown);
   EXPECT_THAT(answer->error().context, HasSubstr("127.0.0.1"));
-}
-
-/// Ended, it would show an entry that the replica lacks.
-TEST_F(PostgresLogTest, ACommitThatWaitsForAReplicaIsLeftAlone) {
-  PostgresServer server;
-  const std::string url = server.url("s");
-  NodeLog node(url, {.statement_patience = std::chrono::milliseconds(300),
-                     .append_patience = std::chrono::milliseconds(1500)});
-  SqlSession admin(*parse_postgres_url(url), std::chrono::seconds(20));
-  const auto reload = [&](const std::string& change) {
-    ASSERT_TRUE(admin.run("ALTER SYSTEM " + change));
-    ASSERT_TRUE(admin.run("SELECT pg_reload_conf()::int::bigint"));
-  };
-  reload("SET synchronous_standby_names = 'nobody'");
-  ASSERT_TRUE(node.run_until([&] {
-    const auto names = admin.run("SHOW synchronous_standby_names");
-    return names && names->bytes(0, 0) == "nobody";
-  }));
-  EXPECT_EQ(node.append({"a"}).error().code, Errc::unknown);
-  EXPECT_EQ(node.payloads(), Words());
-  reload("RESET synchronous_standby_names");
-  ASSERT_TRUE(node.run_until([&] { return node.payloads() == Words{"a"}; }));
-  EXPECT_EQ(node.append({"b"}), Index{2});
 }
 
 TEST_F(PostgresLogTest, EachTransactionMakesItselfDurable) {

@@ -1,7 +1,11 @@
+#include "adapters/sqlite/sqlite_log.h"
+
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
+#include <boost/asio/io_context.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -58,6 +62,18 @@ TEST_F(SqliteLogTest, AFileThatIsNoDatabaseIsCorrupt) {
   const core::Error error = open_error();
   EXPECT_EQ(error.code, Errc::corrupt);
   EXPECT_THAT(error.context, HasSubstr(path_));
+}
+
+// It knows tokens, and every name.
+TEST_F(SqliteLogTest, NobodyElseOnTheMachineCanReadIt) {
+  const mode_t before = ::umask(0);
+  boost::asio::io_context io;
+  const auto log = SqliteLog::open(io.get_executor(), path_);
+  ::umask(before);
+  ASSERT_TRUE(log);
+  for (const auto& file : std::filesystem::directory_iterator(scratch_.path())) {
+    EXPECT_EQ(file.status().permissions(), std::filesystem::perms(0600)) << file.path();
+  }
 }
 
 TEST_F(SqliteLogTest, AMissingFolderIsNamed) {

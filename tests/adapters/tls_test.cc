@@ -17,6 +17,7 @@ namespace {
 
 using support::make_tls_pair;
 using testing::HasSubstr;
+using testing::Not;
 
 class TlsTest : public testing::Test {
  protected:
@@ -68,6 +69,14 @@ TEST_F(TlsTest, RequestsShareOneConnectionWhateverTheirSize) {
     EXPECT_TRUE(answer->body == body);
   }
   EXPECT_EQ(server.connections(), 1U);
+}
+
+TEST_F(TlsTest, AHandlerSeesHowItsClientCame) {
+  HttpClient one = client(listen());
+  EXPECT_THAT(ask(one, "/fields")->body, HasSubstr("X-Forwarded-Proto"));
+  support::RawClient plain(server.listen("127.0.0.1", 0, handler).value());
+  plain.say("GET /fields HTTP/1.0\r\n\r\n");
+  EXPECT_THAT(plain.hear_all(), Not(HasSubstr("X-Forwarded-Proto")));
 }
 
 TEST_F(TlsTest, OnlyWhoTheCertificateNamesIsSpokenTo) {
@@ -146,6 +155,45 @@ TEST_F(TlsTest, ARenewedCertificateIsShownToWhoComesNext) {
   HttpClient after = client(port);
   EXPECT_TRUE(ask(after, "/echo"));
   EXPECT_TRUE(ask(before, "/echo"));  // On its old connection.
+}
+
+// As certbot has it: what is named is a link, which a renewal has lead to new files.
+TEST_F(TlsTest, ALinkThatLeadsElsewhereIsARenewal) {
+  const auto write_pair = [this](const std::string& folder) {
+    const support::TlsPair pair = make_tls_pair("DNS:localhost");
+    std::filesystem::create_directory(scratch.path(folder));
+    tests::write_file(scratch.path(folder) + "/cert", pair.certificate);
+    tests::write_file(scratch.path(folder) + "/key", pair.key);
+  };
+  write_pair("one");
+  write_pair("two");
+  std::filesystem::create_directory_symlink("one", scratch.path("live"));
+  const auto linked =
+      CertificateFiles::open(scratch.path("live") + "/cert", scratch.path("live") + "/key").value();
+  const auto old = linked->context();
+  std::filesystem::create_directory_symlink("two", scratch.path("next"));
+  std::filesystem::rename(scratch.path("next"), scratch.path("live"));
+  while (linked->context() == old) std::this_thread::yield();
+}
+
+TEST_F(TlsTest, WhomAProcessBelievesIsReadAgainWhenItChanges) {
+  const std::uint16_t port = listen();
+  HttpClientOptions options;
+  options.tls = std::make_shared<TlsTrust>(scratch.path("authorities"));
+  tests::write_file(scratch.path("authorities"), tests::read_file(scratch.path("cert")));
+  options.tls->follow_file();
+  const auto asks = [&] {
+    HttpClient client(io.get_executor(), "localhost", std::to_string(port), options);
+    return ask(client, "/echo").has_value();
+  };
+  EXPECT_TRUE(asks());
+
+  const auto old = certificate->context();
+  write(make_tls_pair("DNS:localhost"));
+  while (certificate->context() == old) std::this_thread::yield();
+  EXPECT_FALSE(asks());  // Nobody it knows has signed that.
+  tests::write_file(scratch.path("authorities"), tests::read_file(scratch.path("cert")));
+  while (!asks()) std::this_thread::yield();
 }
 
 TEST(TlsContextTest, WhatIsOfNoUseIsRefusedWithTheReason) {

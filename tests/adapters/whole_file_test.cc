@@ -1,12 +1,15 @@
 #include "adapters/files/whole_file.h"
 
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <string>
 #include <thread>
 
 #include "adapters/files/file.h"
+#include "adapters/files/shared_folder.h"
 #include "tests/support/scratch.h"
 
 namespace adapters {
@@ -20,6 +23,23 @@ TEST(WholeFileTest, AFileIsReadWhole) {
   }
   EXPECT_EQ(read_file(scratch.path("none")).value(), std::nullopt);
   EXPECT_FALSE(read_file(scratch.path()));
+}
+
+TEST(WholeFileTest, FoldersHaveTheirModeWhateverTheUmask) {
+  const tests::Scratch scratch;
+  for (const mode_t mask : {mode_t{0}, mode_t{022}, mode_t{077}}) {
+    const std::string name = scratch.path(std::to_string(mask));
+    const mode_t before = ::umask(mask);
+    EXPECT_EQ(make_directories(name + "/own/inner"), 0);
+    EXPECT_EQ(make_shared_directories(name + "/all/inner"), 0);
+    ::umask(before);
+    const auto mode = [&](const char* folder) {
+      return static_cast<unsigned>(std::filesystem::status(name + folder).permissions());
+    };
+    EXPECT_EQ(mode("/own"), 0700U);
+    EXPECT_EQ(mode("/own/inner"), 0700U);
+    EXPECT_EQ(mode("/all/inner"), 0755U);
+  }
 }
 
 // What a shell makes of `<(command)`.

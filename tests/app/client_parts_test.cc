@@ -2,6 +2,7 @@
 
 #include "app/admin_table.h"
 #include "app/append_input.h"
+#include "app/argument_secrets.h"
 #include "app/json_lines.h"
 #include "app/sse.h"
 #include "app/stream_client.h"
@@ -60,6 +61,63 @@ TEST(AppendInputTest, ALineThatIsNoJsonIsNamedAndNothingAfterItIsSent) {
   EXPECT_TRUE(input.error().error().context.starts_with("line 2 is not JSON"));
 }
 
+TEST(AppendInputTest, ALineIsWholeHoweverItsInputIsCut) {
+  const std::string text = "one\r\n\ntwo and more\nthe end";
+  for (std::size_t piece = 1; piece <= text.size(); ++piece) {
+    AppendInput input(false, 0);
+    Batches all;
+    for (std::size_t at = 0; at < text.size(); at += piece) {
+      for (auto& one : input.feed(std::string_view(text).substr(at, piece))) all.push_back(one);
+    }
+    for (auto& one : input.finish()) all.push_back(one);
+    EXPECT_EQ(all, (Batches{{"one\r\n", 1}, {"\n", 1}, {"two and more\n", 1}, {"the end", 1}}))
+        << "in pieces of " << piece;
+  }
+}
+
+TEST(StreamClientTest, OnlyWhatWasNotDoneMayBeTriedElsewhere) {
+  const auto says = [](unsigned status, const char* header = "", std::string body = {}) {
+    adapters::HttpAnswer answer;
+    answer.status = status;
+    if (*header != '\0') answer.fields.add("Stream-Outcome", header);
+    answer.body = std::move(body);
+    return is_undone(answer);
+  };
+  EXPECT_TRUE(says(503));
+  EXPECT_TRUE(says(429));
+  EXPECT_FALSE(says(503, "unknown"));
+  EXPECT_FALSE(says(503, "", R"({"error":"unknown","message":"no answer"})"));
+  EXPECT_FALSE(says(500));
+  EXPECT_FALSE(says(502));
+}
+
+TEST(ArgumentSecretsTest, PasswordsInUrlsAreFound) {
+  const auto found = [](std::string_view word) {
+    std::string text;
+    for (const TextRange one : passwords_in(word)) {
+      text += std::string(word.substr(one.at, one.size)) + ";";
+    }
+    return text;
+  };
+  EXPECT_EQ(found("postgres://u:a@b@h/d"), "a@b;");
+  EXPECT_EQ(found("--wal=postgres://u:a@h/d?password=b&x=1&sslpassword=c"), "a;b;c;");
+  EXPECT_EQ(found("postgres://u@h:5432/d"), "");
+  EXPECT_EQ(found("http://127.0.0.1:80/a:b@c"), "");
+  EXPECT_EQ(found("one:two@three"), "");
+}
+
+TEST(ArgumentSecretsTest, SecretsAreCrossedOutAndNothingElse) {
+  std::vector<std::string> words{
+      "clouduler",           "join",         "--token", "T1", "--token=T2", "--meta-url",
+      "postgres://u:pw@h/d", "--token-file", "f"};
+  std::vector<char*> given;
+  for (std::string& word : words) given.push_back(word.data());
+  cross_out_secrets(static_cast<int>(given.size()), given.data());
+  EXPECT_EQ(words,
+            (std::vector<std::string>{"clouduler", "join", "--token", "**", "--token=**",
+                                      "--meta-url", "postgres://u:**@h/d", "--token-file", "f"}));
+}
+
 TEST(StreamClientTest, NamesAreEscapedInTargets) {
   EXPECT_EQ(stream_target("/orders/eu"), "/v1/stream/orders/eu");
   EXPECT_EQ(stream_target("a b?c#\xc3\xa4"), "/v1/stream/a%20b%3Fc%23%C3%A4");
@@ -72,6 +130,10 @@ TEST(AdminTableTest, ObjectsAreLinesAndListsAreTables) {
   const auto nodes = nlohmann::ordered_json::parse(
       R"({"nodes":[{"id":1,"address":"http://a"},{"id":20,"address":null}]})");
   EXPECT_EQ(admin_table(nodes), "id  address\n1   http://a\n20  -\n");
+  const auto damage = nlohmann::ordered_json::parse(
+      R"({"damage":["object data/1: it is missing","stream a: lost"],"x":[]})");
+  EXPECT_EQ(admin_table(damage),
+            "x  -\ndamage\n  object data/1: it is missing\n  stream a: lost\n");
 }
 
 }  // namespace

@@ -70,5 +70,45 @@ TEST_F(NodeAdminTest, TopicsAreListedAPageAtATimeWhateverLiesBetweenThem) {
   EXPECT_EQ(found, "a-b 1 0, a 3 1, b 1 0, e 1 0, ");
 }
 
+TEST_F(NodeAdminTest, WhatWasGivenUpWithALogIsListedByEveryNodeAndAfterAStart) {
+  node(kFirst).options().engine.upload_interval = seconds(900);
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("/a"));
+  ASSERT_TRUE(client(kFirst).append("/a", "one"));
+  const core::Life dead = node(kFirst).life();
+  node(kFirst).crash();
+  node(kSecond).options().failover_tick = seconds(900);  // Nobody recovers anything.
+  start(kSecond);
+  drivers::Proposer& proposer = *node(kSecond).proposer();
+  const stream::Command fence = cluster::FenceSelf{.life = dead};
+  ASSERT_TRUE(world.run(kSecond, proposer.propose(fence)));
+  bool is_given_up = false;
+  for (int tries = 0; tries < 50 && !is_given_up; ++tries) {  // Heartbeats come in between.
+    const stream::Command give_up =
+        cluster::AbandonWal{.ended = dead, .seen = proposer.position().first, .at_ms = 1};
+    const auto outcome = world.run(kSecond, proposer.propose(give_up));
+    is_given_up = outcome && outcome->holds();
+  }
+  ASSERT_TRUE(is_given_up);
+  node(kSecond).crash();
+  for (const core::NodeId id : {kSecond, kThird}) {
+    start(id);
+    app::NodeAdmin asked = admin(id);
+    const drivers::ClusterFacts facts = world.run(id, asked.cluster());
+    ASSERT_EQ(facts.damage.size(), 1u);
+    EXPECT_NE(facts.damage.front().find("stream /a: what was acknowledged from record 0 on"),
+              std::string::npos)
+        << facts.damage.front();
+    EXPECT_NE(facts.damage.front().find("node 1 epoch 1"), std::string::npos);
+    const auto given_up = [&] {
+      for (const drivers::Sample& one : asked.samples()) {
+        if (one.name == "clouduler_given_up_streams") return one.value;
+      }
+      return 0.0;
+    };
+    EXPECT_TRUE(world.run_until([&] { return given_up() == 1; }, seconds(1)));
+  }
+}
+
 }  // namespace
 }  // namespace sim

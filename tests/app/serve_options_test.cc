@@ -226,6 +226,8 @@ TEST(ServeOptionsTest, NumbersMustBeNumbersWithinBounds) {
                                          {"max-answer-bytes", "1"},
                                          {"max-answer-bytes", "1GiB"},
                                          {"stream-prefix", "/a"},
+                                         {"admin-origin", "dash.example"},
+                                         {"admin-origin", "https://dash.example/page"},
                                          {"log-level", "loud"},
                                          {"shutdown-timeout-sec", "-1"}}) {
     const std::string line = refusal({{flag, value}});
@@ -238,6 +240,8 @@ TEST(ServeOptionsTest, StreamsMayBeBelowSeveralPaths) {
   EXPECT_EQ(parse({{"stream-prefix", "/,/v1/streams/"}})->stream_prefixes,
             (std::vector<std::string>{"/", "/v1/streams/"}));
   EXPECT_EQ(parse({})->max_answer_bytes, 0u);
+  EXPECT_EQ(parse({{"admin-origin", "https://dash.example:8443,*"}})->admin_origins,
+            (std::vector<std::string>{"https://dash.example:8443", "*"}));
 }
 
 TEST(ServeOptionsTest, ABodyMustStayOneAppendWhateverIsInIt) {

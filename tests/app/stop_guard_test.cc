@@ -78,6 +78,44 @@ TEST(StopGuardDeathTest, WithoutASignalThereIsNoEndToItsPatience) {
   EXPECT_EXIT(stop(), ExitedWithCode(kEndedByItself), "");
 }
 
+/// Asks for a stop by `first`, then sends `second`, and ends by itself unless the guard does it.
+[[noreturn]] void stop_by(int first, int second) {
+  std::signal(SIGHUP, SIG_DFL);  // Whatever these tests were started under.
+  {
+    std::promise<int> asked;
+    StopGuard guard;
+    guard.arm([&asked](int signal) { asked.set_value(signal); }, 1h);
+    ::kill(::getpid(), first);
+    if (asked.get_future().get() != first) std::_Exit(1);
+    ::kill(::getpid(), second);
+    // Signals are read one by one: once this one is gone, it was heard.
+    sigset_t pending;
+    do sigpending(&pending);
+    while (sigismember(&pending, second) == 1);
+  }
+  std::_Exit(kEndedByItself);
+}
+
+// A terminal that goes away is told by the kernel, by the shell, and by who ends the session.
+TEST(StopGuardDeathTest, ATerminalThatIsGoneAsksForAStopAndNeverCutsItShort) {
+  EXPECT_EXIT(stop_by(SIGHUP, SIGHUP), ExitedWithCode(kEndedByItself), "");
+  EXPECT_EXIT(stop_by(SIGHUP, SIGTERM), ExitedWithCode(kEndedByItself), "");
+  EXPECT_EXIT(stop_by(SIGTERM, SIGHUP), ExitedWithCode(kEndedByItself), "");
+}
+
+TEST(StopGuardDeathTest, WhoWasStartedUnderNohupDoesNotHearThatTheTerminalIsGone) {
+  const auto start = [] {
+    std::signal(SIGHUP, SIG_IGN);
+    {
+      StopGuard guard;  // Not armed: whatever it hears ends the process.
+      ::kill(::getpid(), SIGHUP);
+      ::raise(SIGHUP);
+    }
+    std::_Exit(kEndedByItself);
+  };
+  EXPECT_EXIT(start(), ExitedWithCode(kEndedByItself), "");
+}
+
 // A full pipe behind stderr blocks whoever logs, with the log's lock in hand.
 TEST(StopGuardDeathTest, AFullPipeForTheLogDoesNotHoldItUp) {
   const auto stop = [] {

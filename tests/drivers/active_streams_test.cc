@@ -71,14 +71,24 @@ TEST(ActiveStreamsTest, ACloseIsNeededUntilTheCommandLogKnowsTheEnd) {
 }
 
 TEST(ActiveStreamsTest, TheOldestBytesGoFirstAndTheirPlaceStays) {
-  ActiveStreams streams(250);
+  ActiveStreams streams(2'500);
   ActiveStream& one = streams.get(kId, row_at(0));
-  for (core::Offset base = 0; base < 3; ++base) streams.add(one, batch(base, base + 1, base));
+  for (core::Offset base = 0; base < 3; ++base) {
+    streams.add(one, batch(base, base + 1, base, 900));
+  }
   ASSERT_EQ(one.batches->size(), 3u);
   EXPECT_TRUE(one.batches->at(0).bytes.empty());
   EXPECT_FALSE(one.batches->at(1).bytes.empty());
-  EXPECT_EQ(streams.cached_bytes(), 200u);
+  EXPECT_EQ(streams.cached_bytes(), 1'800u);
   EXPECT_EQ(streams.first_needed(kLife), 0u);
+}
+
+TEST(ActiveStreamsTest, SmallBatchesTakeMoreThanTheirBytes) {
+  ActiveStreams streams(10'000);
+  ActiveStream& one = streams.get(kId, row_at(0));
+  for (core::Offset base = 0; base < 100; ++base) streams.add(one, batch(base, base + 1, base, 50));
+  EXPECT_LT(streams.cached_bytes(), 2'500u);
+  EXPECT_GT(streams.cached_bytes(), 0u);
 }
 
 TEST(ActiveStreamsTest, WhatIsUploadedIsKeptOnlyForThoseWhoFollow) {

@@ -65,6 +65,21 @@ TEST_F(BlockReaderTest, ASecondReaderFindsTheBlockInMemory) {
   EXPECT_EQ(reader.stats().block_misses, 1u);
 }
 
+TEST_F(BlockReaderTest, WhatNobodyReadsForAMinuteIsLetGo) {
+  using std::chrono::seconds;
+  reader.forget_unread(seconds(100));
+  ASSERT_TRUE(read(0, 3));
+  reader.forget_unread(seconds(130));
+  const std::uint64_t reads = store.counters().reads;
+  ASSERT_TRUE(read(0, 3));
+  reader.forget_unread(seconds(189));
+  EXPECT_GT(reader.cached_bytes(), 0u) << "it was read after 130 seconds";
+  EXPECT_EQ(store.counters().reads, reads);
+  reader.forget_unread(seconds(191));
+  EXPECT_EQ(reader.cached_bytes(), 0u);
+  EXPECT_TRUE(read(0, 3));
+}
+
 TEST_F(BlockReaderTest, AnObjectThatIsGoneIsNotFound) {
   store.erase(name_of(kDataObject));
   const auto slices = read(0, 3);

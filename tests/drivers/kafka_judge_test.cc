@@ -67,6 +67,21 @@ TEST_F(KafkaJudgeTest, WhereNothingIsLeftNobodyIsAsked) {
   EXPECT_TRUE(judge.withhold(of_nothing, empty));
 }
 
+// Topics go by their names where both are given.
+TEST_F(KafkaJudgeTest, AnIdBesideTheNameOfATopicGrantsNothing) {
+  KafkaJudge judge = judge_with({{Right::manage, "mine"}});
+  kafka::DeleteTopicsRequest request;
+  request.topics.push_back({.name = "yours", .id = {1, 2}});
+  std::vector<kafka::TopicOutcome> answer;
+  EXPECT_FALSE(judge.withhold(request, answer));
+  EXPECT_EQ(answer.at(0).error, kTopicDenied);
+  kafka::MetadataRequest look;
+  look.topics.emplace().push_back({.id = {1, 2}, .name = "yours"});
+  kafka::MetadataAnswer told;
+  EXPECT_TRUE(judge.withhold(look, told));
+  EXPECT_TRUE(look.topics->empty());
+}
+
 TEST_F(KafkaJudgeTest, ABatchThatIsDeniedIsAnsweredInItsPlace) {
   KafkaJudge judge = judge_with({{Right::append, "a"}});
   std::vector<ProducedBatch> batches(2);

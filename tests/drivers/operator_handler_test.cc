@@ -5,6 +5,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
+#include <string>
+#include <vector>
 
 #include "tests/support/lone_exchange.h"
 
@@ -30,37 +32,75 @@ class FixedHandler : public ports::HttpHandler {
 constexpr unsigned kAdmin = 201;
 constexpr unsigned kStreams = 202;
 
-/// The status that a page of `origin` gets from a listener at localhost:9090.
-unsigned ask(HttpMethod method, std::string target, std::string_view origin) {
+struct Asked {
+  HttpMethod method = HttpMethod::get;
+  std::string target{};
+  std::string_view origin{};
+  std::string_view host = "localhost:9090";
+};
+
+/// What a listener at localhost:9090 answers.
+ports::HttpResponse ask(const Asked& asked, std::vector<std::string> readers = {}) {
   boost::asio::io_context io;
   FixedHandler admin(kAdmin);
   FixedHandler streams(kStreams);
-  OperatorHandler handler(admin, streams, true);
+  OperatorHandler handler(admin, streams, {.is_loopback = true, .readers = std::move(readers)});
   tests::LoneExchange exchange;
-  exchange.request_.method = method;
-  exchange.request_.target = std::move(target);
-  exchange.request_.fields.add("Host", "localhost:9090");
+  exchange.request_.method = asked.method;
+  exchange.request_.target = asked.target;
+  exchange.request_.fields.add("Host", asked.host);
   exchange.request_.fields.add("Content-Type", "application/json");
-  if (!origin.empty()) exchange.request_.fields.add("Origin", origin);
+  if (!asked.origin.empty()) exchange.request_.fields.add("Origin", asked.origin);
   boost::asio::co_spawn(io, handler.handle(exchange), boost::asio::detached);
   io.run();
-  return exchange.answer.status;
+  return exchange.answer;
 }
 
 TEST(OperatorHandlerTest, ItsOwnPageGetsTheAdministrationAndTheStreams) {
   for (const char* origin : {"", "http://localhost:9090"}) {
-    EXPECT_EQ(ask(HttpMethod::get, "/admin/nodes", origin), kAdmin);
-    EXPECT_EQ(ask(HttpMethod::post, "/admin/nodes/1", origin), kAdmin);
-    EXPECT_EQ(ask(HttpMethod::get, "/v1/stream/a", origin), kStreams);
+    EXPECT_EQ(ask({HttpMethod::get, "/admin/nodes", origin}).status, kAdmin);
+    EXPECT_EQ(ask({HttpMethod::post, "/admin/nodes/1", origin}).status, kAdmin);
+    EXPECT_EQ(ask({HttpMethod::get, "/v1/stream/a", origin}).status, kStreams);
   }
 }
 
-TEST(OperatorHandlerTest, APageFromElsewhereReadsTheAdministrationAndChangesNothing) {  // Q20
-  for (const char* origin : {"http://localhost:8000", "null"}) {
-    EXPECT_EQ(ask(HttpMethod::get, "/admin/nodes", origin), kAdmin);
-    EXPECT_EQ(ask(HttpMethod::post, "/admin/nodes/1", origin), 403u);
-    EXPECT_EQ(ask(HttpMethod::get, "/v1/stream/a", origin), 403u);
+TEST(OperatorHandlerTest, APageFromElsewhereLearnsThatTheNodeLivesAndNothingElse) {  // Q20
+  for (const Asked& from : {Asked{.origin = "http://localhost:8000"}, Asked{.origin = "null"},
+                            Asked{.host = "evil.example:9090"}}) {
+    const auto status = [&](HttpMethod method, const char* target) {
+      return ask({method, target, from.origin, from.host}).status;
+    };
+    for (const char* path : {"/admin/nodes", "/admin/tokens", "/metrics", "/v1/stream/a"}) {
+      EXPECT_EQ(status(HttpMethod::get, path), 403u) << path;
+    }
+    EXPECT_EQ(status(HttpMethod::post, "/admin/nodes/1"), 403u);
+    EXPECT_EQ(status(HttpMethod::options, "/admin/nodes"), 403u);
+    EXPECT_EQ(status(HttpMethod::get, "/health"), kAdmin);
+    EXPECT_EQ(status(HttpMethod::get, "/ready"), kAdmin);
   }
+}
+
+TEST(OperatorHandlerTest, WhomTheOperatorNamesReadsTheAdministrationAndChangesNothing) {
+  const std::vector<std::string> readers{"https://dash.example"};
+  const Asked page{HttpMethod::get, "/admin/nodes", "https://dash.example"};
+  EXPECT_EQ(ask(page, readers).status, kAdmin);
+  EXPECT_EQ(ask(page, {"*"}).status, kAdmin);
+  EXPECT_EQ(ask({HttpMethod::get, "/metrics", "", "dash.example"}, readers).status, kAdmin);
+  const auto preflight = ask({HttpMethod::options, "/admin/nodes", page.origin}, readers);
+  EXPECT_EQ(preflight.status, 204u);
+  EXPECT_NE(preflight.headers.value_of("Access-Control-Allow-Headers"), "");
+  EXPECT_EQ(ask({HttpMethod::get, "/admin/nodes", "http://dash.example"}, readers).status, 403u);
+  EXPECT_EQ(ask({HttpMethod::post, "/admin/nodes/1", page.origin}, readers).status, 403u);
+  EXPECT_EQ(ask({HttpMethod::get, "/v1/stream/a", page.origin}, readers).status, 403u);
+}
+
+// It has the origin of the web page, and may be anybody's HTML.
+TEST(OperatorHandlerTest, WhatAStreamHoldsMayDoNothingInABrowser) {
+  const auto policy_at = [](const char* target) {
+    return std::string(ask({HttpMethod::get, target}).headers.value_of("Content-Security-Policy"));
+  };
+  EXPECT_EQ(policy_at("/v1/stream/a"), "sandbox");
+  EXPECT_EQ(policy_at("/admin/nodes"), "");
 }
 
 }  // namespace

@@ -250,6 +250,39 @@ TEST_F(ProposerTest, TwoNodesThatProposeAtOnceAgree) {
   EXPECT_EQ(*other.view(), *proposer_.view());
 }
 
+TEST_F(ProposerTest, CommandsOverManyStreamsLetOthersGoFirstBetweenThem) {
+  constexpr std::size_t kCommands = 200;
+  constexpr std::size_t kPieces = 10;
+  Proposer writer(world_.executor(kNode), memory_, timers_);
+  std::size_t views = 0;
+  writer.on_change([&views](const stream::ViewPtr&) { ++views; });
+  start(writer);
+  stream::Command joining = cluster::RegisterNode{.node = kNode, .address = "a", .token = 7};
+  ASSERT_TRUE(world_.run(kNode, writer.propose(tests::founding())));
+  ASSERT_TRUE(world_.run(kNode, writer.propose(std::move(joining))));
+  stream::TouchStreams touch{.life = {kNode, core::Epoch{1}}, .streams = {}, .at_ms = {}};
+  touch.streams.assign(1'000, core::StreamId{7});
+  touch.at_ms.assign(1'000, 1'700'000'000'000);
+
+  std::size_t done = 0;
+  views = 0;
+  for (std::size_t i = 0; i < kCommands; ++i) {
+    stream::Command command = touch;
+    ports::asio::co_spawn(world_.executor(kNode), writer.propose(std::move(command)),
+                          [&done](std::exception_ptr, core::Result<Outcome> outcome) {
+                            if (outcome) ++done;
+                          });
+  }
+  ASSERT_TRUE(world_.run_until([&] { return done == kCommands; }));
+  EXPECT_GE(views, kPieces);  // Whoever has the next turn sees what is done.
+
+  Proposer reader(world_.executor(kNode), memory_, timers_);
+  const std::uint64_t before = world_.steps();
+  ASSERT_TRUE(world_.run(kNode, reader.start()));
+  EXPECT_GE(world_.steps() - before, kPieces);
+  EXPECT_EQ(*reader.view(), *writer.view());
+}
+
 TEST_F(ProposerTest, SnapshotsReplaceTheFrontOfTheLog) {
   start(proposer_);
   const core::Life life = register_node();

@@ -25,15 +25,17 @@ class FixedHandler : public ports::HttpHandler {
 
 class FakeRelay : public ports::HttpRelay {
  public:
-  ports::Task<void> relay(ports::HttpExchange& exchange, std::string url) override {
+  ports::Task<void> relay(ports::HttpExchange& exchange, std::string url, bool is_live) override {
     relayed.push_back(std::move(url));
+    was_live = is_live;
     ports::HttpResponse response;
     response.status = 204;
     exchange.respond(std::move(response));
     co_return;
   }
-  void end() override {}
+  void end_live_reads() override {}
   std::vector<std::string> relayed;
+  bool was_live = false;
 };
 
 class RelayHandlerTest : public testing::Test {
@@ -54,6 +56,15 @@ TEST_F(RelayHandlerTest, ARedirectIsFetchedInsteadOfAnswered) {
   EXPECT_EQ(relay.relayed, std::vector<std::string>{"http://owner/v1/stream/a"});
   EXPECT_EQ(exchange.answer.status, 204u);
   EXPECT_EQ(exchange.answers, 1u);
+}
+
+TEST_F(RelayHandlerTest, WhatWaitsForNewsIsToldFromTheRest) {
+  exchange.request_.target = "/v1/stream/a?offset=-1&live=sse";
+  handle();
+  EXPECT_TRUE(relay.was_live);
+  exchange.request_.method = core::HttpMethod::post;
+  handle();
+  EXPECT_FALSE(relay.was_live);
 }
 
 TEST_F(RelayHandlerTest, WhatThisNodeAnswersIsAnswered) {

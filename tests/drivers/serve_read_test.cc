@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "tests/support/http_node.h"
 
 namespace drivers {
@@ -124,6 +126,56 @@ TEST(ServeReadTest, AnIdleEventStreamSaysThatItLives) {
   reader.hear_until("}\n\n\r\n");
   EXPECT_EQ(reader.hear_until("\n\n\r\n"), "3\r\n:\n\n\r\n");
   EXPECT_EQ(reader.hear_until("\n\n\r\n"), "3\r\n:\n\n\r\n");
+}
+
+TEST(ServeReadTest, WhoWaitsForNewsKeepsAStreamWithATtlInUse) {
+  HttpNode node;
+  const auto reads = [&] { return node.on_logic([&] { return node.service.reads; }); };
+  for (const std::string live : {"sse", "long-poll"}) {
+    SCOPED_TRACE(live);
+    const std::string path = "/v1/stream/" + live;
+    node.call("PUT", path, kText + "Stream-TTL: 3\r\n");
+    RawClient reader(node.port);
+    reader.say(HttpNode::request("GET", path + "?offset=now&live=" + live));
+    if (live == "sse") reader.hear_until("}\n\n\r\n");
+    while (reads() < 1) std::this_thread::yield();
+    const std::size_t before = reads();
+    // Nobody asks for anything. If it expired the reader would be told, and this would never end.
+    while (reads() < before + 2) std::this_thread::yield();
+    node.call("DELETE", path);
+    node.on_logic([&] { node.service.reads = 0; });
+  }
+}
+
+TEST(ServeReadTest, ATtlBeginsWhenTheLastReaderGoes) {
+  HttpNode node;
+  node.call("PUT", kPath, kText + "Stream-TTL: 1000\r\n");
+  for (const std::string live : {"sse", "long-poll"}) {
+    SCOPED_TRACE(live);
+    const auto reads = [&] { return node.on_logic([&] { return node.service.reads; }); };
+    std::size_t before = reads();
+    {
+      RawClient reader(node.port);
+      reader.say(HttpNode::request("GET", kPath + "?offset=now&live=" + live));
+      while (reads() == before) std::this_thread::yield();
+      before = reads();
+    }
+    while (reads() == before) std::this_thread::yield();
+  }
+}
+
+TEST(ServeReadTest, HeadIsToldWhatAReadWithTheSameHeadersIsTold) {
+  HttpNode node;
+  node.call("PUT", kPath, kText, std::string(5'000, 'a'));
+  for (const char* coding : {"", "Accept-Encoding: gzip\r\n", "Accept-Encoding: zstd\r\n"}) {
+    const std::string head = node.call("HEAD", kPath, coding);
+    const std::size_t at = head.find("ETag: ");
+    ASSERT_NE(at, std::string::npos);
+    const std::string etag = head.substr(at + 6, head.find("\r\n", at) - at - 6);
+    EXPECT_THAT(node.call("GET", kPath, coding), HasSubstr("ETag: " + etag + "\r\n"));
+    EXPECT_THAT(node.call("GET", kPath, coding + ("If-None-Match: " + etag + "\r\n")),
+                StartsWith("HTTP/1.1 304 "));
+  }
 }
 
 TEST(ServeReadTest, ABrowserThatReconnectsGoesOnWhereItWasAndStopsAtTheEnd) {

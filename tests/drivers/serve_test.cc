@@ -67,6 +67,31 @@ TEST(ServeTest, ALongBodyThatNobodyWantsIsNotWaitedFor) {
               StartsWith("HTTP/1.1 204 "));
 }
 
+TEST(ServeTest, WhileALargeBodyIsFramedOthersAreServed) {
+  boost::asio::io_context aside;
+  ServeOptions options;
+  options.aside = aside.get_executor();
+  HttpNode node(options);
+  node.call("PUT", kPath, kJson);
+  std::string messages = "[0";
+  for (int i = 0; i < 100'000; ++i) messages += ",1";
+  std::vector<std::unique_ptr<RawClient>> senders;
+  for (const std::string method : {"POST", "POST", "PUT"}) {  // More than there are threads.
+    const std::string path = method == "PUT" ? "/v1/stream/new" : kPath;
+    senders.push_back(std::make_unique<RawClient>(node.port));
+    ASSERT_TRUE(senders.back()->say(HttpNode::request(method, path, kJson, messages + "]")));
+  }
+  EXPECT_THAT(node.call("POST", kPath, kJson, "7"), StartsWith("HTTP/1.1 204 "));
+  EXPECT_THAT(node.call("GET", kPath), EndsWith("\r\n\r\n[7]"));
+  const auto work = boost::asio::make_work_guard(aside);
+  std::thread thread([&aside] { aside.run(); });
+  for (const auto& sender : senders)
+    EXPECT_THAT(sender->hear_response(), StartsWith("HTTP/1.1 20"));
+  aside.stop();
+  thread.join();
+  EXPECT_THAT(node.call("GET", "/v1/stream/new"), EndsWith("\r\n\r\n" + messages + "]"));
+}
+
 TEST(ServeTest, AnExpectedOffsetThatIsNotTheTailConflicts) {
   HttpNode node;
   node.call("PUT", kPath, kText, "x");

@@ -58,6 +58,10 @@ class WalWriterTest : public ::testing::Test {
     const auto proved = co_await writer.prove();
     heard.push_back(proved ? "proof" : "no proof");
   }
+  static ports::Task<bool> until_idle(WalWriter& writer) {
+    co_await writer.wait_until_idle();
+    co_return true;
+  }
   void append(core::Offset base) { world.spawn(kNode, append_one(*writer, base, events.heard)); }
 
   sim::SimWorld world{1};
@@ -69,12 +73,24 @@ class WalWriterTest : public ::testing::Test {
 
 using Lines = std::vector<std::string>;
 
-TEST_F(WalWriterTest, WhatComesWhileAFlushIsUnderWayGoesTogether) {
+TEST_F(WalWriterTest, WhatComesAtOnceGoesTogether) {
   open(1);
   append(0);
   append(1);
   append(2);
   world.run_for(seconds(1));
+  EXPECT_EQ(events.heard, (Lines{"durable 0 in 0", "durable 1 in 0", "durable 2 in 0", "flushed",
+                                 "answer 0", "answer 1", "answer 2"}));
+}
+
+TEST_F(WalWriterTest, WhatComesWhileAFlushIsUnderWayGoesTogether) {
+  open(1);
+  wals.faults().least_latency = wals.faults().most_latency = seconds(1);
+  append(0);
+  world.run_for(std::chrono::milliseconds(500));
+  append(1);
+  append(2);
+  world.run_for(seconds(9));
   EXPECT_EQ(events.heard, (Lines{"durable 0 in 0", "flushed", "answer 0", "durable 1 in 1",
                                  "durable 2 in 1", "flushed", "answer 1", "answer 2"}));
   EXPECT_EQ(writer->flush_times().count(), 2u);
@@ -89,8 +105,8 @@ TEST_F(WalWriterTest, AProofHasARecordOfItsOwn) {
   append(2);
   world.run_for(seconds(1));
   EXPECT_EQ(events.heard,
-            (Lines{"durable 0 in 0", "flushed", "answer 0", "durable 1 in 1", "flushed", "answer 1",
-                   "flushed", "proof", "durable 2 in 3", "flushed", "answer 2"}));
+            (Lines{"durable 0 in 0", "durable 1 in 0", "flushed", "answer 0", "answer 1", "flushed",
+                   "proof", "durable 2 in 2", "flushed", "answer 2"}));
 }
 
 TEST_F(WalWriterTest, WhatComesWhileTheLogSavesRequestsGoesTogether) {
@@ -160,6 +176,8 @@ TEST_F(WalWriterTest, ALogThatWasTakenOverIsLostForGood) {
   append(1);
   world.run_for(seconds(1));
   EXPECT_EQ(events.heard, (Lines{"failed 0", "lost", "error 0", "failed 1", "error 1"}));
+  append(2);
+  world.run(kNode, until_idle(*writer));  // Ends.
 }
 
 }  // namespace

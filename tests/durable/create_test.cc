@@ -146,5 +146,13 @@ TEST(CreateTest, TheLocationIsWhatTheClientCalled) {
   EXPECT_EQ(location_of("/p", fields), "https://public/p");
 }
 
+TEST(CreateTest, OfSeveralProxiesTheFirstKnowsWhatTheClientCalled) {
+  core::HttpFields fields;
+  fields.add("Host", "node");
+  fields.add("X-Forwarded-Proto", "HTTPS, http");
+  fields.add("X-Forwarded-Host", "public , inner");
+  EXPECT_EQ(location_of("/p", fields), "https://public/p");
+}
+
 }  // namespace
 }  // namespace durable

@@ -125,13 +125,13 @@ TEST(ReadTest, HeadTellsWhatWasConfigured) {
   facts.config.content_type = "text/plain";
   facts.config.ttl_s = 3600;
   facts.tail = 8;
-  const auto headers = answer_facts(facts).headers;
+  const auto headers = answer_facts({}, facts).headers;
   EXPECT_EQ(headers.value_of("Stream-TTL"), "3600");
   EXPECT_EQ(headers.value_of("Stream-Next-Offset"), "0000000000000008_1000000000000000");
   EXPECT_EQ(headers.value_of("Cache-Control"), "no-store");
   EXPECT_EQ(headers.value_of("Stream-Closed"), "");
   facts.deleted = true;
-  EXPECT_EQ(answer_facts(facts).status, 410u);
+  EXPECT_EQ(answer_facts({}, facts).status, 410u);
 }
 
 core::HttpFields fields_with(std::string_view name, std::string_view value) {
@@ -227,19 +227,55 @@ TEST(ReadTest, AnAnswerToSomebodyIsForNobodyElse) {
   }
 }
 
-TEST(ReadTest, HeadHasTheETagOfAWholeRead) {
+TEST(ReadTest, HeadHasTheETagThatAReadWithTheSameHeadersHas) {
   stream::ReadReply reply;
   reply.facts.id = core::StreamId{7};
   reply.facts.start = reply.start = 2;
   reply.facts.tail = reply.next = 9;
-  const auto etags = [&] {
-    return std::pair(
-        std::string(answer_facts(reply.facts).headers.value_of("ETag")),
-        std::string(answer_read({}, reply, {}, std::nullopt).headers.value_of("ETag")));
+  const auto etag_of = [](const core::HttpResponse& response) {
+    return std::string(response.headers.value_of("ETag"));
   };
-  EXPECT_EQ(etags(), std::pair(std::string("\"7:2:9\""), std::string("\"7:2:9\"")));
+  for (const char* type : {"text/plain", "image/png"}) {
+    reply.facts.config.content_type = type;
+    for (const char* accepted : {"", "gzip", "zstd", "gzip, zstd;q=0.5"}) {
+      ReadQuery query = parse_read("", fields_with("Accept-Encoding", accepted)).value();
+      const std::string told = etag_of(answer_facts(query, reply.facts));
+      EXPECT_EQ(told.starts_with("\"7:2:9"), true) << told;
+      for (const std::size_t size : {5UL, 5'000UL}) {
+        std::vector<core::Bytes> body{core::Bytes(std::string(size, 'x'))};
+        EXPECT_EQ(etag_of(answer_read(query, reply, std::move(body), std::nullopt)), told)
+            << type << ", " << accepted << ", " << size;
+      }
+      query.if_none_match = told;
+      EXPECT_EQ(answer_facts(query, reply.facts).status, 304u);
+    }
+  }
   reply.facts.closed = true;
-  EXPECT_EQ(etags(), std::pair(std::string("\"7:2:9:c\""), std::string("\"7:2:9:c\"")));
+  EXPECT_EQ(etag_of(answer_facts({}, reply.facts)), "\"7:2:9:c\"");
+  EXPECT_EQ(etag_of(answer_read({}, reply, {}, std::nullopt)), "\"7:2:9:c\"");
+}
+
+TEST(ReadTest, HeadOfARestHasTheETagOfThatRest) {
+  stream::StreamFacts facts;
+  facts.id = core::StreamId{7};
+  facts.tail = 9;
+  const auto etag_at = [&](const char* query) {
+    return std::string(answer_facts(parsed(query).value(), facts).headers.value_of("ETag"));
+  };
+  EXPECT_EQ(etag_at("offset=4_1"), "\"7:4:9\"");
+  EXPECT_EQ(etag_at("offset=now"), "");
+}
+
+// Else who was told that nothing follows would be told so again, when something does.
+TEST(ReadTest, APartIsNeverTakenForTheWholeThatItWas) {
+  ReadQuery query;
+  query.if_none_match =
+      answer_read({}, reply(0, 3, 3, false), {}, std::nullopt).headers.value_of("ETag");
+  EXPECT_EQ(answer_read(query, reply(0, 3, 3, false), {}, std::nullopt).status, 304u);
+  EXPECT_EQ(answer_read(query, reply(0, 3, 9, false), {}, std::nullopt).status, 200u);
+  query.if_none_match =
+      answer_read({}, reply(0, 3, 9, false), {}, std::nullopt).headers.value_of("ETag");
+  EXPECT_EQ(answer_read(query, reply(0, 3, 9, false), {}, std::nullopt).status, 304u);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ TEST(TargetTest, PathAndQueryAreCutApart) {
   EXPECT_EQ(split_target("/v1/stream/a?b=c?d").query, "b=c?d");
   EXPECT_EQ(split_target("http://host:1/x?y").path, "/x");
   EXPECT_EQ(split_target("http://host").path, "/");
+  EXPECT_EQ(split_target("https://host:1/x?y").path, "/x");
 }
 
 TEST(TargetTest, PercentSignsAreDecodedAndEncoded) {

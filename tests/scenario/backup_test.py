@@ -97,9 +97,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
                                  shell=True, capture_output=True, check=True).stdout
         for name, secret in SECRETS.items():
             assert secret not in log and secret.encode() not in objects, name
-            # What a container has in its environment is no secret on its machine: Docker keeps it, too.
-            is_there = subprocess.run(["grep", "-rqF", secret, str(node.dir / "data")]).returncode == 0
-            assert is_there == (name == "env"), name
+            assert subprocess.run(["grep", "-rqF", secret, str(node.dir / "data")]).returncode == 1, name
         shutil.rmtree(node.dir / "data")
         node.run("init", "--config", node.config)
         node.start().wait_ready()

@@ -102,7 +102,7 @@ class Driven:
         page, = [target for target in self.order("Target.getTargets")["targetInfos"] if target["type"] == "page"]
         self.session = {"sessionId": self.order("Target.attachToTarget", targetId=page["targetId"], flatten=True)["sessionId"]}
 
-    def order(self, method, **parameters):
+    def order(self, method, may_fail=False, **parameters):
         self.number += 1
         os.write(self.orders, json.dumps({"id": self.number, "method": method, "params": parameters} | self.session).encode() + b"\0")
         while True:
@@ -112,15 +112,16 @@ class Driven:
                 self.heard += piece
             one, self.heard = self.heard.split(b"\0", 1)
             if (answer := json.loads(one)).get("id") == self.number:
-                assert "result" in answer, answer
-                return answer["result"]
+                assert may_fail or "result" in answer, answer
+                return answer.get("result", {})
 
     def evaluate(self, script):
-        return self.order("Runtime.evaluate", expression=script, returnByValue=True)["result"].get("value")
+        """None also where a page goes while it is asked."""
+        return self.order("Runtime.evaluate", may_fail=True, expression=script, returnByValue=True).get("result", {}).get("value")
 
     def wait_for(self, address, shown):
-        wait_for(f"{address} to show {shown!r}", lambda: self.evaluate("[location.href, document.title || document.body.innerText]")
-                 == [address, shown])
+        look = "document.body && [location.href, document.title || document.body.innerText]"
+        wait_for(f"{address} to show {shown!r}", lambda: self.evaluate(look) == [address, shown])
 
     def end(self):
         self.process.kill()

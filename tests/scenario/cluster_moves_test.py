@@ -237,6 +237,21 @@ def test_a_log_that_is_lost_is_given_up_only_when_its_life_is_fenced_and_the_los
     assert cluster.place(first, name)["loss"], cluster.place(first, name)
 
 
+# Its start is refused, and nobody is left who could call it dead.
+def test_the_only_nodes_lost_log_is_given_up_after_its_silence(cluster, tmp_path):
+    node = cluster.add(1, upload_interval_sec=60)
+    assert create(node, "a") == 201
+    assert append(node, "a", "lost\n") == 204
+    node.kill9()
+    (tmp_path / "wal").rename(tmp_path / "gone")
+    words = [BINARY, "admin", "abandon-wal", "1", "1", "--meta-url", cluster.server.url(), "--i-accept-loss",
+             "--node-timeout-sec", "2"]
+    done = subprocess.run(words, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0 and "given up: 1 streams" in done.stdout, done.stdout + done.stderr
+    node.start()
+    assert text_of(node, "a") == ""
+
+
 # P13: a disk that hangs is not an outage of the cluster.
 def test_a_node_whose_log_hangs_hands_its_streams_over_by_its_own_end(cluster, tmp_path):
     faulty = FaultyDisk(tmp_path / "wal", tmp_path)

@@ -7,6 +7,12 @@ import requests
 from cluster import TYPE, append, append_patiently, cluster, create, text_of  # noqa: F401
 from cluster_test import wait_fenced, wait_placed
 from conftest import wait_for
+from connections_test import metric
+
+
+def streams(node, what):
+    """Connections to its stream listener: all of them, or those that are idle."""
+    return metric(node, f'clouduler_connections{what}listener="streams"')
 
 
 def call(method, url, **options):
@@ -98,6 +104,23 @@ def test_a_stop_ends_what_is_fetched_for_others(cluster):
     with pytest.raises(requests.RequestException):
         list(events.iter_content(None))
     assert "cut the connections" not in nodes[1].output()
+
+
+def test_a_stop_gives_what_is_fetched_for_others_its_time(cluster):
+    nodes = cluster.grow(2, routing="proxy", node_timeout_sec=120)
+    name = cluster.owned_by(nodes[0], 1)[0]
+    nodes[0].pause()
+    answers = []
+    writer = threading.Thread(target=lambda: answers.append(call("POST", nodes[1].stream(name), data="one", headers=TYPE)))
+    writer.start()
+    wait_for("the append to be on its way", lambda: streams(nodes[1], "{") > streams(nodes[1], "_idle{"))
+    nodes[1].process.terminate()
+    wait_for("the stop to begin", lambda: "stopping: signal" in nodes[1].output())
+    nodes[0].resume()
+    writer.join()
+    assert answers[0].status_code == 204, answers[0].text
+    assert nodes[1].wait_exit() == 0
+    assert text_of(nodes[0], name) == "one"
 
 
 def test_an_owner_that_is_gone_is_a_503_that_can_be_retried(cluster):

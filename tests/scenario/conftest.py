@@ -1,4 +1,5 @@
 """Whole processes: the built binary, real ports, real files. See Node below."""
+import collections
 import ctypes
 import os
 import pathlib
@@ -203,6 +204,17 @@ def pytest_runtest_makereport(item):
     report = (yield).get_result()
     for node in getattr(item, "nodes", []) if report.failed else []:
         report.sections.append((f"output of {node.dir.name}", node.output()[-8000:]))
+
+
+def pytest_sessionfinish(session):
+    """Tells ./dev which ones to try once more."""
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    if "SCENARIO_FAILED" not in os.environ or reporter is None:
+        return
+    failed = collections.Counter(  # One that fails and cannot clean up counts twice in pytest's last line.
+        report.nodeid for kind in ("failed", "error") for report in reporter.stats.get(kind, []))
+    with open(os.environ["SCENARIO_FAILED"], "a") as file:
+        file.writelines(f"{count} {BINARY} {session.config.rootpath / name}\n" for name, count in failed.items())
 
 
 @pytest.fixture

@@ -1,4 +1,5 @@
 """What operators, systemd and the storage have a say in when work goes from one node to another."""
+import json
 import os
 import pathlib
 
@@ -85,3 +86,14 @@ def test_an_operator_vouches_for_a_machine_that_is_off(cluster):  # Q26, Q27
     next_writes(cluster, "vouched")
     lost.power_on()
     assert cluster.check_one_writer("vouched") == 2
+
+
+def test_a_node_whose_address_has_changed_is_found_again(cluster):
+    node = cluster.followers()[0]
+    assert node.terminate() == 0
+    config = json.loads(node.config.read_text())
+    config["node"]["address"] = f"{node.host.address}:8499"
+    node.config.write_text(json.dumps(config))
+    node.start().wait_ready()
+    other = others(cluster, node)[0]
+    wait_for("the others to know", lambda: other.node(node.name)["address"] == config["node"]["address"], PATIENCE_SEC)

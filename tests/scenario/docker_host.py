@@ -18,7 +18,7 @@ from conftest import ROOT, _end_with_parent, stands_still, wait_for
 SCRIPT = str(ROOT / "tests/support/docker_host.sh")
 GROUPS = pathlib.Path("/sys/fs/cgroup")
 IMAGE = "clouduler/test:1"
-PATIENCE_SEC = 60
+PATIENCE_SEC = 120  # Beside other work on one slow disk dockerd takes a minute to start.
 _numbers = itertools.count(1)
 
 

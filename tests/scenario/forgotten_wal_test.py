@@ -99,10 +99,24 @@ def test_what_is_given_up_is_shown_first_marked_and_kept(new_node, tmp_path):
     assert list((tmp_path / "elsewhere").rglob("*.wal")), "the log itself is left alone"
 
 
-def test_a_log_that_is_there_and_was_given_up_stays_and_is_not_replayed(new_node, tmp_path):
+def test_a_log_that_can_be_read_is_not_given_up(new_node, tmp_path):
+    node = new_node(**urls("chain+file", tmp_path))
+    killed_with_records_in_its_log(node)
+    refused = abandon(tmp_path, "--i-accept-loss")
+    assert refused.returncode == 1 and "all of it can be read" in refused.stderr, refused.stderr
+    node.start()
+    assert text_of(node) == "one two three"
+
+
+def test_a_damaged_log_that_was_given_up_stays_and_is_not_replayed(new_node, tmp_path):
     node = new_node(**urls("file", tmp_path))
     killed_with_records_in_its_log(node)
-    assert abandon(tmp_path, "--i-accept-loss").returncode == 0
+    segment = next((tmp_path / "wal" / "1" / "1").glob("*.wal"))
+    content = segment.read_bytes()
+    assert content.count(b"two ") == 1
+    segment.write_bytes(content.replace(b"two ", b"tvo "))
+    given_up = abandon(tmp_path, "--i-accept-loss")
+    assert given_up.returncode == 0, given_up.stderr
     node.start()
     assert text_of(node) == ""
     node.terminate()

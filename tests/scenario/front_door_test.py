@@ -155,6 +155,24 @@ def test_a_browser_that_comes_again_gets_each_event_once_and_stops_at_the_end(ne
     assert ended.status_code == 204 and ended.headers["Stream-Closed"] == "true"
 
 
+@pytest.mark.parametrize("live", ["sse", "long-poll"])
+def test_a_stream_with_a_ttl_outlives_it_while_somebody_waits_for_news(new_node, live):
+    node = new_node(sse_max_duration_sec=600, long_poll_timeout_sec=600, sweep_interval_sec=0.1).start()
+    ttl = TEXT | {"Stream-TTL": "2"}
+
+    def is_there(name):
+        return requests.head(node.stream(name), timeout=30).status_code == 200  # Which is no use.
+    assert requests.put(node.stream("news"), headers=ttl, timeout=30).status_code == 201
+    with connect(node) as reader:
+        reader.sendall(f"GET /v1/stream/news?offset=now&live={live} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+        wait_for("the reader", lambda: metric(node, "clouduler_sse_readers") + metric(node, "clouduler_long_polls") == 1)
+        for name in ("first", "second"):  # Made now, and read by nobody.
+            assert requests.put(node.stream(name), headers=ttl, timeout=30).status_code == 201
+            wait_for("its end", lambda: not is_there(name))
+        assert is_there("news")
+    wait_for("the end of what nobody reads any more", lambda: not is_there("news"))
+
+
 @pytest.mark.quick
 def test_an_event_stream_is_never_silent_for_long(new_node):
     node = new_node(sse_max_duration_sec=600, sse_heartbeat_sec=0.1).start()

@@ -75,6 +75,8 @@ def test_a_groups_lag_is_seen_and_its_place_is_set_while_nobody_is_there(node):
     assert 'clouduler_kafka_group_lag{group="workers",topic="jobs",partition="0"} 2' in metrics
     assert "members" in run(node.kafka, "group", "reset", "workers", "--topic", "jobs", status=1)
     assert "NON_EMPTY_GROUP" in run(node.kafka, "group", "delete", "workers", status=1)
+    metrics = requests.get(f"{node.admin_url}/metrics", timeout=30).text
+    assert 'clouduler_kafka_errors_total{api="DeleteGroups",error="NON_EMPTY_GROUP"} 1' in metrics
     consumer.close()
     run(node.kafka, "group", "reset", "workers", "--topic", "jobs", "--to", "2")
     group = json.loads(run(node.kafka, "group", "describe", "workers", "--json"))
@@ -83,6 +85,27 @@ def test_a_groups_lag_is_seen_and_its_place_is_set_while_nobody_is_there(node):
     run(node.kafka, "group", "delete", "workers")
     assert run(node.kafka, "group", "ls") == ""
     assert "no such group" in run(node.kafka, "group", "describe", "workers", status=1)
+
+
+def test_who_consumes_and_who_produces_goes_on_once_the_node_is_there_again(node):
+    run(node.kafka, "topic", "create", "orders")
+    environment = {**os.environ, "CLOUDULER_KAFKA_ENDPOINT": node.kafka}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "env": environment}
+    consumer = subprocess.Popen([BINARY, "consume", "orders", "--offset", "earliest", "--count", "3"], **pipes)
+    producer = subprocess.Popen([BINARY, "produce", "orders"], **pipes)
+    try:
+        producer.stdin.write("one\n")
+        producer.stdin.flush()
+        assert consumer.stdout.readline() == "one\n"
+        node.kill9()
+        producer.stdin.write("two\nthree\n")
+        producer.stdin.close()
+        node.start()
+        assert producer.wait(60) == 0
+        assert consumer.stdout.read() == "two\nthree\n" and consumer.wait(60) == 0
+    finally:
+        consumer.kill()
+        producer.kill()
 
 
 def test_commands_find_the_leaders_of_a_cluster(cluster):

@@ -41,7 +41,9 @@ class Trial:
             self.process = subprocess.Popen(
                 [*self.command, "start", "--dir", str(self.dir), "--first-port", str(self.first_port)],
                 cwd=self.dir.parent, env=self.env, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                start_new_session=True)
+                start_new_session=True,
+                # What is started in the background ignores Ctrl-C, and so would all that it starts.
+                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
         wait_for("the trial to be ready", self.is_ready, 60)
 
     def is_ready(self):

@@ -33,7 +33,8 @@ def test_streams_are_served_over_tls(secure_node):
     url = secure_node.secure + "a"
     by = {"headers": TYPE, "verify": secure_node.ca}
     with requests.Session() as session:
-        assert session.put(url, **by).status_code == 201
+        made = session.put(url, **by)
+        assert made.status_code == 201 and made.headers["Location"] == url
         text = "0123456789" * 500_000
         assert session.post(url, data=text, **by).status_code == 204
         assert session.get(url, params={"offset": "-1"}, **by).text == text

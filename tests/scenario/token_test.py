@@ -123,6 +123,11 @@ def test_administration_asks_too_where_it_is_told_to(new_node, tmp_path):
     assert requests.get(f"{node.admin_url}/").status_code == 200  # The page, which asks for a token.
     node.restart()
     node.cli("token", "rm", "viewer", *at)
+    for words in (["create", "bootstrap", "--grant", "viewer"], ["rm", "bootstrap"]):  # It is the node's own, not the log's.
+        done = node.cli("token", *words, *at, check=False)
+        assert done.returncode == 1 and b"--bootstrap-token-file" in done.stderr
+    by_stdin = node.cli("admin", "nodes", "--admin-endpoint", node.admin_url, "--token-file", "-", input=first.read_bytes())
+    assert by_stdin.startswith(b"id")
 
 
 @pytest.mark.parametrize("mechanism", ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])

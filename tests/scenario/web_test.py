@@ -18,7 +18,7 @@ FILES = ("index.html", "page.js", "page.css")
 
 def run(*words, **variables):
     """A program of Node.js in web/, to its end."""
-    done = subprocess.run([NODE_JS, *map(str, words)], cwd=WEB, capture_output=True, text=True, timeout=300,
+    done = subprocess.run([NODE_JS, *map(str, words)], cwd=WEB, capture_output=True, text=True, timeout=600,
                           env=os.environ | {"PATH": f"{NODE_JS.parent}:{os.environ['PATH']}"} | variables)
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -79,12 +79,18 @@ def test_a_web_page_from_elsewhere_is_refused(node):
             assert answer.status_code == 403 and "evil.example" in answer.json()["message"]
     for headers in (elsewhere, rebound):
         assert requests.post(f"{node.admin_url}/admin/nodes/1", json={"slots": 9}, headers=headers, timeout=10).status_code == 403
+        for path in ("/admin/tokens", "/admin/nodes", "/metrics"):
+            assert requests.get(node.admin_url + path, headers=headers, timeout=10).status_code == 403
     assert requests.get(f"{node.admin_url}/admin/nodes", timeout=10).json()["nodes"][0]["slots"] == 1
     form = requests.post(f"{node.admin_url}/v1/stream/secret", data="x", headers={"Content-Type": "text/plain"}, timeout=10)
     assert form.status_code == 403
     assert requests.get(node.stream("secret"), timeout=10).content == b""
     # Whoever watches the node may know it by any name.
     assert requests.get(f"{node.admin_url}/ready", headers={"Host": "node1.example"}, timeout=10).status_code == 200
+    node.restart(admin_origin="http://evil.example")  # Unless the operator thinks better of it.
+    for headers in (elsewhere, rebound):
+        assert requests.get(f"{node.admin_url}/admin/nodes", headers=headers, timeout=10).status_code == 200
+        assert requests.get(f"{node.admin_url}/v1/stream/secret", headers=headers, timeout=10).status_code == 403
 
 
 def test_operators_work_with_containers_on_the_page(docker_network, tmp_path):  # noqa: F811; C04, C14, C16

@@ -1,4 +1,5 @@
 #include "container/reconcile/labels.h"
+#include "container/state/drives.h"
 #include "tests/sim/container_node_world.h"
 
 // Stories of container nodes on simulated machines.
@@ -233,6 +234,59 @@ TEST_F(ContainerNodeTest, WhereTheStorageCanShutANodeOutItDoesBeforeOthersWrite)
   storage_.failure.reset();
   EXPECT_TRUE(wait([&] { return where() != 0; }));
   EXPECT_TRUE(storage_.shut_out_of.contains({"shared", NodeId{before}}));
+}
+
+// Q30: it could not know whether the storage keeps the silent node out.
+TEST_F(ContainerNodeTest, ALeaderWithoutTheFenceCommandOfOthersHandsNoWriterOver) {
+  storage_.drives = {"shared"};
+  make_host(1, true);
+  start_all();
+  const std::uint32_t before = deploy_writer();
+  ASSERT_TRUE(wait([&] { return can_be_fenced(*view(), "shared"); }));
+  ASSERT_EQ(group_.leader(), NodeId{1});
+  host(before).cut_power();
+  world_.run_for(std::chrono::minutes(2));
+  EXPECT_EQ(where(), 0u);
+  const auto status = host(1).daemon()->status();
+  ASSERT_EQ(status.handovers.size(), 1u);
+  EXPECT_NE(status.handovers.begin()->second.why.find("no fence_command"), std::string::npos);
+  EXPECT_TRUE(storage_.shut_out_of.empty());
+}
+
+// Q13: it may have written to its volume before anybody heard that it runs.
+TEST_F(ContainerNodeTest, AnInstanceMayHaveDataWhereNobodySawItRun) {
+  start_all();
+  container::ServiceSpec writer;
+  writer.name = "writer";
+  writer.image = "good";
+  writer.mounts.emplace_back().source = "data";
+  writer.mounts.back().target = "/data";
+  container::StackSpec stack;
+  stack.services["writer"] = writer;
+  propose(container::DeployStack{.name = "shop", .spec = stack, .source = {}, .variables = {}});
+  const auto home = [&](std::uint32_t at) { return view(at)->instances.at(kWriter).node; };
+  ASSERT_TRUE(wait([&] { return home(1) != NodeId{}; }));
+  const auto before = static_cast<std::uint32_t>(raw(home(1)));
+  ASSERT_TRUE(view()->instances.at(kWriter).seen.container.empty());
+  host(before).cut_power();
+  world_.run_for(std::chrono::minutes(1));
+  EXPECT_EQ(where(), 0u);
+  EXPECT_EQ(home(other_than(before)), NodeId{}) << "it waits";
+  host(before).restore_power();
+  EXPECT_TRUE(wait([&] { return where() == before; }));
+}
+
+// Q42.
+TEST_F(ContainerNodeTest, OtherStorageBehindADrivesNameGetsNoWriter) {
+  host(3).files().mounted["shared"].id = "another";
+  start_all();
+  const std::uint32_t before = deploy_writer();
+  host(1).files().mounted.clear();
+  host(before).cut_power();
+  world_.run_for(std::chrono::minutes(2));
+  EXPECT_EQ(where(), 0u);
+  EXPECT_NE(host(1).daemon()->status().probes.at(NodeId{3}).problem.find("other storage"),
+            std::string::npos);
 }
 
 // Q10.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -25,7 +27,9 @@ class ContainerNodeWorld : public testing::Test {
     for (std::uint32_t i = 1; i <= 3; ++i) make_host(i);
   }
 
-  void make_host(std::uint32_t number) {
+  /// In place of the one that there is, before it starts. Without the command that has the storage
+  /// shut others out, if `is_blind`.
+  void make_host(std::uint32_t number, bool is_blind = false) {
     drivers::ContainerNodeOptions node;
     node.node = core::NodeId{number};
     node.cluster = kIdentity;
@@ -41,11 +45,12 @@ class ContainerNodeWorld : public testing::Test {
     }
     ContainerWorld shared{world_, net_, group_};
     shared.backups = &remote_;
-    shared.storage = &storage_;
-    hosts_.push_back(std::make_unique<ContainerHost>(shared, std::move(node), true));
-    hosts_.back()->files().mounted["shared"] = {
+    if (!is_blind) shared.storage = &storage_;
+    hosts_.resize(std::max<std::size_t>(hosts_.size(), number));
+    hosts_[number - 1] = std::make_unique<ContainerHost>(shared, std::move(node), true);
+    host(number).files().mounted["shared"] = {
         .path = "/replicated", .is_replicated = true, .id = "s"};
-    hosts_.back()->machine().registry = {"good"};
+    host(number).machine().registry = {"good"};
   }
 
   ContainerHost& host(std::uint32_t number) { return *hosts_.at(number - 1); }

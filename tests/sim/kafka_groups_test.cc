@@ -52,6 +52,47 @@ TEST_F(KafkaTest, WhoWaitsForItsShareHearsThatSomebodyElseJoins) {
   EXPECT_TRUE(world.run_until([&] { return third.has_value(); }));
 }
 
+// Else two processes of one static member would take its place from each other for ever.
+TEST_F(KafkaTest, AStaticMembersOldProcessIsToldToStopWhateverItWaitsFor) {
+  find();
+  const auto join_as = [this](const std::string& member) {
+    kafka::JoinGroupRequest request = to_join(member);
+    request.instance = "one";
+    return groups->join(std::move(request), 9, {"client"});
+  };
+  const auto first = world.run(kNode, join_as(""));
+  ASSERT_EQ(first.error, ErrorCode::none);
+  ASSERT_EQ(sync(first.member, first.generation).assignment, "all of it");
+  const auto second = world.run(kNode, join_as(""));
+  EXPECT_EQ(second.generation, first.generation) << "nobody else has to hear of it";
+  EXPECT_TRUE(second.skips_assignment);
+
+  restart();  // Whoever coordinates next knows as much.
+  EXPECT_EQ(world.run(kNode, groups->heartbeat({"g", first.generation, first.member, "one"})),
+            ErrorCode::fenced_instance_id);
+  EXPECT_EQ(world.run(kNode, groups->heartbeat({"g", first.generation, second.member, "one"})),
+            ErrorCode::none);
+  EXPECT_EQ(world.run(kNode, join_as(first.member)).error, ErrorCode::fenced_instance_id);
+
+  std::optional<kafka::JoinGroupAnswer> other;
+  begin(groups->join(to_join(""), 3, {"client"}), other);
+  world.run_for(seconds(1));
+  const auto both = world.run(kNode, join_as(second.member));
+  ASSERT_TRUE(world.run_until([&] { return other.has_value(); }));
+  ASSERT_EQ(both.leader, second.member);
+  ASSERT_EQ(sync(second.member, both.generation).error, ErrorCode::none);
+  std::optional<kafka::JoinGroupAnswer> old;  // It waits for the other one to come again...
+  begin(join_as(second.member), old);
+  world.run_for(seconds(1));
+  ASSERT_FALSE(old);
+  std::optional<kafka::JoinGroupAnswer> next;  // ...and its successor is there first.
+  begin(join_as(""), next);
+  ASSERT_TRUE(world.run_until([&] { return old.has_value(); }, seconds(1)));
+  EXPECT_EQ(old->error, ErrorCode::fenced_instance_id);
+  groups->end();
+  EXPECT_TRUE(world.run_until([&] { return next.has_value(); }));
+}
+
 TEST_F(KafkaTest, ATopicThatIsMadeAgainIsReadFromItsBeginning) {
   find();
   for (int i = 0; i < 2; ++i) {

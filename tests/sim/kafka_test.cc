@@ -1,4 +1,8 @@
+#include "drivers/committed_streams.h"
+#include "drivers/topic_appends.h"
+#include "stream/record/unpack_batch.h"
 #include "tests/sim/kafka_world.h"
+#include "tests/stream/record/packed_batch.h"
 
 namespace sim {
 namespace {
@@ -122,6 +126,25 @@ TEST_F(KafkaTest, WhatMakesNoWholeBatchIsRefusedWithItsReason) {
   EXPECT_EQ(fetch("t", 0).high_watermark, 0);
 }
 
+// Nobody looks into them until they are read, and then it is too late to say no.
+TEST_F(KafkaTest, WhatCannotBeUnpackedIsRefused) {
+  ASSERT_EQ(create("t"), ErrorCode::none);
+  const std::string plain = batch(3);
+  const std::string records = plain.substr(stream::kBatchHeaderSize);
+  EXPECT_EQ(produce("t", stream::gzipped(plain)).error, ErrorCode::none);
+  EXPECT_EQ(produce("t", stream::with_records(plain, 1, "nonsense")).error,
+            ErrorCode::invalid_record);
+  const std::string torn = stream::gzip(records.substr(0, records.size() - 3));
+  EXPECT_EQ(produce("t", stream::with_records(plain, 1, torn)).error, ErrorCode::invalid_record);
+  const std::string more = stream::gzip(records + records);
+  EXPECT_EQ(produce("t", stream::with_records(plain, 1, more)).error, ErrorCode::invalid_record);
+  EXPECT_EQ(produce("t", stream::with_records(plain, 7, records)).error,
+            ErrorCode::unsupported_compression_type);
+  const std::string bomb = stream::gzip(std::string(stream::kMostUnpacked, '\0'));
+  EXPECT_EQ(produce("t", stream::with_records(plain, 1, bomb)).error, ErrorCode::message_too_large);
+  EXPECT_EQ(fetch("t", 0).high_watermark, 3);
+}
+
 TEST_F(KafkaTest, AStreamOfJsonTakesOneMessageInEachRecord) {
   stream::CreateRequest creation;
   creation.name = "events";
@@ -205,6 +228,48 @@ TEST_F(KafkaTest, ATopicsBatchesHaveTheirSizeTheirKeysAndTheirTimeAsItSays) {
   const auto header = stream::inspect_batch(fetched.records.at(0).view());
   ASSERT_TRUE(header) << header.error().context;
   EXPECT_GE(header->max_timestamp, now);
+}
+
+// Its consumers rely on its settings, whoever appends.
+TEST_F(KafkaTest, AppendsOverHttpKeepToTheRulesOfTheTopic) {
+  drivers::CommittedStreams http(*node.engine());
+  const auto append = [&](const std::string& topic, std::size_t records) {
+    const std::vector<std::string_view> values(records, "value");
+    stream::AppendRequest request;
+    request.name = topic + "/0";
+    request.content_type = "application/octet-stream";
+    request.at_ms = timers.wall_now();
+    request.batch = stream::frame_batch(values, 5);  // Of long ago.
+    return world.run(kNode, http.append(std::move(request))).value().status;
+  };
+  const auto refused_with = [&](const std::string& topic, std::size_t bytes) {
+    const auto rules = drivers::topic_rules_for(view(), topic + "/0");
+    const auto refusal = drivers::topic_refusal(rules, bytes);
+    return refusal ? refusal->status : 0;
+  };
+  ASSERT_EQ(create_with("small", {{"max.message.bytes", "100"}}).error, ErrorCode::none);
+  EXPECT_EQ(append("small", 1), stream::AppendStatus::appended);
+  EXPECT_EQ(append("small", 9), stream::AppendStatus::invalid_body);
+  EXPECT_EQ(refused_with("small", 101), 413u);
+  EXPECT_EQ(refused_with("small", 100), 0u);
+
+  ASSERT_EQ(create_with("keyed", {{"cleanup.policy", "compact"}}).error, ErrorCode::none);
+  EXPECT_EQ(append("keyed", 1), stream::AppendStatus::invalid_body);
+  EXPECT_EQ(refused_with("keyed", 1), 400u);
+
+  ASSERT_EQ(create_with("timed", {{"message.timestamp.type", "LogAppendTime"}}).error,
+            ErrorCode::none);
+  const core::WallMs now = timers.wall_now();
+  EXPECT_EQ(append("timed", 1), stream::AppendStatus::appended);
+  const auto header = stream::inspect_batch(fetch("timed", 0).records.at(0).view());
+  ASSERT_TRUE(header) << header.error().context;
+  EXPECT_GE(header->max_timestamp, now);
+
+  stream::CreateRequest more;  // Would be the next partition.
+  more.name = "keyed/1";
+  more.config.content_type = "application/octet-stream";
+  more.content = stream::frame_batch(std::vector<std::string_view>{"x"}, 5);
+  EXPECT_EQ(world.run(kNode, http.create(more))->status, stream::CreateStatus::invalid_body);
 }
 
 TEST_F(KafkaTest, IdsOfProducersAreNeverGivenTwice) {

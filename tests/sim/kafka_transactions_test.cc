@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "tests/sim/transactions_world.h"
 
 // Transactions on a simulated node, one thing at a time.
@@ -61,12 +63,12 @@ class TransactionsTest : public StreamNodeWorld {
                     const std::string& value) {
     return produce("t", transactional_batch(who, first, value));
   }
-  std::vector<std::string> read(bool is_committed = true) {
+  std::vector<std::string> read(bool is_committed = true, const std::string& topic = "t") {
     std::vector<std::string> values;
     for (std::int64_t position = 0;;) {
       const std::int64_t before = position;
       const auto answer =
-          world.run(kNode, front->service.fetch(fetch_of("t", position, is_committed)));
+          world.run(kNode, front->service.fetch(fetch_of(topic, position, is_committed)));
       const auto& partition = answer.topics.at(0).partitions.at(0);
       EXPECT_EQ(partition.error, ErrorCode::none);
       for (std::string& one : committed_in(partition, position)) values.push_back(std::move(one));
@@ -74,17 +76,21 @@ class TransactionsTest : public StreamNodeWorld {
     }
   }
   /// As HTTP shows it.
-  std::string text() {
+  std::string text(const std::string& name = "t/0") {
     stream::ReadRequest request;
-    request.name = "t/0";
+    request.name = name;
     request.max_bytes = 1 << 20;
-    const auto reply = world.run(kNode, front->committed.read(std::move(request)));
-    EXPECT_TRUE(reply && reply->up_to_date());
     std::string all;
-    for (const stream::BatchSlice& slice : reply->slices) {
-      EXPECT_TRUE(stream::append_values(slice, stream::Join::raw, all));
+    for (;;) {
+      const auto reply = world.run(kNode, front->committed.read(request));
+      EXPECT_TRUE(reply);
+      for (const stream::BatchSlice& slice : reply->slices) {
+        EXPECT_TRUE(stream::append_values(slice, stream::Join::raw, all));
+      }
+      if (reply->up_to_date() || reply->next == reply->start) return all;
+      request.from = stream::ReadStart::offset;
+      request.offset = reply->next;
     }
-    return all;
   }
   kafka::TransactionOffsetsRequest positions(const TransactionalProducer& who,
                                              std::int64_t offset) {
@@ -129,6 +135,25 @@ TEST_F(TransactionsTest, RecordsCountOnceTheirTransactionIsCommitted) {
   EXPECT_EQ(text(), "ax");
   EXPECT_EQ(end(who, true), ErrorCode::none) << "asked again, since the answer was lost";
   EXPECT_EQ(end(who, false), ErrorCode::invalid_txn_state);
+}
+
+// Or who began there would never see them.
+TEST_F(TransactionsTest, WhoBeginsAtTheTailBeginsBeforeWhatIsOpen) {
+  const TransactionalProducer who = begin();
+  ASSERT_EQ(join(who, "t"), ErrorCode::none);
+  ASSERT_EQ(produce(who, 0, "a"), ErrorCode::none);
+  EXPECT_EQ(world.run(kNode, front->committed.facts("t/0"))->tail, 0u);
+  stream::ReadRequest now;
+  now.name = "t/0";
+  now.from = stream::ReadStart::now;
+  now.max_bytes = 1 << 20;
+  const auto reply = world.run(kNode, front->committed.read(now));
+  EXPECT_EQ(reply->next, 0u);
+  EXPECT_TRUE(reply->slices.empty() && reply->up_to_date());
+  ASSERT_EQ(end(who, true), ErrorCode::none);
+  ASSERT_TRUE(is_over());
+  EXPECT_EQ(world.run(kNode, front->committed.facts("t/0"))->tail, 2u);
+  EXPECT_EQ(world.run(kNode, front->committed.read(now))->next, 2u);
 }
 
 TEST_F(TransactionsTest, WhatIsOpenStaysOpenThroughCrashesAndUploads) {
@@ -243,6 +268,37 @@ TEST_F(TransactionsTest, WhoWaitsForATopicHearsOfWhatIsDecided) {
   ASSERT_EQ(end(who, true), ErrorCode::none);
   ASSERT_TRUE(is_over());
   EXPECT_EQ(tail->tail, 2u);
+}
+
+/// Whatever its producer does afterwards, in the parent or in the fork.
+TEST_F(TransactionsTest, WhatAForkInheritsOfAnOpenTransactionNeverCounts) {
+  for (const bool commits : {true, false}) {
+    const std::string name = commits ? "after" : "before";
+    const TransactionalProducer who = begin();
+    ASSERT_EQ(join(who, "t"), ErrorCode::none);
+    ASSERT_EQ(produce(who, 0, "half"), ErrorCode::none);
+    stream::CreateRequest fork;
+    fork.name = name;
+    fork.at_ms = timers.wall_now();
+    fork.fork = stream::ForkRequest{.source = "t/0", .offset = std::nullopt};
+    ASSERT_TRUE(world.run(kClient, node.create(fork)));
+    ASSERT_EQ(end(who, commits), ErrorCode::none);
+    ASSERT_TRUE(is_over());
+
+    ASSERT_EQ(join(who, name), ErrorCode::none);
+    ASSERT_EQ(produce(name, transactional_batch(who, 0, "whole")), ErrorCode::none);
+    ASSERT_EQ(end(who, true), ErrorCode::none);
+    ASSERT_TRUE(is_over());
+    for (int round = 0; round < 2; ++round) {
+      const std::vector<std::string> told = read(true, name);
+      ASSERT_FALSE(told.empty());
+      EXPECT_EQ(told.back(), "whole");
+      EXPECT_EQ(std::count(told.begin(), told.end(), "half"), commits ? 0 : 1) << "of before";
+      EXPECT_EQ(text(name), commits ? "whole" : "halfwhole");
+      world.run_for(seconds(2));  // From data objects, where the parent's marker is beside it.
+      restart();
+    }
+  }
 }
 
 }  // namespace

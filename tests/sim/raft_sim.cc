@@ -169,14 +169,13 @@ void RaftSim::send(int from, int to, std::function<void(RaftMember&)> arrive) {
   const auto deliver = [this, from, to, arrive = std::move(arrive)] {
     if (runs(to) && !node(to).is_dead && !links_[{from, to}].is_cut) arrive(*node(to).member);
   };
-  for (int copies = random_.chance(doubled_percent) ? 2 : 1; copies > 0; --copies) {
-    if (link.is_held) {
-      link.held.push_back(deliver);
-      continue;
-    }
-    link.last_due = std::max(link.last_due, now_ms_ + random_.below(5));
-    at(link.last_due, deliver);
+  if (random_.chance(doubled_percent)) at(now_ms_ + random_.below(doubled_after_ms + 5), deliver);
+  if (link.is_held) {
+    link.held.push_back(deliver);
+    return;
   }
+  link.last_due = std::max(link.last_due, now_ms_ + random_.below(5));
+  at(link.last_due, deliver);
 }
 
 void RaftSim::let_go(int from, int to) {

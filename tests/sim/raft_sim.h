@@ -51,6 +51,7 @@ class RaftSim {
   void isolate(int member, bool is_isolated);
   std::uint64_t lost_percent = 0;
   std::uint64_t doubled_percent = 0;
+  std::uint64_t doubled_after_ms = 0;  // At most; what leaves later overtakes such a copy.
 
   ports::Standing standing(int member) const { return node(member).member->standing(); }
   /// Who leads in the newest term of all that run; 0: nobody.

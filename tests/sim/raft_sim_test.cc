@@ -1,10 +1,11 @@
+#include "tests/sim/raft_sim.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <string>
-
-#include "tests/sim/raft_sim.h"
 
 namespace adapters {
 namespace {
@@ -12,26 +13,32 @@ namespace {
 using Change = RaftMember::Change;
 using tests::RaftSim;
 
-constexpr int kMembers = 5;
+constexpr int kMembers = 6;
 
 int any(RaftSim& sim) {
   return 1 + static_cast<int>(sim.random().below(kMembers));
 }
 
-void change_members(RaftSim& sim) {
+/// `gone` are those that were told to leave. A number is never used twice (rule Q31).
+void change_members(RaftSim& sim, std::set<int>& gone) {
   const int leader = sim.leader();
   if (leader == 0) return;
-  constexpr Change kAll[] = {Change::add, Change::add, Change::give_vote, Change::take_vote,
-                             Change::remove};
+  constexpr Change kAll[] = {Change::add,       Change::add,       Change::give_vote,
+                             Change::give_vote, Change::take_vote, Change::remove};
   const int about = any(sim);
-  // A number is never used twice (rule Q31): who was removed stays away.
   const Change what = kAll[sim.random().below(std::size(kAll))];
-  if (what != Change::remove) sim.change(leader, what, about);
+  const auto members = sim.standing(leader).members;
+  const bool is_member = std::any_of(members.begin(), members.end(), [&](const auto& member) {
+    return core::raw(member.node) == static_cast<std::uint32_t>(about);
+  });
+  if (what == Change::remove && is_member) gone.insert(about);
+  if (what == Change::add && gone.contains(about)) return;
+  sim.change(leader, what, about);
 }
 
-void mishap(RaftSim& sim) {
+void mishap(RaftSim& sim, std::set<int>& gone) {
   const int member = any(sim);
-  switch (sim.random().below(9)) {
+  switch (sim.random().below(10)) {
     case 0:
     case 1:
       if (sim.runs(member)) return sim.crash(member);
@@ -42,7 +49,11 @@ void mishap(RaftSim& sim) {
     case 5: return sim.let_go(member, any(sim));
     case 6: return sim.set_disk_ms(member, sim.random().chance(50) ? 2 : 400);
     case 7: sim.disk(member).fails = sim.random().chance(20); return;
-    default: return change_members(sim);
+    case 8: return change_members(sim, gone);
+    default:  // While what it says is on some disks only.
+      change_members(sim, gone);
+      sim.run_for(sim.random().below(8));
+      if (sim.runs(member)) sim.crash(member);
   }
 }
 
@@ -71,11 +82,13 @@ bool has_converged(RaftSim& sim) {
 
 void check_seed(std::uint64_t seed) {
   SCOPED_TRACE("to repeat: SIM_SEEDS=1 SIM_FIRST=" + std::to_string(seed));
-  RaftSim sim(seed, 3, kMembers);
+  RaftSim sim(seed, 1 + static_cast<int>(seed % 4), kMembers);
+  std::set<int> gone;
   sim.lost_percent = sim.random().below(10);
   sim.doubled_percent = sim.random().below(10);
+  sim.doubled_after_ms = sim.random().chance(50) ? 0 : 3'000;
   for (int round = 0; round < 80 && sim.breach().empty(); ++round) {
-    mishap(sim);
+    mishap(sim, gone);
     for (std::uint64_t i = sim.random().below(6); i > 0; --i) {
       // Whoever believes to lead, an old leader too.
       for (int member = 1; member <= kMembers; ++member) {
@@ -228,6 +241,71 @@ TEST(RaftSimTest, AnOldCopyOfADirectoryTakesNoPart) {
     sim.start(other);
     ASSERT_TRUE(sim.run_until([&] { return !sim.runs(other); })) << leader_changes;
     EXPECT_NE(sim.deaths().at(0).find("is an old copy"), std::string::npos) << sim.deaths().at(0);
+  }
+}
+
+/// Two voters, of which one leads and all is agreed on.
+void settle_two(RaftSim& sim) {
+  ASSERT_TRUE(
+      sim.run_until([&] { return sim.leader() != 0 && sim.standing(sim.leader()).is_settled; }));
+  sim.run_for(200);
+}
+
+// The other one has the change on its disk, and the leader, which crashed, does not: the log of the
+// one that may lead is shorter, and the other one may not.
+TEST(RaftSimTest, TwoGoOnAfterACrashBeforeAVoteWasTaken) {
+  RaftSim sim(1, 2, 2);
+  settle_two(sim);
+  const int leader = sim.leader();
+  sim.set_disk_ms(leader, 1'000'000'000);
+  sim.change(leader, Change::take_vote, 3 - leader);
+  sim.run_for(100);
+  sim.crash(leader, 0);
+  sim.set_disk_ms(leader, 1);
+  sim.start(leader);
+  EXPECT_TRUE(sim.run_until([&] {
+    return sim.leader() != 0 && sim.standing(sim.leader()).is_settled;
+  })) << sim.describe();
+}
+
+// The leader has the change on its disk, and the other one, whose vote it needs by now, has never
+// heard of it.
+TEST(RaftSimTest, TwoGoOnAfterACrashBeforeAVoteWasGiven) {
+  RaftSim sim(1, 1, 2);
+  settle_two(sim);
+  sim.change(1, Change::add, 2);
+  sim.propose(1);
+  ASSERT_TRUE(sim.run_until([&] { return sim.committed(2) == 2; }));
+  sim.run_for(200);
+  sim.cut(1, 2, true);
+  sim.change(1, Change::give_vote, 2);
+  sim.run_for(20);
+  ASSERT_TRUE(sim.standing(1).members.at(1).is_voter);
+  sim.crash(1, 9);
+  sim.start(1);
+  sim.cut(1, 2, false);
+  EXPECT_TRUE(sim.run_until([&] {
+    return sim.leader() != 0 && sim.standing(sim.leader()).is_settled;
+  })) << sim.describe();
+}
+
+// By then a snapshot has taken the place of what the copy brings: it must not be taken for new.
+TEST(RaftSimTest, AMessageThatComesAgainMuchLaterChangesNothing) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    RaftSim sim(seed, 1, 2);
+    settle_two(sim);
+    for (int i = 0; i < 10; ++i) sim.propose(1);
+    sim.doubled_percent = 100;
+    sim.doubled_after_ms = 10'000;
+    sim.change(1, Change::add, 2);
+    for (int round = 0; round < 60; ++round) {
+      sim.propose(1);
+      sim.run_for(100);
+    }
+    sim.run_for(10'000);
+    EXPECT_EQ(sim.committed(2), 140u) << sim.describe();
+    EXPECT_EQ(sim.breach(), "");
+    EXPECT_TRUE(sim.deaths().empty()) << sim.deaths().front();
   }
 }
 

@@ -126,6 +126,85 @@ TEST_F(StreamClusterTest, ADamagedLogHoldsUpItsOwnNodesStreamsAlone) {
   EXPECT_EQ(client(kThird).text("/second"), "kept");
 }
 
+// P02: the node lets go of nothing while the command log counts on a log of its earlier life. What
+// was to move was nobody's to answer for, until an operator came.
+TEST_F(StreamClusterTest, WhatCannotMoveForADamagedLogStaysInUse) {
+  node(kFirst).options().engine.upload_interval = seconds(900);
+  start(kFirst);
+  for (const char* name : {"/whole", "/torn"}) {
+    ASSERT_TRUE(client(kFirst).create(name));
+    ASSERT_TRUE(client(kFirst).append(name, name + std::string("one")));
+  }
+  node(kFirst).crash();
+  for (const std::string& object : wal_objects(kFirst)) {
+    const std::size_t value = store.find(object)->view().find("/tornone");
+    if (value != std::string_view::npos) store.flip(object, value);
+  }
+  start(kFirst);
+  ASSERT_FALSE(client(kFirst).read("/torn"));
+  start(kSecond);
+  std::size_t releases = 0;
+  log.on_entry = [&](const ports::LogEntry& entry) {
+    const auto command =
+        cmdlog::decode_entry<stream::Command>(stream::Machine::kService, entry.payload);
+    releases += command && std::holds_alternative<stream::ReleaseStreams>(*command) ? 1 : 0;
+  };
+  for (const char* name : {"/whole", "/torn"}) {
+    const auto asked = world.run(kClient, node(kFirst).transfer(name, kSecond));
+    ASSERT_TRUE(asked && *asked);
+  }
+  EXPECT_TRUE(world.run_until([&] { return view(kFirst).transfers.size() == 0; }, seconds(20)));
+  world.run_for(seconds(5));
+  EXPECT_EQ(releases, 0u) << "what is refused each time only fills the log";
+  EXPECT_TRUE(said("this node lets go of none"));
+  EXPECT_TRUE(client(kFirst).append("/whole", "two"));
+  EXPECT_EQ(client(kFirst).text("/whole"), "/wholeone two");
+}
+
+// The holder of the lease alone takes over: if it does not reach the dead node's logs, say because
+// they are in a place that is not mounted there, nobody would ever have its streams.
+TEST_F(StreamClusterTest, AHolderWhoseTakeoverComesNoFurtherLeavesItToAnother) {
+  node(kThird).options().engine.upload_interval = seconds(900);
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("/a"));
+  start(kThird);
+  transfer("/a", kFirst, kThird);
+  ASSERT_TRUE(client(kThird).append("/a", "one"));
+  start(kSecond);
+  ASSERT_TRUE(node(kFirst).node()->lease()->is_held());
+  cluster.find(kFirst)->wal_objects().faults().out_of_reach = "/3/";
+  node(kThird).crash();
+  wait_moved(kSecond, "/a", kThird);
+  EXPECT_TRUE(said("node 1: a takeover comes no further here"));
+  const core::NodeId next = owner(kSecond, "/a");
+  ASSERT_TRUE(world.run_until([&] { return owner(next, "/a") == next; }, seconds(10)));
+  EXPECT_EQ(client(next).text("/a"), "one");
+}
+
+// Its heartbeats keep the others from taking over what it will never recover.
+TEST_F(StreamClusterTest, ANodeWhoseLogsHangDuringItsStartGivesItsStreamsUp) {
+  node(kFirst).options().engine.upload_interval = seconds(900);
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("/a"));
+  ASSERT_TRUE(client(kFirst).append("/a", "one"));
+  node(kSecond).options().node_timeout = seconds(900);  // It does not call the first one dead.
+  start(kSecond);
+  node(kFirst).crash();
+  node(kFirst).restart_pause = seconds(900);
+  log.on_entry = [&](const ports::LogEntry& entry) {
+    const auto command =
+        cmdlog::decode_entry<stream::Command>(stream::Machine::kService, entry.payload);
+    if (command && std::holds_alternative<cluster::RegisterNode>(*command)) {
+      cluster.find(kFirst)->wal_objects().faults().is_hung = true;
+    }
+  };
+  node(kFirst).start();
+  // Long before the second one would call it dead.
+  ASSERT_TRUE(world.run_until([&] { return owner(kSecond, "/a") == kSecond; }, seconds(600)));
+  EXPECT_TRUE(is_fenced(kSecond, kFirst));
+  EXPECT_EQ(client(kSecond).text("/a"), "one");
+}
+
 // P05
 TEST_F(StreamClusterTest, ManyStreamsMoveInCommandsOfBoundedSize) {
   std::vector<std::size_t> placed;

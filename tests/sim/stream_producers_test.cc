@@ -93,6 +93,27 @@ TEST_F(StreamProducersTest, ALargeTableOfProducersIsNotWrittenWithEachFewRecords
             AppendStatus::duplicate);
 }
 
+TEST_F(StreamProducersTest, ThoseThatAreForgottenTakeNoMemoryOfAStreamThatStaysOpen) {
+  node.crash();
+  node.options().engine.producer_expiry = std::chrono::minutes(10);
+  node.start();
+  wait_until_up();
+  ASSERT_TRUE(create("/a"));
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_TRUE(append(request("/a", "x", stream::ProducerClaim{"p" + std::to_string(i), 0, 0})));
+  }
+  ASSERT_TRUE(wait_until_stored());
+  const core::StreamId id = *view().names.find("/a");
+  const auto known = [&] { return node.engine()->context().active.find(id)->producers.size(); };
+  EXPECT_EQ(known(), 20u);
+  world.run_for(std::chrono::minutes(11));
+  const auto late = request("/a", "x", stream::ProducerClaim{"late", 0, 0});
+  ASSERT_TRUE(append(late));
+  ASSERT_TRUE(wait_until_stored());
+  EXPECT_EQ(known(), 1u);
+  EXPECT_EQ(append(late)->status, AppendStatus::duplicate);
+}
+
 TEST_F(StreamProducersTest, AClockThatJumpsForgetsNoProducer) {
   ASSERT_TRUE(create("/a"));
   const auto first = request("/a", "one", stream::ProducerClaim{"p", 0, 0});

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "drivers/engine/caretaker.h"
+#include "drivers/transaction_timeouts.h"
 #include "tests/sim/stream_node_world.h"
 
 // What goes over all streams or all objects lets others go first, again and again: a node with a
@@ -106,6 +107,23 @@ TEST_F(StreamSlicesTest, AsDoesAListThatPassesOverWhatIsExpired) {
     co_return listed && listed->empty();
   };
   EXPECT_GE(steps_of(finds_none(*node.engine())), kPauses);
+}
+
+TEST_F(StreamSlicesTest, AsDoesWhoEndsTransactionsThatTakeTooLong) {
+  std::vector<stream::Command> commands;
+  for (std::size_t i = 0; i < kMany; ++i) {
+    commands.emplace_back(stream::BeginProducer{.life = node.life(),
+                                                .name = std::to_string(i),
+                                                .timeout_ms = 1'000'000,
+                                                .at_ms = timers.wall_now()});
+  }
+  propose(std::move(commands));
+  drivers::TransactionTimeouts timeouts(node.engine()->context());
+  const auto look = [](drivers::TransactionTimeouts& all) -> ports::Task<bool> {
+    co_await all.round();
+    co_return true;
+  };
+  EXPECT_GE(steps_of(look(timeouts)), kPauses);
 }
 
 TEST_F(StreamSlicesTest, AsDoesAStartThatReplaysALongLog) {

@@ -28,6 +28,8 @@ class TopicTest : public testing::Test {
 TEST_F(TopicTest, NamesAreThoseThatKafkaAllows) {
   EXPECT_TRUE(is_topic_name("orders.eu_1-x"));
   EXPECT_TRUE(is_topic_name(std::string(249, 'a')));
+  EXPECT_TRUE(is_topic_name("__consumer_offsets"));
+  for (const char* ours : {"__groups", "__access", "__ds"}) EXPECT_FALSE(is_topic_name(ours));
   for (const std::string& bad : {std::string(), std::string("."), std::string(".."),
                                  std::string("a/b"), std::string("a b"), std::string(250, 'a')}) {
     EXPECT_FALSE(is_topic_name(bad)) << bad;
@@ -60,6 +62,14 @@ TEST_F(TopicTest, OnlyWhatTopicsCanBeIsListed) {
   EXPECT_THAT(topics(view), ElementsAre("a", "a-b"));
   EXPECT_EQ(partitions(std::string(kGroupStreams)), 0u);
   EXPECT_EQ(partition_of(view, kGroupStreams, 0).row, nullptr);
+}
+
+TEST_F(TopicTest, WhateverElseIsBelowATopicsNameHidesNoOther) {
+  for (const char* name : {"/0", "a", "a/", "a/+", "a/0", "a/0/x", "a/zz", "a.b/9", "a0", "a0/0",
+                           "b", "b/1", "c/!", "c/0", "c/~~"}) {
+    create(name);
+  }
+  EXPECT_THAT(topics(view), ElementsAre("a", "a0", "b", "c"));
 }
 
 TEST_F(TopicTest, ATopicThatIsMadeAgainHasAnotherId) {

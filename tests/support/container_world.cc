@@ -4,6 +4,7 @@
 
 #include "container/state/apply.h"
 #include "container/state/check_state.h"
+#include "container/state/format.h"
 #include "container/state/generation.h"
 
 namespace tests {
@@ -98,6 +99,16 @@ core::Index ContainerWorld::set_reachable(std::uint32_t node, bool reachable) {
                      .seen = state_.nodes.at(id).flagged,
                      .silent_ms = 31'000});
   return state_.applied;
+}
+
+void ContainerWorld::upgrade() {
+  const auto nodes = state_.nodes;
+  for (const auto& [id, node] : nodes) {
+    NodeFacts facts = node.facts;
+    facts.newest_format = kNewestFormat;
+    run(DescribeNode{.life = node.life(id), .facts = facts});
+  }
+  apply(SetFormatLevel{.level = kNewestFormat});
 }
 
 void ContainerWorld::fall_back_to(std::uint32_t node, bool learners_follow) {

@@ -41,6 +41,8 @@ class ContainerWorld {
   core::Index withdraw(const std::string& instance);
   /// Returns the entry that flags it.
   core::Index set_reachable(std::uint32_t node, bool reachable);
+  /// All nodes have this release, and the log is written as it does.
+  void upgrade();
   /// The cluster goes on from what this node has, which starts and takes the lead.
   void fall_back_to(std::uint32_t node, bool learners_follow = true);
 

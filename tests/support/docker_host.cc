@@ -19,7 +19,8 @@ namespace tests {
 namespace {
 
 const std::string kScript = source_dir() + "/tests/support/docker_host.sh";
-constexpr auto kPatience = std::chrono::seconds(60);
+// Beside other work on one slow disk dockerd takes a minute to start.
+constexpr auto kPatience = std::chrono::seconds(120);
 
 pid_t spawn(std::vector<std::string> words, const std::string& output) {
   std::vector<char*> arguments;

@@ -4,7 +4,7 @@
 #   docker_host.sh boot NAME DIR [COMMAND...]   makes it, runs COMMAND in it, and goes on until it is killed, which ends all
 #                                               that runs in it. DIR/booted is there once it is up.
 #   docker_host.sh enter NAME PID COMMAND...    runs COMMAND in it; PID: of its first process, as seen from outside
-#   docker_host.sh clear NAME                   removes the cgroups that it left
+#   docker_host.sh clear NAME                   removes the cgroups that it left; fails while something is in them
 #   docker_host.sh dockerd NAME DIR [FLAG...]   becomes its dockerd, with all that it keeps in DIR; for COMMAND above
 #   docker_host.sh image NAME DIR               gives that dockerd the image clouduler/test:1: busybox under all its names
 #
@@ -43,6 +43,16 @@ join() {
       make_group "$group"
     done
     echo $$ >"$group/cgroup.procs"
+  done
+}
+
+# What runs left that were killed themselves. Younger ones may belong to a host that is just booting.
+remove_old_groups() {
+  for group in $(hierarchies); do
+    if [ ! -d "$group/clouduler-test" ]; then continue; fi
+    find "$group/clouduler-test" -mindepth 1 -maxdepth 1 -type d -mmin +20 | while read -r old; do
+      find "$old" -depth -type d -exec rmdir {} \; 2>/dev/null || true
+    done
   done
 }
 
@@ -101,6 +111,7 @@ command=$1 name=$2
 shift 2
 case $command in
   boot)
+    remove_old_groups
     join "$name/boot"
     exec unshare --pid --mount --net --uts --ipc --fork --kill-child --mount-proc "$0" first "$name" "$@"
     ;;
@@ -150,6 +161,7 @@ case $command in
   clear)
     for group in $(hierarchies); do
       if [ -d "$group/clouduler-test/$name" ]; then find "$group/clouduler-test/$name" -depth -type d -exec rmdir {} \;; fi
+      [ ! -d "$group/clouduler-test/$name" ]
       rmdir "$group/clouduler-test" 2>/dev/null || true
     done
     ;;

@@ -6,7 +6,15 @@ import { chromium } from "playwright-core"
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8")
 const NARROWEST = { width: 380, height: 800 }
 const USUAL = { width: 1200, height: 800 }
-const PATIENCE_MS = 60_000 // On a machine that is busy with other tests.
+const PATIENCE_MS = 90_000 // On a machine that is busy with other tests.
+
+/** Until `look()` answers true: what is there is looked at again and again, never once after a while. */
+export async function until(what, look) {
+  for (const end = Date.now() + PATIENCE_MS; !await look();) {
+    if (Date.now() > end) throw new Error(`waited ${PATIENCE_MS} ms in vain for ${what}`)
+    await new Promise(resolve => setTimeout(resolve, 50))
+  }
+}
 
 /** `work(page)` on the page at `url`. Fails if the page has errors, or asks anybody but its node for anything. */
 export async function browse(url, work) {
@@ -37,8 +45,8 @@ export async function check(page, name) {
     throw new Error(`${name}: ${serious.map(one => `${one.help}: ${one.nodes.map(node => node.html).join(", ")}`).join("\n")}`)
   }
   await page.setViewportSize(NARROWEST)
-  const beyond = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)
-  if (beyond > 0) throw new Error(`${name}: ${beyond} px too wide at ${NARROWEST.width} px`)
+  const fits = width => innerWidth === width && document.documentElement.scrollWidth <= innerWidth
+  await until(`${name} to fit into ${NARROWEST.width} px`, () => page.evaluate(fits, NARROWEST.width))
   await page.setViewportSize(USUAL)
 }
 

@@ -1,6 +1,6 @@
 // Does the main task of each page of a container node: node container_pages.mjs URL IMAGE REPOSITORY
 // The node is called a, and is alone. Its cluster has a recovery key, and the git repository is empty.
-import { browse, check, open } from "./browse.mjs"
+import { browse, check, open, until } from "./browse.mjs"
 
 const [url, image, repository] = process.argv.slice(2)
 const compose = command => `services:
@@ -69,7 +69,7 @@ await browse(url, async page => {
   await page.getByRole("button", { name: "Save", disabled: true }).waitFor()
   await check(page, "a config")
   await page.reload()
-  if (await page.getByLabel("Text of motd").inputValue() !== "héllo again") throw new Error("the config is another one than was saved")
+  await until("the config that was saved", async () => await page.getByLabel("Text of motd").inputValue() === "héllo again")
   await open(page, "Configs and secrets")
   await page.getByRole("button", { name: "Create a secret" }).click()
   await page.getByLabel("name", { exact: true }).fill("db")

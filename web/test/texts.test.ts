@@ -60,10 +60,10 @@ test("rates and quantiles come from two looks at the metrics", () => {
 })
 
 test("a group's lag is told for each topic, with the partition that is furthest behind", () => {
-  const at = (topic: string, partition: number, lag: number | null) => ({ topic, partition, committed: 0, end: lag, lag })
+  const at = (topic: string, partition: number, lag: number) => ({ topic, partition, committed: 0, end: lag, lag })
   const group = { name: "g", state: "Stable", members: 2 }
-  const rows = lagsOf({ ...group, positions: [at("a", 0, 3), at("b", 0, 0), at("a", 1, 9), at("c", 0, null)] })
-  assert.deepEqual(rows.map(({ topic, lag, worst }) => [topic, lag, worst?.partition]), [["a", 12, 1], ["b", 0, undefined], ["c", null, undefined]])
+  const rows = lagsOf({ ...group, positions: [at("a", 0, 3), at("b", 0, 0), at("a", 1, 9)] })
+  assert.deepEqual(rows.map(({ topic, lag, worst }) => [topic, lag, worst?.partition]), [["a", 12, 1], ["b", 0, undefined]])
   assert.deepEqual(lagsOf({ ...group, positions: [] }).map(row => row.topic), [null])
 })
 

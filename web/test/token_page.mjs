@@ -8,6 +8,6 @@ await browse(process.argv[2], async page => {
   await field.fill(process.env.TOKEN)
   await page.getByRole("button", { name: "Show it" }).click()
   await page.getByText("only in the write-ahead log").waitFor()
-  if (await field.count() > 0) throw new Error("it asks again")
+  await field.waitFor({ state: "detached" })
   if (page.url().includes("token")) throw new Error("a token has no place in a URL")
 })

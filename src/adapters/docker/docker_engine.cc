@@ -9,6 +9,7 @@
 #include <sstream>
 #include <utility>
 
+#include "adapters/docker/docker_events.h"
 #include "adapters/docker/docker_json.h"
 #include "adapters/docker/registry_login.h"
 #include "adapters/s3/signature.h"
@@ -135,7 +136,33 @@ Task<Result<std::vector<ports::ContainerSeen>>> DockerEngine::list(std::string l
   CO_TRY(const DockerAnswer answer,
          co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
   if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return containers_of(answer.body);
+  co_return containers_of(answer.body, clock_.wall_now());
+}
+
+Task<Result<std::string>> DockerEngine::past_events(std::string filters) {
+  // With an end that is over, Docker tells what it knows and waits for nothing.
+  const core::WallMs now = clock_.wall_now();
+  std::string target = fmt::format("/events?since=0&until={}.{:03}000000", now / 1000, now % 1000);
+  if (!filters.empty()) target += "&filters=" + filters;
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return answer.body;
+}
+
+Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
+    std::vector<std::string> ids) {
+  std::map<std::string, ports::EndedBy> endings;
+  if (ids.empty()) co_return endings;
+  const nlohmann::json which{
+      {"type", {"container"}}, {"container", ids}, {"event", {"start", "kill", "die"}}};
+  CO_TRY(const std::string events, co_await past_events(encoded(which.dump())));
+  endings = endings_in(events, ids);
+  if (endings.size() == ids.size()) co_return endings;
+  CO_TRY(const std::string all, co_await past_events(std::string()));
+  const auto otherwise = is_whole_past(all) ? ports::EndedBy::engine : ports::EndedBy::unknown;
+  for (const std::string& id : ids) endings.emplace(id, otherwise);
+  co_return endings;
 }
 
 Task<Result<bool>> DockerEngine::has_volume(std::string name) {
@@ -338,6 +365,15 @@ Task<Result<void>> DockerEngine::ensure_network(ports::NetworkConfig config) {
   std::string body = network_body(config);
   co_return co_await tell(HttpMethod::post, "/networks/create", std::move(body), 409,
                           ports::kChangeLimit);
+}
+
+Task<Result<std::map<std::string, std::map<std::string, std::string>>>> DockerEngine::networks(
+    std::string label, std::string value) {
+  std::string target = "/networks?filters=" + filters(label, value);
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return networks_in(answer.body);
 }
 
 Task<Result<void>> DockerEngine::remove_network(std::string name) {

@@ -22,6 +22,8 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<ports::EngineFacts>> facts() override;
   ports::Task<core::Result<std::vector<ports::ContainerSeen>>> list(std::string label,
                                                                     std::string value) override;
+  ports::Task<core::Result<std::map<std::string, ports::EndedBy>>> endings(
+      std::vector<std::string> ids) override;
   ports::Task<core::Result<std::string>> create(ports::ContainerConfig config) override;
   ports::Task<core::Result<void>> start(std::string id) override;
   ports::Task<core::Result<void>> stop(std::string id, std::string signal,
@@ -31,6 +33,8 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
+      std::string label, std::string value) override;
   ports::Task<core::Result<bool>> has_volume(std::string name) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
@@ -46,6 +50,8 @@ class DockerEngine final : public ports::ContainerEngine {
   /// `/v1.41`, say: the newest version that both sides know.
   ports::Task<core::Result<std::string>> version();
   ports::Task<core::Result<void>> fetch(std::string image);
+  /// All that its present process remembers, one a line.
+  ports::Task<core::Result<std::string>> past_events(std::string filters);
   /// With the login for the image's registry, as it is at this moment: logins come and go.
   core::HttpHeaderText login_for(const std::string& image) const;
 

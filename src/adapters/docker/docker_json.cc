@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <simdjson.h>
 
+#include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -102,7 +104,16 @@ ContainerSeen::State state_named(std::string_view name) {
   return State::created;
 }
 
-ContainerSeen container_of(const simdjson::dom::element& json) {
+/// `Up 5 minutes (healthy)`, `Exited (3) 2 hours ago`.
+core::Time run_time(std::string_view status, core::Time since_created) {
+  constexpr std::string_view kUp = "Up ";
+  if (status.starts_with(kUp)) return age_in(status.substr(kUp.size())).first;
+  const std::size_t code = status.find(") ");
+  if (!status.starts_with("Exited (") || code == std::string_view::npos) return {};
+  return std::max(core::Time(0), since_created - age_in(status.substr(code + 2)).second);
+}
+
+ContainerSeen container_of(const simdjson::dom::element& json, core::WallMs now) {
   const auto text = [&json](const char* name) { return std::string_view(json[name]); };
   ContainerSeen seen;
   seen.id = text("Id");
@@ -118,6 +129,10 @@ ContainerSeen container_of(const simdjson::dom::element& json) {
   seen.state = state_named(text("State"));
   seen.health = health_in(text("Status"));
   seen.exit_code = exit_code_in(text("Status"));
+  std::int64_t created_s = 0;
+  const bool is_dated = json["Created"].get(created_s) == simdjson::SUCCESS;
+  const core::Time age = std::chrono::milliseconds(now) - std::chrono::seconds(created_s + 1);
+  seen.ran_for = run_time(text("Status"), is_dated ? age : core::Time(0));
   return seen;
 }
 
@@ -159,11 +174,11 @@ std::string network_body(const ports::NetworkConfig& config) {
       .dump();
 }
 
-core::Result<std::vector<ContainerSeen>> containers_of(const std::string& body) {
+core::Result<std::vector<ContainerSeen>> containers_of(const std::string& body, core::WallMs now) {
   try {
     simdjson::dom::parser parser;  // Thousands of containers are megabytes, read every few seconds.
     std::vector<ContainerSeen> all;
-    for (const auto one : parser.parse(body).get_array()) all.push_back(container_of(one));
+    for (const auto one : parser.parse(body).get_array()) all.push_back(container_of(one, now));
     return all;
   } catch (const simdjson::simdjson_error& error) {
     return nonsense(error.what());
@@ -208,6 +223,42 @@ std::int64_t exit_code_in(std::string_view status) {
     std::from_chars(status.data(), status.data() + status.size(), code);
   }
   return code;
+}
+
+std::pair<core::Time, core::Time> age_in(std::string_view words) {
+  using std::chrono::hours;
+  constexpr std::pair<std::string_view, core::Time> kUnits[] = {{"second", std::chrono::seconds(1)},
+                                                                {"minute", std::chrono::minutes(1)},
+                                                                {"hour", hours(1)},
+                                                                {"day", hours(24)},
+                                                                {"week", hours(24 * 7)},
+                                                                {"month", hours(24 * 30)},
+                                                                {"year", hours(24 * 365)}};
+  std::int64_t count = words.starts_with("Less") ? 0 : 1;
+  std::from_chars(words.data(), words.data() + words.size(), count);
+  for (const auto& [name, unit] : kUnits) {
+    if (words.find(name) == std::string_view::npos) continue;
+    // Hours are told rounded.
+    const core::Time least = unit * count - (unit == hours(1) ? unit / 2 : core::Time(0));
+    return {least, unit * (count + 1)};
+  }
+  return {core::Time(0), core::Time::max() / 2};
+}
+
+core::Result<std::map<std::string, std::map<std::string, std::string>>> networks_in(
+    const std::string& body) {
+  try {
+    std::map<std::string, std::map<std::string, std::string>> networks;
+    for (const Json& network : Json::parse(body)) {
+      auto& labels = networks[network.at("Name").get<std::string>()];
+      if (network.contains("Labels") && network["Labels"].is_object()) {
+        labels = network["Labels"].get<std::map<std::string, std::string>>();
+      }
+    }
+    return networks;
+  } catch (const Json::exception& error) {
+    return nonsense(error.what());
+  }
 }
 
 std::string digest_in(const std::string& body) {

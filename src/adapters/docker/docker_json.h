@@ -1,11 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/result.h"
+#include "core/time.h"
 #include "ports/container_engine.h"
 
 namespace adapters {
@@ -21,8 +24,13 @@ std::string connect_body(const std::string& container, const std::vector<std::st
 
 std::string network_body(const ports::NetworkConfig& config);
 
-/// The answer to GET /containers/json. corrupt: it is something else.
-core::Result<std::vector<ports::ContainerSeen>> containers_of(const std::string& body);
+/// The answer to GET /containers/json, which came at `now`. corrupt: it is something else.
+core::Result<std::vector<ports::ContainerSeen>> containers_of(const std::string& body,
+                                                              core::WallMs now);
+
+/// The answer to GET /networks: labels by name.
+core::Result<std::map<std::string, std::map<std::string, std::string>>> networks_in(
+    const std::string& body);
 
 core::Result<ports::EngineFacts> facts_of(const std::string& body);
 
@@ -33,6 +41,10 @@ std::string text_in(const std::string& body, const char* name);
 /// seconds ago". Asking for more would be an inspect, which hangs with a container that does (Q35).
 ports::ContainerSeen::Health health_in(std::string_view status);
 std::int64_t exit_code_in(std::string_view status);
+
+/// How long ago something was that the list tells in words, `5 minutes` or `About an hour`: no less
+/// than the first, and less than the second.
+std::pair<core::Time, core::Time> age_in(std::string_view words);
 
 /// Of what a registry has; empty: the body does not tell.
 std::string digest_in(const std::string& body);

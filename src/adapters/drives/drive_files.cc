@@ -3,7 +3,11 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <atomic>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <chrono>
 #include <filesystem>
 #include <utility>
@@ -11,6 +15,7 @@
 
 #include "adapters/drives/drive_marker.h"
 #include "adapters/files/file.h"
+#include "adapters/files/shared_folder.h"
 #include "adapters/files/whole_file.h"
 #include "adapters/identity/keys.h"
 
@@ -30,7 +35,7 @@ core::Result<std::string> prepare_path(const std::string& root, const std::strin
   const std::string whole = root + "/" + path;
   TRY(const bool is_there, exists(whole));
   if (!is_there) {
-    if (const int error = make_directories(whole); error != 0) {
+    if (const int error = make_shared_directories(whole); error != 0) {
       return tl::unexpected<core::Error>(disk_error("cannot make", whole, error));
     }
   }
@@ -52,7 +57,7 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
   const std::string path = folder + "/" + name;
   TRY(const bool is_there, exists(path));
   if (is_there) return path;
-  if (const int error = make_directories(folder); error != 0) {
+  if (const int error = make_shared_directories(folder); error != 0) {
     return tl::unexpected<core::Error>(disk_error("cannot make", folder, error));
   }
   TRY_VOID(replace_file(folder, name, content, is_executable ? 0755 : 0644));
@@ -64,6 +69,8 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
 struct DriveFiles::Drive {
   DriveMount mount;
   bool is_being_tried = false;
+  /// Whether the last try has come to its end: one that hangs is not followed by others.
+  std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>(true);
   DriveMark mark;       // Without an id: it cannot be used now.
   std::string problem;  // Why.
   WorkerPool worker{1};
@@ -92,11 +99,13 @@ auto DriveFiles::within_limit(Drive& drive, Work work) -> ports::Task<std::invok
 }
 
 ports::Task<void> DriveFiles::try_one(Drive& drive) {
-  if (drive.is_being_tried) co_return;
+  if (drive.is_being_tried || !*drive.has_ended) co_return;
   drive.is_being_tried = true;
+  *drive.has_ended = false;
   const std::uint64_t generation = drive.mount.is_replicated ? options_.generation : 1;
-  const auto look = [path = drive.mount.path, who = options_.node,
-                     generation]() -> core::Result<DriveMark> {
+  const auto look = [path = drive.mount.path, who = options_.node, generation,
+                     has_ended = drive.has_ended]() -> core::Result<DriveMark> {
+    const std::shared_ptr<void> end(nullptr, [&](void*) { *has_ended = true; });
     TRY(DriveMark mark, read_drive_mark(path));
     TRY_VOID(try_drive(path, who));
     if (mark.generation >= generation) return mark;
@@ -120,10 +129,14 @@ ports::Task<void> DriveFiles::try_all() {
   for (auto& [name, drive] : drives_) co_await try_one(*drive);
 }
 
+/// Side by side: marks have to be seen in time, however many others hang (container::kMarkSeen).
 ports::Task<void> DriveFiles::run() {
+  const auto executor = co_await ports::asio::this_coro::executor;
   for (;;) {
     co_await timers_.sleep_until(timers_.now() + kBetweenTries);
-    co_await try_all();
+    for (auto& [name, drive] : drives_) {
+      ports::asio::co_spawn(executor, try_one(*drive), ports::asio::detached);
+    }
   }
 }
 

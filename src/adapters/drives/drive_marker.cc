@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/files/file.h"
+#include "adapters/files/shared_folder.h"
 #include "adapters/files/whole_file.h"
 #include "adapters/identity/keys.h"
 #include "core/number.h"
@@ -68,7 +69,7 @@ core::Result<std::string> mark_drive(const std::string& path) {
     return there;
   }
   if (::access(path.c_str(), F_OK) != 0) return disk_failure("cannot find the drive at", path);
-  if (const int error = make_directories(folder_of(path)); error != 0) {
+  if (const int error = make_shared_directories(folder_of(path)); error != 0) {
     return tl::unexpected<core::Error>(disk_error("cannot make", folder_of(path), error));
   }
   const std::string id = make_secret().substr(0, kIdDigits);

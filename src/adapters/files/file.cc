@@ -14,7 +14,33 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "adapters/files/shared_folder.h"
+
 namespace adapters {
+namespace {
+
+/// Makes `path` and its missing parents with this mode, whatever the umask.
+int make_with_mode(const std::string& path, mode_t mode) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) == 0) return S_ISDIR(status.st_mode) ? 0 : ENOTDIR;
+  if (errno != ENOENT) return errno;
+  const std::size_t end = path.find_last_of('/');
+  const std::string parent = end == std::string::npos ? "." : end == 0 ? "/" : path.substr(0, end);
+  if (parent.size() > 1) {
+    if (const int error = make_with_mode(parent, mode); error != 0) return error;
+  }
+  const Directory above(parent);
+  if (!above) return errno;
+  if (::mkdir(path.c_str(), mode) == 0) {
+    (void)::chmod(path.c_str(), mode);  // Some file systems have no modes.
+  } else if (errno != EEXIST) {
+    return errno;
+  }
+  above.sync_or_die();
+  return 0;
+}
+
+}  // namespace
 
 File File::open(const std::string& path, int flags, unsigned mode) {
   return File(::open(path.c_str(), flags | O_CLOEXEC, mode));
@@ -103,19 +129,11 @@ void sync_directory_or_die(const std::string& path) {
 }
 
 int make_directories(const std::string& path) {
-  struct stat status {};
-  if (::stat(path.c_str(), &status) == 0) return S_ISDIR(status.st_mode) ? 0 : ENOTDIR;
-  if (errno != ENOENT) return errno;
-  const std::size_t end = path.find_last_of('/');
-  const std::string parent = end == std::string::npos ? "." : end == 0 ? "/" : path.substr(0, end);
-  if (parent.size() > 1) {
-    if (const int error = make_directories(parent); error != 0) return error;
-  }
-  const Directory above(parent);
-  if (!above) return errno;
-  if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) return errno;
-  above.sync_or_die();
-  return 0;
+  return make_with_mode(path, 0700);
+}
+
+int make_shared_directories(const std::string& path) {
+  return make_with_mode(path, 0755);
 }
 
 core::Result<bool> exists(const std::string& path) {

@@ -18,6 +18,7 @@
 #include "adapters/files/file.h"
 #include "adapters/files/worker_pool.h"
 #include "core/check.h"
+#include "core/crc32c.h"
 #include "ports/object_name.h"
 
 namespace adapters {
@@ -145,7 +146,7 @@ int FileStore::make_parent(const std::string& path) {
   if (const int error = make_parent(folder); error != 0) return error;
   const Directory above(parent_of(folder));
   if (!above) return errno;
-  if (::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) return errno;
+  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) return errno;
   above.sync_or_die();
   const std::lock_guard lock(mutex_);
   durable_folders_.insert(folder);
@@ -234,6 +235,26 @@ ports::Task<core::Result<core::Bytes>> FileStore::get_range(std::string name,
                                                             std::uint64_t length) {
   CO_TRY_VOID(ports::check_object_name(name));
   auto work = [this, name, position, length] { return get(name, position, length); };
+  co_return co_await pool_->run(std::move(work));
+}
+
+ports::Task<core::Result<ports::CheckedReads::Range>> FileStore::get_checked(std::string name,
+                                                                             std::uint64_t position,
+                                                                             std::uint64_t length) {
+  CO_TRY_VOID(ports::check_object_name(name));
+  // Memory of the thread that will let go of it: what one block leaves is there for the next, and
+  // no fresh page has to be touched. Each thread of the pool would have its own.
+  const std::shared_ptr<char[]> block = std::make_shared_for_overwrite<char[]>(length);
+  auto work = [this, name, position, length, block]() -> core::Result<Range> {
+    const File file = File::open(path_of(name), O_RDONLY);
+    if (!file) return failed(failure_to_read(name, errno));
+    std::size_t got = 0;
+    if (const int error = read_at(file.fd(), block.get(), length, position, got); error != 0) {
+      return failed(failure_to_read(name, error));
+    }
+    const std::string_view found(block.get(), got);
+    return Range{core::Bytes(block, found), core::crc32c(found)};
+  };
   co_return co_await pool_->run(std::move(work));
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "ports/checked_reads.h"
 #include "ports/object_store.h"
 
 namespace adapters {
@@ -17,7 +18,7 @@ class WorkerPool;
 /// temporary file, synced, and linked to its name: link(2) is what makes only-if-absent true.
 ///
 /// Must be destroyed before the executors of those who call it. A failed sync ends the process.
-class FileStore final : public ports::ObjectStore {
+class FileStore final : public ports::ObjectStore, public ports::CheckedReads {
  public:
   /// Makes the directory if need be and removes what dead processes left half-written: those of
   /// this machine at once, others when nobody has written to it for ten minutes. An error names the
@@ -33,6 +34,8 @@ class FileStore final : public ports::ObjectStore {
                                                 std::vector<core::Bytes> parts) override;
   ports::Task<core::Result<core::Bytes>> get_range(std::string name, std::uint64_t position,
                                                    std::uint64_t length) override;
+  ports::Task<core::Result<Range>> get_checked(std::string name, std::uint64_t position,
+                                               std::uint64_t length) override;
   ports::Task<core::Result<ports::ObjectInfo>> head(std::string name) override;
   ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
   ports::Task<core::Result<void>> remove(std::string name) override;

@@ -20,6 +20,9 @@ namespace {
 // sync waits for its journal: twice the time of overwriting. So blocks are overwritten with zeros
 // ahead of the records, in steps that an append can wait for.
 constexpr std::uint64_t kPrepareStep = 512 << 10;
+// Beside records of this size the zeros cost more than they save: each byte would be written twice,
+// and every few records would wait for a step.
+constexpr std::uint64_t kLargeRecord = kPrepareStep / 4;
 
 bool is_lack_of_space(int error) {
   return error == ENOSPC || error == EDQUOT;
@@ -168,7 +171,8 @@ core::Result<std::uint64_t> WalSegmentWriter::write(std::uint64_t sequence,
   }
   if (error != 0) die_of_disk("cannot write", path_, error);
   const std::uint64_t payload_at = position_ + kRecordHeader;
-  position_ += record_size(length);
+  newest_size_ = record_size(length);
+  position_ += newest_size_;
   overwritten_ = std::max(overwritten_, position_);
   return payload_at;
 }
@@ -187,7 +191,8 @@ core::Result<void> WalSegmentWriter::leave(std::uint64_t next_number, std::uint6
 }
 
 bool WalSegmentWriter::wants_preparation() const {
-  return !is_finished_ && overwritten_ < end_ && overwritten_ - position_ < kPrepareStep / 2;
+  return !is_finished_ && newest_size_ < kLargeRecord && overwritten_ < end_ &&
+         overwritten_ - position_ < kPrepareStep / 2;
 }
 
 void WalSegmentWriter::prepare(AlignedBuffer& buffer) {

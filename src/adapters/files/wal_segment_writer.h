@@ -76,6 +76,7 @@ class WalSegmentWriter {
   File file_;
   std::uint64_t position_ = kWalBlock;  // Of the next record.
   std::uint64_t overwritten_ = 0;       // Blocks before this have been written at least once.
+  std::uint64_t newest_size_ = 0;       // Of the last record, with its padding.
   bool can_sync_each_write_ = true;
   bool is_finished_ = false;
 };

@@ -1,18 +1,21 @@
 #pragma once
 
+#include <sys/uio.h>
+
 #include <atomic>
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <chrono>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <tuple>
+#include <span>
+#include <string>
 #include <vector>
 
+#include "adapters/frames/frame_input.h"
 #include "adapters/frames/frame_server.h"
+#include "adapters/tls/channel.h"
 #include "ports/signal.h"
 
 namespace adapters {
@@ -29,6 +32,9 @@ struct FrameShared {
 };
 
 /// One connection. Lives as long as one of its loops runs; used on its own executor.
+///
+/// System calls are made directly, without blocking, and Asio is asked only to wait: its own
+/// composed reads and writes move at most 64 KiB at once.
 class FrameConnection : public std::enable_shared_from_this<FrameConnection> {
  public:
   using Clock = std::chrono::steady_clock;
@@ -51,27 +57,31 @@ class FrameConnection : public std::enable_shared_from_this<FrameConnection> {
     bool is_done = false;
   };
 
-  using Transfer = ports::Task<std::tuple<boost::system::error_code, std::size_t>>;
-
   ports::Task<void> shake_hands();
   void converse();
-  Transfer receive(boost::asio::mutable_buffer whole);
-  Transfer send(std::vector<boost::asio::const_buffer> all);
+  ports::Task<bool> receive(char* to, std::size_t size);
+  ports::Task<bool> send(std::vector<iovec> parts);
+  FrameInput::Io take_by_tls(char*& to, std::size_t& size);
+  ssize_t send_some(std::span<iovec> parts);
+  ports::Task<void> pause();
   ports::Task<void> read_all();
-  ports::Task<bool> read_frame(std::string& frame);
+  void hold(std::size_t bytes);
+  ports::Task<core::Bytes> read_frame();
   ports::Task<void> handle(core::Bytes frame, std::shared_ptr<Slot> slot, std::size_t held);
   ports::Task<void> write_all();
   ports::Task<bool> write(const ports::FrameReply& reply);
 
   Socket socket_;
-  const std::string from_;                                // Who is at the other end.
-  std::optional<boost::asio::ssl::stream<Socket&>> tls_;  // None: the bytes go as they are.
+  const std::string from_;           // Who is at the other end.
+  std::unique_ptr<TlsChannel> tls_;  // Null: the bytes go as they are.
   ports::asio::any_io_executor executor_;
   std::shared_ptr<FrameShared> shared_;
   const std::unique_ptr<ports::FrameHandler> own_handler_;  // Null: it has the one of all.
   ports::FrameHandler& handler_;
+  FrameInput input_;  // Of plain bytes.
   ports::Signal changed_;
   std::deque<std::shared_ptr<Slot>> under_way_;  // In the order of their answers.
+  std::size_t coming_ = 0;  // Of the frame that comes in: its share of FrameShared::buffered.
   bool is_reading_ended_ = false;
   bool is_cut_ = false;
   bool is_finishing_ = false;

@@ -46,6 +46,12 @@ bool is_repeatable(core::HttpMethod method) {
   return method != core::HttpMethod::post;
 }
 
+/// Sent again, it finds nothing changed by the first one.
+bool is_read(core::HttpMethod method) {
+  return method != core::HttpMethod::post && method != core::HttpMethod::put &&
+         method != core::HttpMethod::remove;
+}
+
 bool is_interim(unsigned status) {
   return status >= 100 && status < 200;
 }
@@ -102,8 +108,15 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
   ports::Task<core::Result<HttpAnswer>> begin(HttpCall call) {
     const auto self = shared_from_this();
     if (parser_ && !parser_->done()) close();
-    for (bool reused = is_usable();; reused = false) {
-      if (!reused) CO_TRY_VOID(co_await connect());
+    const bool was_usable = is_usable();
+    for (bool reused = was_usable;; reused = false) {
+      if (!reused) {
+        auto connected = co_await connect();
+        // What was sent on the connection that broke may have been acted on.
+        const bool was_sent = was_usable && !is_read(call.method);
+        if (!connected && was_sent) connected.error().code = core::Errc::unknown;
+        if (!connected) co_return tl::unexpected<core::Error>(connected.error());
+      }
       auto answer = co_await exchange(call);
       if (answer) co_return answer;
       close();

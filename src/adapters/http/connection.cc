@@ -154,17 +154,23 @@ ports::Task<bool> Connection::next_request() {
     co_return false;
   }
   idle_ = false;
-  to_head_ = request_.method == core::HttpMethod::head;
-  http_1_0_ = request_.http_1_0;
+  judge_head();
   if (!parser_->keep_alive()) close_ = true;
   co_return true;
+}
+
+void Connection::judge_head() {
+  to_head_ = request_.method == core::HttpMethod::head;
+  http_1_0_ = request_.http_1_0;
+  // As a proxy says it that speaks TLS for a server: who answers knows nothing of sockets.
+  constexpr std::string_view kScheme = "X-Forwarded-Proto";
+  if (tls_ && !request_.fields.has(kScheme)) request_.fields.add(kScheme, "https");
 }
 
 /// The head came, and not all of the body. False: the body is not wanted, or the peer is gone.
 ports::Task<bool> Connection::welcome_body() {
   continued_ = true;
-  to_head_ = request_.method == core::HttpMethod::head;
-  http_1_0_ = request_.http_1_0;
+  judge_head();
   if (is_body_worth_sparing()) {
     const bool refused = co_await handler().refuse(*this);
     if (refused) {

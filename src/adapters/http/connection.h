@@ -69,6 +69,7 @@ class Connection final : public ports::HttpExchange,
   ports::Task<bool> next_request();
   ports::Task<bool> welcome_body();
   bool is_body_worth_sparing() const;
+  void judge_head();
   void begin_idling();
   bool begin_request(std::string_view bytes);
   Io receive();

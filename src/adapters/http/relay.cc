@@ -33,9 +33,24 @@ bool is_of_the_hop(std::string_view name) {
                      [name](std::string_view one) { return core::equal_without_case(one, name); });
 }
 
+bool is_change(core::HttpMethod method) {
+  return method == core::HttpMethod::post || method == core::HttpMethod::put ||
+         method == core::HttpMethod::remove;
+}
+
+/// What the other server cannot see: whom the client asked, and whether by TLS. It names addresses
+/// in its answers as the client knows them.
+void say_whom_it_asked(const core::HttpFields& fields, core::HttpHeaderText& headers) {
+  if (!fields.has("X-Forwarded-Proto")) headers.add("X-Forwarded-Proto", "http");
+  if (!fields.has("X-Forwarded-Host")) {
+    headers.add("X-Forwarded-Host", fields.find("Host").value_or("localhost"));
+  }
+}
+
 HttpCall call_of(core::HttpRequest& request, const std::string& mark) {
   HttpCall call;
   call.method = request.method;
+  say_whom_it_asked(request.fields, call.headers);
   for (std::size_t i = 0; i < request.fields.size(); ++i) {
     if (is_of_the_hop(request.fields.name(i))) continue;
     call.headers.add(request.fields.name(i), request.fields.value(i));
@@ -69,13 +84,14 @@ struct HttpRelay::Thread {
   explicit Thread(asio::any_io_executor made_for) : executor(std::move(made_for)) {}
   asio::any_io_executor executor;
   std::map<std::string, std::vector<std::unique_ptr<HttpClient>>> idle;
-  std::set<HttpClient*> busy;
+  std::set<HttpClient*> live;  // Those that wait for news.
+  bool is_stopping = false;    // Nothing is kept any more: what is idle would outlive the thread.
 };
 
 /// A connection while it is used. Kept for the next one only if it was given back.
 class HttpRelay::Loan {
  public:
-  Loan(Thread& thread, const HttpUrl& url, const HttpRelayOptions& options)
+  Loan(Thread& thread, const HttpUrl& url, const HttpRelayOptions& options, bool is_live)
       : thread_(thread),
         place_(url.host + (url.is_secure ? " tls " : " ") + url.port),
         most_idle_(options.kept_idle) {
@@ -89,17 +105,17 @@ class HttpRelay::Loan {
       client_ = std::move(idle.back());
       idle.pop_back();
     }
-    thread_.busy.insert(client_.get());
+    if (is_live) thread_.live.insert(client_.get());
   }
   Loan(const Loan&) = delete;
   Loan& operator=(const Loan&) = delete;
-  ~Loan() { thread_.busy.erase(client_.get()); }
+  ~Loan() { thread_.live.erase(client_.get()); }
 
   HttpClient& client() { return *client_; }
   void give_back() {
     auto& idle = thread_.idle[place_];
-    if (idle.size() >= most_idle_) return;
-    thread_.busy.erase(client_.get());
+    if (thread_.is_stopping || idle.size() >= most_idle_) return;
+    thread_.live.erase(client_.get());
     idle.push_back(std::move(client_));
   }
 
@@ -117,39 +133,48 @@ HttpRelay::HttpRelay(std::vector<asio::any_io_executor> threads, HttpRelayOption
 
 HttpRelay::~HttpRelay() = default;
 
-void HttpRelay::end() {
-  is_ending_ = true;
+void HttpRelay::end_live_reads() {
+  are_live_reads_over_ = true;
   for (const auto& thread : threads_) {
     asio::post(thread->executor, [one = thread.get()] {
-      for (HttpClient* client : one->busy) client->close();
+      one->is_stopping = true;
       one->idle.clear();
+      for (HttpClient* client : one->live) client->close();
     });
   }
 }
 
-ports::Task<void> HttpRelay::relay(ports::HttpExchange& exchange, std::string url) {
-  const auto done = co_await pass_on(exchange, std::move(url));
+ports::Task<void> HttpRelay::relay(ports::HttpExchange& exchange, std::string url, bool is_live) {
+  const bool changes = is_change(exchange.request().method);
+  const auto done = co_await pass_on(exchange, std::move(url), is_live);
   if (done) co_return;
+  // Rule P20: the other server may have done what it was asked for, or do it yet.
+  const bool is_unknown = changes && done.error().code == core::Errc::unknown;
   core::HttpResponse refusal;
   refusal.status = 503;
   refusal.headers.add_lines(options_.own_headers);
   refusal.headers.add("Content-Type", "text/plain; charset=utf-8");
   refusal.headers.add("Cache-Control", "no-store");
   refusal.headers.add("Retry-After", "1");
-  refusal.body.emplace_back("the node that serves this stream: " + done.error().context + "\n");
+  if (is_unknown) refusal.headers.add("Stream-Outcome", "unknown");
+  refusal.body.emplace_back(std::string(is_unknown ? "outcome unknown: " : "") +
+                            "the node that serves this stream: " + done.error().context + "\n");
   exchange.respond(std::move(refusal));
 }
 
 /// An error is for the client; what breaks off once its answer has begun breaks its connection.
-ports::Task<core::Result<void>> HttpRelay::pass_on(ports::HttpExchange& exchange, std::string url) {
+ports::Task<core::Result<void>> HttpRelay::pass_on(ports::HttpExchange& exchange, std::string url,
+                                                   bool is_live) {
   using Clock = std::chrono::steady_clock;
   HttpCall call = call_of(exchange.request(), options_.mark);
   std::chrono::milliseconds pause(0);
   for (auto give_up = Clock::now() + kPatience; Clock::now() < give_up;) {
-    if (is_ending_) co_return core::fail(core::Errc::unavailable, "this node is shutting down");
+    if (is_live && are_live_reads_over_) {
+      co_return core::fail(core::Errc::unavailable, "this node is shutting down");
+    }
     CO_TRY(const HttpUrl place, parse_http_url(url));
     call.target = place.target;
-    Loan loan(*threads_[exchange.thread()], place, options_);
+    Loan loan(*threads_[exchange.thread()], place, options_, is_live);
     HttpCall copy = call;
     const auto asked = Clock::now();
     CO_TRY(const HttpAnswer answer, co_await loan.client().begin(std::move(copy)));

@@ -28,20 +28,21 @@ class HttpRelay final : public ports::HttpRelay {
   HttpRelay(std::vector<ports::asio::any_io_executor> threads, HttpRelayOptions options);
   ~HttpRelay() override;
 
-  ports::Task<void> relay(ports::HttpExchange& exchange, std::string url) override;
-  void end() override;
+  ports::Task<void> relay(ports::HttpExchange& exchange, std::string url, bool is_live) override;
+  void end_live_reads() override;
 
  private:
   struct Thread;
   class Loan;
 
-  ports::Task<core::Result<void>> pass_on(ports::HttpExchange& exchange, std::string url);
+  ports::Task<core::Result<void>> pass_on(ports::HttpExchange& exchange, std::string url,
+                                          bool is_live);
   ports::Task<core::Result<void>> pass_back(ports::HttpExchange& exchange, HttpClient& from,
                                             const HttpAnswer& answer);
 
   const HttpRelayOptions options_;
   std::vector<std::unique_ptr<Thread>> threads_;
-  std::atomic<bool> is_ending_{false};
+  std::atomic<bool> are_live_reads_over_{false};
 };
 
 }  // namespace adapters

@@ -14,6 +14,7 @@ using core::Errc;
 namespace {
 
 constexpr std::string_view kMagic = "CLDRPEER";
+constexpr std::size_t kLongestAddress = 300;
 
 // The numbers that errors have between nodes; never change their meaning.
 constexpr std::array kErrors{Errc::unavailable, Errc::unknown,  Errc::not_found, Errc::conflict,
@@ -63,6 +64,9 @@ std::string encode_hello(const PeerHello& hello) {
   core::put_le(bytes, hello.cluster.low);
   core::put_le(bytes, hello.generation);
   core::put_le(bytes, static_cast<std::uint32_t>(core::raw(hello.node)));
+  if (hello.address.empty() || hello.address.size() > kLongestAddress) return bytes;
+  core::put_le(bytes, static_cast<std::uint16_t>(hello.address.size()));
+  bytes += hello.address;
   return bytes;
 }
 
@@ -83,6 +87,10 @@ core::Result<PeerHello> parse_hello(std::string_view bytes) {
   if (!in.ok() || hello.version == 0 || wish < 1 || wish > 3) {
     return core::fail(Errc::invalid, "its hello makes no sense to this version");
   }
+  // Earlier builds end here.
+  if (in.left() < sizeof(std::uint16_t)) return hello;
+  const auto length = in.le<std::uint16_t>();
+  if (length <= kLongestAddress && length <= in.left()) hello.address = in.bytes(length);
   return hello;
 }
 

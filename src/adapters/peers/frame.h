@@ -53,6 +53,7 @@ struct PeerHello {
   core::ClusterIdentity cluster;  // Unknown to who joins, as is the rest.
   std::uint64_t generation = 0;   // Rule Q33.
   core::NodeId node{};
+  std::string address = {};  // HOST:PORT where it is reached; empty: as the other side knows.
   bool operator==(const PeerHello&) const = default;
 };
 

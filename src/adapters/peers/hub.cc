@@ -47,7 +47,15 @@ PeerHello PeerHub::hello(PeerWish wish, PeerLane lane) const {
   hello.cluster = identity.cluster;
   hello.generation = identity.generation;
   hello.node = identity.node;
+  hello.address = own_address;
   return hello;
+}
+
+const std::string* PeerHub::address_of(core::NodeId node) const {
+  const auto member = members.find(node);
+  if (member == members.end()) return nullptr;
+  const auto now = moved.find(node);
+  return now == moved.end() ? &member->second : &now->second;
 }
 
 std::optional<KnownNode> PeerHub::known(core::NodeId node) const {

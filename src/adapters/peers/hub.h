@@ -32,7 +32,11 @@ struct PeerHub {
   NodeIdentity identity;
   PeerRoster roster;
   std::shared_ptr<TlsContext> tls;              // Of the newest certificate.
+  std::string own_address;                      // Where it is reached; empty: unknown.
   std::map<core::NodeId, std::string> members;  // All, this node too.
+  /// Where members say that they are by now, which the state may not know yet: who cannot be
+  /// reached cannot follow it, and so not tell it either.
+  std::map<core::NodeId, std::string> moved;
   core::NodeId newest = ports::kNewestNode;     // As Peers::set_newest says.
   std::map<ports::PeerTopic, ports::Peers::Reader> readers;
   std::map<ports::PeerTopic, ports::Peers::Answerer> answerers;
@@ -51,6 +55,9 @@ struct PeerHub {
   void notice(const std::optional<PeerProof>& proof);
   /// The latest one that has shown itself; none: this node is of the latest that it knows.
   std::optional<CertificateSubject> successor;
+
+  /// Where a member is; null: it is none.
+  const std::string* address_of(core::NodeId node) const;
 
   /// None: the state does not know it, or knows nothing yet.
   std::optional<KnownNode> known(core::NodeId node) const;

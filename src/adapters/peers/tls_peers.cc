@@ -50,6 +50,7 @@ class TlsPeers::Node : public std::enable_shared_from_this<TlsPeers::Node> {
   void stop();
   void set_members(std::map<NodeId, std::string> addresses);
   void cut_strangers();
+  void drop_stale_links();
   /// Null: there is no such member.
   std::shared_ptr<PeerLink> link_to(NodeId node, PeerTopic topic);
   /// Null: it has not connected.
@@ -67,6 +68,7 @@ class TlsPeers::Node : public std::enable_shared_from_this<TlsPeers::Node> {
   ports::Task<core::Result<PeerHello>> recognize(ConnectionPtr connection,
                                                  std::optional<PeerProof>& proof);
   void refuse(const std::string& address, const core::Error& error);
+  void learn_address(const PeerHello& hello);
 
   std::list<std::weak_ptr<PeerConnection>> strangers_;  // Oldest first.
   std::map<LaneOf, std::weak_ptr<PeerSession>> sessions_;
@@ -92,17 +94,35 @@ void TlsPeers::Node::stop() {
 }
 
 void TlsPeers::Node::set_members(std::map<NodeId, std::string> addresses) {
+  for (const auto& [node, address] : addresses) {
+    const auto before = hub->members.find(node);
+    // What the state has learned since counts again.
+    if (before != hub->members.end() && before->second != address) hub->moved.erase(node);
+  }
   hub->members = std::move(addresses);
+  drop_stale_links();
+  cut_strangers();
+}
+
+void TlsPeers::Node::drop_stale_links() {
   for (auto at = links_.begin(); at != links_.end();) {
-    const auto found = hub->members.find(at->first.first);
-    if (found != hub->members.end() && found->second == at->second->address()) {
+    const std::string* address = hub->address_of(at->first.first);
+    if (address != nullptr && *address == at->second->address()) {
       ++at;
       continue;
     }
     at->second->close();
     at = links_.erase(at);
   }
-  cut_strangers();
+}
+
+/// It says so itself, and has proved who it is.
+void TlsPeers::Node::learn_address(const PeerHello& hello) {
+  const std::string* known = hub->address_of(hello.node);
+  if (hello.address.empty() || known == nullptr || *known == hello.address) return;
+  spdlog::info("{} is at {} now, and not at {}", name_of(hello.node), hello.address, *known);
+  hub->moved[hello.node] = hello.address;
+  drop_stale_links();
 }
 
 void TlsPeers::Node::cut_strangers() {
@@ -113,12 +133,12 @@ void TlsPeers::Node::cut_strangers() {
 }
 
 std::shared_ptr<PeerLink> TlsPeers::Node::link_to(NodeId node, PeerTopic topic) {
-  const auto member = hub->members.find(node);
-  if (member == hub->members.end() || node == hub->identity.node || hub->is_stopped) return nullptr;
+  const std::string* address = hub->address_of(node);
+  if (address == nullptr || node == hub->identity.node || hub->is_stopped) return nullptr;
   const LaneOf lane(node, lane_of(topic));
   std::shared_ptr<PeerLink>& link = links_[lane];
   if (!link) {
-    link = std::make_shared<PeerLink>(hub, node, lane.second, member->second);
+    link = std::make_shared<PeerLink>(hub, node, lane.second, *address);
     link->start();
   }
   return link;
@@ -224,6 +244,7 @@ ports::Task<void> TlsPeers::Node::welcome(ConnectionPtr connection) {
     connection->cut();
     co_return;
   }
+  learn_address(*hello);
   const auto session =
       std::make_shared<PeerSession>(hub, connection, hello->node, proof->certificate.key);
   std::weak_ptr<PeerSession>& place = sessions_[{hello->node, lane}];
@@ -259,6 +280,11 @@ core::Result<std::uint16_t> TlsPeers::listen(const std::string& host, std::uint1
   }
   const std::uint16_t given = acceptor.local_endpoint().port();
   node_->acceptor.emplace(std::move(acceptor));
+  if (!address.is_unspecified()) {
+    const std::string named =
+        address.is_v6() ? "[" + address.to_string() + "]" : address.to_string();
+    node_->hub->own_address = fmt::format("{}:{}", named, given);
+  }
   return given;
 }
 

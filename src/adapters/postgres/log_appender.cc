@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/postgres/blockers.h"
+#include "adapters/postgres/confirm.h"
 
 namespace adapters {
 namespace {
@@ -28,7 +29,7 @@ core::Result<Index> LogAppender::append(const std::vector<std::string>& batch) {
   for (;;) {
     const auto tried = try_insert(attempt.draft);
     if (tried && *tried == Tried::inserted) {
-      known_.raise(attempt.draft.end());
+      note_durable(attempt.draft);
       return attempt.draft.entries.front().index;
     }
     SqlError error =
@@ -42,6 +43,7 @@ core::Result<Index> LogAppender::append(const std::vector<std::string>& batch) {
       (void)end_blockers(session_, "log");
     } else if (error.end == SqlEnd::lost) {
       attempt.unsure = error;
+      known_.doubt(attempt.draft.after.last);
       // A lock on the whole table is waited for before the statement can set a limit.
       (void)end_blockers(session_, "log");
     } else {
@@ -75,7 +77,9 @@ SqlResult<LogAppender::Tried> LogAppender::try_insert(const LogDraft& draft) {
       {sql_number(core::raw(draft.after.last)), sql_number(draft.after.checksum),
        sql_numbers(checksums), sql_byte_strings(payloads), sql_text(session_.place().channel())});
   if (!rows) return tl::unexpected(rows.error());
-  return rows->number(0, 0) == 0 ? Tried::no_predecessor : Tried::inserted;
+  if (rows->number(0, 0) == 0) return Tried::no_predecessor;
+  if (!session_.was_warned()) return Tried::inserted;
+  return tl::unexpected(SqlError{SqlEnd::lost, "the commit did not wait for a standby"});
 }
 
 /// $1 the entry before the draft, $2 its last one, $3 the one that is known.
@@ -121,10 +125,16 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
   }
   if (attempt.unsure) {
     switch (fate_of(draft, *seen)) {
-      case DraftFate::ours:
-        confirm_durable();
-        known_.raise(draft.end());
+      case DraftFate::ours: {
+        // It is there, but nobody waited for its commit.
+        const auto confirmed = confirm(session_, draft.end());
+        if (!confirmed || !*confirmed) {
+          pause();
+          return Found();
+        }
+        note_durable(draft);
         return Found(draft.entries.front().index);
+      }
       case DraftFate::unseen:
         return tl::unexpected(error_about(
             {SqlEnd::lost, attempt.unsure->text + ", and the log was truncated meanwhile"}));
@@ -145,10 +155,10 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
   return Found();
 }
 
-/// Nobody waited for the commit of what was found: a later one that is waited for covers it.
-void LogAppender::confirm_durable() {
-  (void)session_.run("SELECT pg_logical_emit_message(true, 'clouduler', '')::text WHERE " +
-                     safely_written());
+/// And so is all that others had appended before it.
+void LogAppender::note_durable(const LogDraft& draft) {
+  known_.raise(draft.end());
+  known_.settle(known_.doubts());  // Nobody else has any.
 }
 
 core::Error LogAppender::error_about(const SqlError& error) const {

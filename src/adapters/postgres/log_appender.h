@@ -40,7 +40,7 @@ class LogAppender {
   SqlResult<LogGlimpse> look_at(const Attempt& attempt);
   core::Result<std::optional<core::Index>> look_around(Attempt& attempt,
                                                        const std::vector<std::string>& batch);
-  void confirm_durable();
+  void note_durable(const LogDraft& draft);
   core::Error error_about(const SqlError& error) const;
   void pause() const;
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -52,7 +54,8 @@ DraftFate fate_of(const LogDraft& draft, const LogGlimpse& glimpse);
 bool was_taken_back(LogEnd known, core::Index oldest, LogEnd newest,
                     std::optional<std::uint64_t> checksum_at_known);
 
-/// The furthest end that this process knows of, for all its threads.
+/// The furthest end that this process knows of, for all its threads, and from where on it cannot
+/// know whether what is visible is durable.
 class KnownEnd {
  public:
   LogEnd get() const {
@@ -64,9 +67,33 @@ class KnownEnd {
     if (end.last > end_.last) end_ = end;
   }
 
+  /// Nobody knows what became of an append behind `after`: its entries may be seen before they are
+  /// durable.
+  void doubt(core::Index after) {
+    const std::lock_guard lock(mutex_);
+    doubts_ += 1;
+    doubted_after_ = std::min(doubted_after_.value_or(after), after);
+  }
+  /// Whether that is so of what reaches up to `last`; the number is for settle().
+  std::optional<std::uint64_t> doubt_about(core::Index last) const {
+    const std::lock_guard lock(mutex_);
+    return doubted_after_ && last > *doubted_after_ ? std::optional(doubts_) : std::nullopt;
+  }
+  /// All that could be seen before is durable. Says nothing of doubts that came later.
+  void settle(std::uint64_t doubts) {
+    const std::lock_guard lock(mutex_);
+    if (doubts == doubts_) doubted_after_.reset();
+  }
+  std::uint64_t doubts() const {
+    const std::lock_guard lock(mutex_);
+    return doubts_;
+  }
+
  private:
   mutable std::mutex mutex_;
   LogEnd end_;
+  std::uint64_t doubts_ = 0;
+  std::optional<core::Index> doubted_after_;
 };
 
 }  // namespace adapters

@@ -38,7 +38,8 @@ PostgresLog::PostgresLog(ports::asio::any_io_executor executor, PostgresPlace pl
       tail_(std::make_shared<Tail>(executor)),
       appender_(SqlSession(place, options.statement_patience), known_, is_stopping_,
                 options.append_patience),
-      reader_(SqlSession(place, options.statement_patience * kKeeperFactor), known_),
+      reader_(SqlSession(place, options.statement_patience * kKeeperFactor),
+              SqlSession(place, options.statement_patience), known_),
       keeper_(SqlSession(place, options.statement_patience * kKeeperFactor)) {}
 
 PostgresLog::~PostgresLog() {

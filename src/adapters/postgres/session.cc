@@ -30,6 +30,13 @@ std::string one_line(const char* text) {
   return line;
 }
 
+/// Of libpq, for what the server says beside an answer.
+void note_warning(void* was_warned, const PGresult* notice) {
+  const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+  const bool is_warning = severity != nullptr && std::string_view(severity) == "WARNING";
+  if (is_warning) *static_cast<bool*>(was_warned) = true;
+}
+
 SqlError error_in(const PGresult* result) {
   const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
   const char* text = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
@@ -95,8 +102,7 @@ SqlResult<void> SqlSession::connect() {
     disconnect();
     return tl::unexpected(std::move(error));
   }
-  PQsetNoticeReceiver(
-      connection_.get(), [](void*, const PGresult*) {}, nullptr);
+  PQsetNoticeReceiver(connection_.get(), note_warning, was_warned_.get());
   PQsetnonblocking(connection_.get(), 1);
   return judge_server();
 }
@@ -182,6 +188,7 @@ bool SqlSession::wait_for_socket(bool is_writing, Clock::time_point deadline) co
 
 /// Sends what was queued and takes the answer, the last result of it or the first error.
 SqlResult<SqlRows> SqlSession::finish() {
+  *was_warned_ = false;
   const auto deadline = Clock::now() + patience_;
   const auto too_late = [&] {
     return lose(

@@ -50,6 +50,10 @@ class SqlSession {
   SqlResult<SqlRows> run(const std::string& statement,
                          const std::vector<SqlParameter>& parameters = {});
 
+  /// Whether the server answered the last statement with a warning: a commit that stopped waiting
+  /// for a standby counts as done, and says so in no other way.
+  bool was_warned() const { return *was_warned_; }
+
   /// Several statements without parameters: one transaction.
   SqlResult<SqlRows> run_script(const std::string& statements);
 
@@ -81,6 +85,7 @@ class SqlSession {
 
   PostgresPlace place_;
   std::chrono::milliseconds patience_;
+  std::unique_ptr<bool> was_warned_ = std::make_unique<bool>(false);  // The connection knows where.
   std::unique_ptr<pg_conn, Finish> connection_;
   bool is_pooled_ = false;
 };

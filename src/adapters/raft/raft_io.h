@@ -50,7 +50,7 @@ class RaftIo {
   /// The library has started. Before that its state says nothing.
   void begin();
 
-  void receive(core::NodeId from, const AppendEntries& append);
+  void receive(core::NodeId from, AppendEntries append);
   void receive(core::NodeId from, const AppendResult& result);
   void receive(core::NodeId from, const VoteRequest& request);
   void receive(core::NodeId from, const VoteResult& result);
@@ -94,8 +94,10 @@ class RaftIo {
   bool leads() const;
   bool is_only_voter() const;
   bool may_count() const;
+  bool has_vote(std::uint64_t node) const;
   raft_server* self();
   void tick();
+  void forget_silent_leader();
   void take_own_term();
   void deliver(raft_message& message);
 
@@ -109,9 +111,11 @@ class RaftIo {
   void remind(core::NodeId to, std::uint64_t last_index);
   void correct_progress();
 
+  void leave_out_committed(AppendEntries& append) const;
   std::uint64_t first_conflict(const AppendEntries& append) const;
   bool has_configuration_from(std::uint64_t index) const;
   void note_match();
+  bool is_outdated(core::NodeId from, const AppendResult& result) const;
   void release_held();
 
   int append(raft_io_append* request, const raft_entry* entries, unsigned count);

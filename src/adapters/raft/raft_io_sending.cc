@@ -53,8 +53,14 @@ AppendEntries RaftIo::entries_of(NodeId to, const raft_append_entries& append) {
   AppendEntries made{append.term, append.prev_log_index, append.prev_log_term, append.leader_commit,
                      {}};
   std::size_t bytes = 0;
+  const bool votes = has_vote(core::raw(to));
   for (unsigned i = 0; i < append.n_entries && bytes < kEntryBytes; ++i) {
     const raft_entry& entry = append.entries[i];
+    // Whoever loses its vote by it hears of that when it is agreed on. Else it could be the only
+    // one who has it, would not run for the lead, and with its longer log would vote for nobody
+    // either.
+    const bool is_agreed = append.prev_log_index + 1 + i <= member().commit_index;
+    if (entry.type == RAFT_CHANGE && !is_agreed && !votes) break;
     made.entries.push_back({entry.term, static_cast<std::uint8_t>(entry.type),
                             std::string(static_cast<const char*>(entry.buf.base), entry.buf.len)});
     bytes += entry.buf.len;

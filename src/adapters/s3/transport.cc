@@ -21,6 +21,8 @@ namespace {
 using Outcome = core::Result<Answer>;
 using WaiterPtr = std::shared_ptr<Waiter<Outcome>>;
 
+constexpr long kTrustSeconds = 60;  // Reading whom the system trusts takes some 20 ms.
+
 void initialise_once() {
   static const CURLcode done = curl_global_init(CURL_GLOBAL_DEFAULT);
   CHECK(done == CURLE_OK);
@@ -128,6 +130,8 @@ void set_up(Flight& flight, const TransportOptions& options) {
   set(easy, CURLOPT_CONNECTTIMEOUT_MS, milliseconds(options.connect_timeout));
   set(easy, CURLOPT_TIMEOUT_MS, milliseconds(call.timeout));
   if (!options.ca_bundle.empty()) set(easy, CURLOPT_CAINFO, options.ca_bundle.c_str());
+  // Else whom it trusts is asked anew once a day, and a renewed bundle helps nobody before.
+  set(easy, CURLOPT_CA_CACHE_TIMEOUT, kTrustSeconds);
   set(easy, CURLOPT_WRITEFUNCTION, &take_body);
   set(easy, CURLOPT_WRITEDATA, &flight);
   set(easy, CURLOPT_HEADERFUNCTION, &take_header);

@@ -1,7 +1,11 @@
 #include "adapters/sqlite/sqlite_log.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <utility>
+
+#include "adapters/files/file.h"
 
 namespace adapters {
 namespace {
@@ -9,12 +13,19 @@ namespace {
 // Dropped a piece at a time, so that appends get their turn in between.
 constexpr std::size_t kDroppedAtOnce = 5'000;
 
+/// SQLite makes a file that everybody may read, and others beside it with the mode that it has.
+/// Nothing is in it yet; if it cannot be made, SQLite says why.
+void make_private(const std::string& path) {
+  (void)File::open(path, O_RDWR | O_CREAT | O_EXCL, 0600);
+}
+
 }  // namespace
 
 using ports::Task;
 
 core::Result<std::unique_ptr<SqliteLog>> SqliteLog::open(ports::asio::any_io_executor executor,
                                                          std::string path) {
+  if (path != ":memory:") make_private(path);
   TRY(LogTable table, LogTable::open(std::move(path)));
   return std::make_unique<SqliteLog>(std::move(executor), std::move(table));
 }

@@ -4,18 +4,16 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <spdlog/spdlog.h>
-#include <sys/stat.h>
 
-#include <chrono>
 #include <ctime>
+#include <optional>
 #include <utility>
 
 #include "adapters/files/whole_file.h"
+#include "adapters/identity/keys.h"
 
 namespace adapters {
 namespace {
-
-constexpr std::chrono::seconds kLookInterval(1);
 
 core::Result<std::string> content_of(const std::string& path) {
   TRY(std::optional<std::string> bytes, read_file(path));
@@ -25,28 +23,21 @@ core::Result<std::string> content_of(const std::string& path) {
 
 }  // namespace
 
+CertificateFiles::CertificateFiles(std::string certificate, std::string key)
+    : certificate_(std::move(certificate)), key_(std::move(key)), watch_({certificate_, key_}) {}
+
 core::Result<std::unique_ptr<CertificateFiles>> CertificateFiles::open(std::string certificate,
                                                                        std::string key) {
   std::unique_ptr<CertificateFiles> files(
       new CertificateFiles(std::move(certificate), std::move(key)));
-  files->read_at_ = files->look();
-  TRY(files->context_, files->read());
-  files->watcher_ = std::thread([raw = files.get()] { raw->watch(); });
+  TRY(files->shown_, files->read());
+  files->watch_.start([raw = files.get()] { return raw->renew(); });
   return files;
-}
-
-CertificateFiles::~CertificateFiles() {
-  {
-    const std::scoped_lock lock(mutex_);
-    is_ending_ = true;
-  }
-  ending_.notify_all();
-  if (watcher_.joinable()) watcher_.join();
 }
 
 std::shared_ptr<TlsContext> CertificateFiles::context() const {
   const std::scoped_lock lock(mutex_);
-  return context_;
+  return shown_.context;
 }
 
 core::WallMs CertificateFiles::ends_ms() const {
@@ -57,48 +48,37 @@ core::WallMs CertificateFiles::ends_ms() const {
   return static_cast<core::WallMs>(timegm(&parts)) * 1000;
 }
 
-CertificateFiles::Traces CertificateFiles::look() const {
-  Traces traces;
-  for (std::size_t i = 0; i < traces.size(); ++i) {
-    struct stat status {};
-    if (::stat((i == 0 ? certificate_ : key_).c_str(), &status) != 0) continue;
-    traces[i] = {status.st_ino, status.st_size,
-                 std::int64_t{status.st_mtim.tv_sec} * 1'000'000'000 + status.st_mtim.tv_nsec};
-  }
-  return traces;
-}
-
-core::Result<std::shared_ptr<TlsContext>> CertificateFiles::read() const {
+core::Result<CertificateFiles::Pair> CertificateFiles::read() const {
   TRY(const std::string certificate, content_of(certificate_));
   TRY(const std::string key, content_of(key_));
   auto context = make_server_context(certificate, key);
-  if (context) return context;
-  return core::fail(core::Errc::invalid,
-                    fmt::format("{} with {}: {}", certificate_, key_, context.error().context));
+  if (!context) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("{} with {}: {}", certificate_, key_, context.error().context));
+  }
+  return Pair{fingerprint_of(certificate + key), std::move(*context)};
 }
 
-/// Files are replaced one after the other: they are read once both have lain still for a while.
-void CertificateFiles::watch() {
-  Traces before = read_at_;
-  std::unique_lock lock(mutex_);
-  while (!ending_.wait_for(lock, kLookInterval, [this] { return is_ending_; })) {
-    lock.unlock();
-    const Traces now = look();
-    core::Result<std::shared_ptr<TlsContext>> fresh;
-    const bool is_due = now != read_at_ && now == std::exchange(before, now);
-    if (is_due) {
-      read_at_ = now;
-      fresh = read();
-      if (fresh) {
-        spdlog::info("the certificate was renewed: {}", certificate_);
-      } else {
-        spdlog::error("the certificate stays as it was, the new one is of no use: {}",
-                      fresh.error().context);
-      }
+/// On the watch's thread.
+bool CertificateFiles::renew() {
+  auto fresh = read();
+  if (!fresh) {
+    const std::string& why = fresh.error().context;
+    if (why != refusal_) {  // Once, however often it is tried.
+      spdlog::error("the certificate stays as it was, the new one is of no use: {}", why);
     }
-    lock.lock();
-    if (is_due && fresh) context_ = std::move(*fresh);
+    refusal_ = why;
+    return false;
   }
+  const std::scoped_lock lock(mutex_);
+  const bool was_refused = !std::exchange(refusal_, {}).empty();
+  if (fresh->fingerprint != shown_.fingerprint) {
+    spdlog::info("the certificate was renewed: {}", certificate_);
+    shown_ = std::move(*fresh);
+  } else if (was_refused) {
+    spdlog::info("the certificate is again the one that was shown all along: {}", certificate_);
+  }
+  return true;
 }
 
 }  // namespace adapters

@@ -1,15 +1,11 @@
 #pragma once
 
-#include <array>
-#include <condition_variable>
-#include <cstdint>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
-#include <thread>
 
 #include "adapters/tls/context.h"
+#include "adapters/tls/file_watch.h"
 #include "core/result.h"
 #include "core/time.h"
 
@@ -25,7 +21,6 @@ class CertificateFiles {
                                                               std::string key);
   CertificateFiles(const CertificateFiles&) = delete;
   CertificateFiles& operator=(const CertificateFiles&) = delete;
-  ~CertificateFiles();
 
   /// For a new connection. From any thread.
   std::shared_ptr<TlsContext> context() const;
@@ -34,30 +29,22 @@ class CertificateFiles {
   core::WallMs ends_ms() const;
 
  private:
-  /// By which a change shows, without reading a file.
-  struct Trace {
-    std::uint64_t inode = 0;
-    std::int64_t bytes = 0;
-    std::int64_t changed_ns = 0;
-    bool operator==(const Trace&) const = default;
+  struct Pair {
+    std::string fingerprint;  // Of both files' content.
+    std::shared_ptr<TlsContext> context;
   };
-  using Traces = std::array<Trace, 2>;
 
-  CertificateFiles(std::string certificate, std::string key)
-      : certificate_(std::move(certificate)), key_(std::move(key)) {}
-  Traces look() const;
-  core::Result<std::shared_ptr<TlsContext>> read() const;
-  void watch();
+  CertificateFiles(std::string certificate, std::string key);
+  core::Result<Pair> read() const;
+  bool renew();
 
   const std::string certificate_;
   const std::string key_;
-  Traces read_at_{};  // What `context_` was made of, or was to be.
+  std::string refusal_;  // Why what is there now is not shown; empty: it is. The watch's own.
 
   mutable std::mutex mutex_;
-  std::shared_ptr<TlsContext> context_;  // Guarded by mutex_, as the next one.
-  bool is_ending_ = false;
-  std::condition_variable ending_;
-  std::thread watcher_;  // The files may lie on a drive that hangs.
+  Pair shown_;       // Guarded by mutex_.
+  FileWatch watch_;  // Last: its thread uses all of the above.
 };
 
 }  // namespace adapters

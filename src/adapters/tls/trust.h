@@ -5,6 +5,7 @@
 #include <string>
 
 #include "adapters/tls/context.h"
+#include "adapters/tls/file_watch.h"
 #include "core/result.h"
 
 namespace adapters {
@@ -20,10 +21,19 @@ class TlsTrust {
   /// use. From any thread.
   core::Result<std::shared_ptr<TlsContext>> context();
 
+  /// For who runs for long, before anything else: the file is read again when it changes. One that
+  /// is of no use changes nothing but the log, which says why.
+  void follow_file();
+
  private:
+  core::Result<std::shared_ptr<TlsContext>> read() const;
+  bool renew();
+
   const std::string authorities_;
+  std::string refusal_;  // As CertificateFiles has it.
   std::mutex mutex_;
   std::shared_ptr<TlsContext> context_;  // Guarded by mutex_.
+  std::unique_ptr<FileWatch> watch_;     // Last: its thread uses all of the above.
 };
 
 }  // namespace adapters

@@ -1,6 +1,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
 #include <nlohmann/json.hpp>
 #include <random>
 
@@ -60,7 +62,15 @@ std::string json_result(const bench::BenchOptions& options, const Result& result
 }
 
 ports::Task<int> run_bench(ports::asio::any_io_executor executor, bench::Run& run) {
+  // The first Ctrl-C ends the measurement; its streams go all the same, and the second ends that.
+  boost::asio::signal_set signals(executor, SIGINT, SIGTERM, SIGHUP);
+  signals.async_wait([&](const boost::system::error_code& error, int) {
+    if (error) return;
+    run.over = true;
+    signals.clear();
+  });
   const auto done = co_await bench::measure(executor, run);
+  signals.cancel();
   if (!done) co_return complain("bench", done.error().context, kFailed);
   const auto printed =
       print(run.options.json ? json_result(run.options, run.result) : text_result(run.result));

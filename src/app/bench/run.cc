@@ -9,6 +9,7 @@
 
 #include "app/client_loop.h"
 #include "app/stream_reader.h"
+#include "app/tell.h"
 
 namespace app::bench {
 
@@ -135,7 +136,7 @@ ports::Task<void> follow_loop(StreamClient& client, Run& run, std::string name) 
 
 ports::Task<core::Result<void>> make_streams(StreamClient& client, Run& run) {
   for (const std::string& name : run.streams) {
-    if (!run.options.stream.empty()) break;
+    if (!run.options.stream.empty() || run.over) break;
     HeaderList headers{{"Content-Type", run.content_type()}};
     CO_TRY(const auto answer,
            co_await client.call(core::HttpMethod::put, stream_target(name), std::move(headers)));
@@ -146,7 +147,7 @@ ports::Task<core::Result<void>> make_streams(StreamClient& client, Run& run) {
     Run filler = run;  // Big appends, whatever will be read: filling is not what is measured.
     const std::uint64_t record = run.options.size * run.options.batch;
     if (!run.is_json()) filler.options.size = std::size_t{1} << 20;
-    for (std::uint64_t filled = 0; filled < run.options.fill;) {
+    for (std::uint64_t filled = 0; filled < run.options.fill && !run.over;) {
       std::string body = make_body(filler, 0);
       filled += run.is_json() ? record : body.size();
       HeaderList type{{"Content-Type", run.content_type()}};
@@ -183,6 +184,14 @@ void start_connections(asio::any_io_executor executor, Run& run,
   }
 }
 
+/// Those that were made for this run alone.
+ports::Task<void> remove_streams(StreamClient& client, const Run& run) {
+  if (run.options.keep || !run.options.stream.empty()) co_return;
+  for (const std::string& name : run.streams) {
+    co_await client.call(core::HttpMethod::remove, stream_target(name));
+  }
+}
+
 double seconds_since(Clock::time_point begun) {
   return std::chrono::duration<double>(Clock::now() - begun).count();
 }
@@ -191,7 +200,10 @@ double seconds_since(Clock::time_point begun) {
 
 ports::Task<core::Result<void>> measure(asio::any_io_executor executor, Run& run) {
   StreamClient client(executor, run.options.endpoints);
-  CO_TRY_VOID(co_await make_streams(client, run));
+  if (const auto made = co_await make_streams(client, run); !made) {
+    co_await remove_streams(client, run);
+    co_return made;
+  }
 
   std::vector<std::unique_ptr<StreamClient>> clients;
   run.begun = Clock::now();
@@ -201,8 +213,8 @@ ports::Task<core::Result<void>> measure(asio::any_io_executor executor, Run& run
     co_await pause_for(std::chrono::milliseconds(5));
     const double passed = seconds_since(run.begun);
     if (passed >= tell_at) {
-      fmt::print(stderr, "{:.0f} s: {} records a second, p99 {} us, {} errors\n", passed,
-                 run.result.records - told, run.result.latency_us.at(0.99), run.result.errors);
+      tell("{:.0f} s: {} records a second, p99 {} us, {} errors\n", passed,
+           run.result.records - told, run.result.latency_us.at(0.99), run.result.errors);
       told = run.result.records;
       tell_at += 1;
     }
@@ -217,11 +229,7 @@ ports::Task<core::Result<void>> measure(asio::any_io_executor executor, Run& run
     for (auto& one : clients) one->close();
     co_await pause_for(std::chrono::milliseconds(5));
   }
-  if (!run.options.keep && run.options.stream.empty()) {
-    for (const std::string& name : run.streams) {
-      co_await client.call(core::HttpMethod::remove, stream_target(name));
-    }
-  }
+  co_await remove_streams(client, run);
   co_return core::Result<void>{};
 }
 

@@ -9,6 +9,7 @@
 #include "app/container/commands.h"
 #include "app/container/git_flags.h"
 #include "app/container/recovery.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -31,8 +32,7 @@ ports::Task<int> run_create(ports::asio::any_io_executor executor, ApiWish wish,
   (*answer)["recovery_key"] = word;
   const int status = show(wish, *answer, [&](const ApiJson&) { return word + "\n"; });
   if (status == kDone) {
-    fmt::print(
-        stderr,
+    tell(
         "This opens every secret of the cluster, and is shown only now: keep it where none of "
         "its machines is.\n");
   }

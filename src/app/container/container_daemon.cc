@@ -293,9 +293,10 @@ ports::Task<bool> ContainerDaemon::prepare_guard() {
 }
 
 ports::Task<void> ContainerDaemon::prepare_guard_later() {
-  do {
+  for (bool is_there = false; !is_there;) {
     co_await timers_.sleep_until(timers_.now() + std::chrono::seconds(1));
-  } while (!co_await prepare_guard());
+    is_there = co_await prepare_guard();  // Not in the condition: g++ 12 makes a trap of that.
+  }
 }
 
 // ---- its life --------------------------------------------------------------------------------

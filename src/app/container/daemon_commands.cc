@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "adapters/drives/drive_marker.h"
-#include "adapters/files/whole_file.h"
 #include "app/client_flags.h"
 #include "app/container/commands.h"
 #include "app/container/container_daemon.h"
 #include "app/container/membership.h"
 #include "app/log_lines.h"
+#include "app/tell.h"
+#include "app/terminal.h"
 
 namespace app {
 namespace {
@@ -85,7 +86,7 @@ std::string note_role(const NodeConfig& config, const adapters::NodeIdentity& id
 int end_of(const std::string& command, const NodeConfig& config, bool is_first,
            const core::Result<adapters::NodeIdentity>& identity, const std::string& file) {
   if (!identity) return complain(command, identity.error());
-  fmt::print(stderr, "{}{}", note_role(config, *identity), mark_drives(config, is_first));
+  tell("{}{}", note_role(config, *identity), mark_drives(config, is_first));
   return finish(command, print(fmt::format("{} is node {} of cluster {}; start it with\n"
                                            "  clouduler daemon --config {}\n",
                                            config.name, core::raw(identity->node),
@@ -103,14 +104,14 @@ core::Result<std::string> read_token(const Flags& flags) {
   TRY(const std::string given, flags.either("token", "token-file"));
   if (given.empty()) {
     return core::fail(core::Errc::invalid,
-                      "give --token or --token-file: `clouduler node token` on "
-                      "a member prints one");
+                      "give --token-file: `clouduler node token` on a member prints what "
+                      "belongs there");
   }
   if (given == "token") return flags.text("token");
-  TRY(auto text, adapters::read_file(flags.text("token-file")));
-  if (!text) return flags.refuse("token-file", "there is no such file");
+  auto text = read_text(flags.text("token-file"));
+  if (!text) return flags.refuse("token-file", "it cannot be read");
   while (text->ends_with('\n')) text->pop_back();
-  return std::move(*text);
+  return text;
 }
 
 int run_join(const Invocation& invocation) {
@@ -170,8 +171,9 @@ CommandSpec join_command() {
           .summary = "Enter a container cluster with a token from one of its nodes",
           .arguments = {},
           .flags = config_flags({{"token", "TOKEN", "",
-                                  "What `clouduler node token` printed; others may see it here"},
-                                 {"token-file", "FILE", "", "A file that holds it"}}),
+                                  "What `clouduler node token` printed; a shell keeps it in its "
+                                  "history, so rather use the next one"},
+                                 {"token-file", "FILE", "", "A file that holds it; - is stdin"}}),
           .examples =
               "  clouduler node token > token           on a member\n"
               "  clouduler join --token-file token      here, then: clouduler daemon\n",

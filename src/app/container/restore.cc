@@ -7,6 +7,7 @@
 
 #include "adapters/git/text_patch.h"
 #include "app/client_flags.h"
+#include "app/tell.h"
 #include "container/compose/compose.h"
 #include "container/state/files.h"
 #include "core/base64.h"
@@ -197,7 +198,7 @@ ports::Task<core::Result<void>> take(ApiClient& client, const std::vector<Restor
     const auto done = co_await client.change(makes_file ? HttpMethod::post : HttpMethod::put,
                                              step.target, std::move(body));
     if (!done) co_return tl::unexpected(about(step, done.error()));
-    fmt::print(stderr, "{} is restored\n", step.what);
+    tell("{} is restored\n", step.what);
   }
   co_return core::Result<void>();
 }

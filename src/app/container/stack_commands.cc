@@ -9,6 +9,7 @@
 #include "app/container/commands.h"
 #include "app/container/compose_folder.h"
 #include "app/container/deploy_progress.h"
+#include "app/tell.h"
 #include "drivers/container/api/deploy_request.h"
 
 namespace app {
@@ -23,7 +24,7 @@ std::string stack_target(const std::string& name) {
 }
 
 void say(const std::string& text) {
-  fmt::print(stderr, "{}", text);
+  tell("{}", text);
 }
 
 struct DeployWish {

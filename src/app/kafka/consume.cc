@@ -9,6 +9,7 @@
 #include "app/kafka/kafka_flags.h"
 #include "app/kafka/places.h"
 #include "app/kafka/record_printer.h"
+#include "app/tell.h"
 #include "kafka/client/records.h"
 
 namespace app {
@@ -19,6 +20,7 @@ using kafka::ErrorCode;
 constexpr std::int32_t kWaitMs = 500;  // For records, of all nodes that lead partitions together.
 constexpr std::int32_t kPartitionBytes = 1 << 20;
 constexpr std::int32_t kAnswerBytes = 16 << 20;
+constexpr std::chrono::minutes kMostAway(10);  // Nodes, before it gives up.
 
 struct ConsumeWish {
   KafkaServers servers;
@@ -44,14 +46,9 @@ class TopicFollower {
 
   ports::Task<int> run() {
     auto done = co_await begin();
-    Patience patience;
     while (done && !is_done()) {
       done = co_await look_once();
-      if (done) {
-        patience = Patience();
-      } else if (may_pass(done.error()) && co_await patience.wait()) {
-        done = co_await find_leaders();
-      }
+      if (!done && may_pass(done.error())) done = co_await come_back(done.error());
     }
     if (!done && done.error().code == core::Errc::conflict && printer_.is_closed()) co_return kDone;
     if (!done) co_return complain_about("consume", wish_.topic, done.error());
@@ -81,6 +78,20 @@ class TopicFollower {
   ports::Task<core::Result<void>> find_leaders() {
     CO_TRY(metadata_, co_await client_.topic(wish_.topic));
     co_return core::Result<void>{};
+  }
+
+  /// After a failure that may pass: a node that is started again, or whose partitions go to another
+  /// one, is gone for a while. Positions stay as they are.
+  ports::Task<core::Result<void>> come_back(core::Error why) {
+    fmt::print(stderr, "{}: {}; trying again\n", wish_.topic, why.context);
+    Patience patience(kMostAway);
+    while (co_await patience.wait()) {
+      auto found = co_await find_leaders();
+      if (found) found = co_await look_once();
+      if (found || !may_pass(found.error())) co_return found;
+      why = found.error();
+    }
+    co_return tl::unexpected<core::Error>(std::move(why));
   }
 
   bool is_done() {
@@ -121,13 +132,16 @@ class TopicFollower {
     if (found == positions_.end()) return {};
     Position& position = found->second;
     if (fetched.error == ErrorCode::offset_out_of_range && fetched.log_start > position.next) {
-      fmt::print(stderr, "{}/{}: what was from {} to {} is gone\n", wish_.topic, fetched.partition,
-                 position.next, fetched.log_start);
+      tell("{}/{}: what was from {} to {} is gone\n", wish_.topic, fetched.partition, position.next,
+           fetched.log_start);
       position.next = fetched.log_start;
       return {};
     }
     if (fetched.error != ErrorCode::none) {
-      return tl::unexpected<core::Error>(kafka::refusal(fetched.error));
+      core::Error why = kafka::refusal(fetched.error);
+      why.context = fmt::format("partition {} at offset {}: {}", fetched.partition, position.next,
+                                why.context);
+      return tl::unexpected<core::Error>(std::move(why));
     }
     return printer_.print_batches(fetched.partition, fetched.records, position.stop, position.next);
   }

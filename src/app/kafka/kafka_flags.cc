@@ -7,6 +7,7 @@
 #include "app/client_loop.h"
 #include "app/connection.h"
 #include "app/endpoints.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -55,7 +56,7 @@ ports::Task<int> carry_out(ports::asio::any_io_executor executor, Change what) {
   KafkaClient client(executor, what.servers);
   const auto done = co_await what.change(client, what.name);
   if (!done) co_return complain_of(what.command, what.name, done.error());
-  fmt::print(stderr, "{}: {}\n", what.name, *done);
+  tell("{}: {}\n", what.name, *done);
   co_return kDone;
 }
 

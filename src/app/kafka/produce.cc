@@ -11,6 +11,7 @@
 #include "app/kafka/kafka_commands.h"
 #include "app/kafka/kafka_flags.h"
 #include "app/kafka/produce_input.h"
+#include "app/tell.h"
 #include "kafka/client/batch.h"
 #include "kafka/client/records.h"
 
@@ -18,6 +19,8 @@ namespace app {
 namespace {
 
 using kafka::ErrorCode;
+
+constexpr std::chrono::minutes kMostAway(10);  // Nodes, before it gives up.
 
 struct ProduceWish {
   KafkaServers servers;
@@ -40,7 +43,7 @@ class LineProducer {
   ports::Task<int> run() {
     const auto done = co_await produce_lines();
     if (done || records_ > 0) {
-      fmt::print(stderr, "{}: produced {} records\n", wish_.topic, records_);
+      tell("{}: produced {} records\n", wish_.topic, records_);
     }
     if (!done) co_return complain_about("produce", wish_.topic, done.error());
     co_return kDone;
@@ -100,7 +103,7 @@ class LineProducer {
 
   ports::Task<core::Result<void>> send(const ProduceBatch& batch) {
     const std::string bytes = framed(batch);
-    Patience patience;
+    Patience patience(kMostAway);
     for (;;) {
       const auto sent = co_await try_once(batch.partition, bytes);
       if (sent) break;
@@ -142,6 +145,7 @@ ports::Task<int> run_produce(ports::asio::any_io_executor executor, ProduceWish 
 core::Result<ProduceWish> produce_wish(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   ProduceWish wish;
+  TRY_VOID(keep_stdin(flags));
   TRY(wish.servers, kafka_servers(flags));
   wish.topic = invocation.arguments.front();
   TRY(wish.options.has_keys, flags.on("keys"));

@@ -3,8 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/client_flags.h"
-#include "stream/record/record_batch.h"
-#include "stream/record/unpack_batch.h"
+#include "stream/record/plain_batch.h"
 
 namespace app {
 namespace {
@@ -43,12 +42,8 @@ core::Result<void> RecordPrinter::print_batch(std::int32_t partition, std::strin
                                               std::int64_t stop, std::int64_t next) {
   TRY(const stream::BatchHeader header, stream::check_batch(batch));
   if ((header.attributes & stream::kControlBit) != 0) return {};  // Ends of transactions.
-  std::string unpacked;
-  if (header.is_compressed) {
-    TRY(unpacked, stream::unpack_batch(batch));
-    batch = unpacked;
-  }
-  TRY(auto reader, stream::RecordReader::open(batch));
+  TRY(const stream::PlainBatch plain, stream::PlainBatch::open(batch));
+  stream::RecordReader reader = plain.records();
   std::string text;
   for (stream::Record record; left_ > 0 && reader.next(record);) {
     const auto offset = static_cast<std::int64_t>(record.offset);

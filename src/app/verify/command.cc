@@ -76,9 +76,9 @@ ports::Task<int> run_verify(ports::asio::any_io_executor executor, Run& run) {
   signals.cancel();
   if (!judgement) co_return complain("verify", judgement.error().context, kFailed);
   if (!synced) co_return complain("verify", "--journal " + synced.error().context, kFailed);
-  print(run.options.json ? verify::json_report(run, *judgement)
-                         : verify::text_report(run, *judgement));
-  co_return judgement->good() ? kDone : kFailed;
+  const int told = finish("verify", print(run.options.json ? verify::json_report(run, *judgement)
+                                                           : verify::text_report(run, *judgement)));
+  co_return judgement->good() ? told : kFailed;
 }
 
 int verify_main(const Invocation& invocation) {

@@ -26,6 +26,7 @@ std::vector<FlagSpec> verify_flags() {
 core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   VerifyOptions options;
   TRY(options.endpoints, endpoints_of(flags, "endpoint"));
+  options.endpoints.passes_over_503 = false;  // A judge hears all that it is told.
   TRY(options.duration, flags.seconds("duration", core::Time(0)));
   if (flags.is_set("requests")) {
     TRY(options.requests, flags.count("requests", 1, 1'000'000'000));

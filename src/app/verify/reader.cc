@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/client_loop.h"
+#include "app/tell.h"
 
 namespace app::verify {
 namespace {
@@ -70,8 +71,7 @@ ports::Task<bool> Reader::after_error(core::Error error) {
   }
   const bool passing = error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
   if (!passing) {
-    fmt::print(stderr, "{} ({}): {}\n", run_.ledger.streams()[reading_.stream].name, reading_.how,
-               error.context);
+    tell("{} ({}): {}\n", run_.ledger.streams()[reading_.stream].name, reading_.how, error.context);
     co_return false;
   }
   client_.close();

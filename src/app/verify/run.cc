@@ -6,6 +6,7 @@
 #include <boost/asio/detached.hpp>
 
 #include "app/client_loop.h"
+#include "app/tell.h"
 #include "app/verify/journal.h"
 #include "app/verify/keeper.h"
 #include "app/verify/reader.h"
@@ -59,7 +60,7 @@ ports::Task<core::Result<std::vector<std::string>>> tails(StreamClient& client, 
     CO_TRY(const auto answer, co_await call_patiently(client, run, core::HttpMethod::head,
                                                       stream_target(stream.name), HeaderList()));
     if (answer.status != 200) {
-      fmt::print(stderr, "{}: {}\n", stream.name, describe(answer));
+      tell("{}: {}\n", stream.name, describe(answer));
     }
     offsets.push_back(answer.status == 200 ? field_of(answer, "Stream-Next-Offset") : "");
   }
@@ -155,9 +156,8 @@ ports::Task<void> write_for_a_while(asio::any_io_executor executor, Run& run) {
     if (run.options.requests == 0 && Clock::now() >= end_at) run.writing_ends = true;
     if (Clock::now() >= tell_at) {
       tell_at += std::chrono::seconds(1);
-      fmt::print(stderr,
-                 "{} appends acknowledged, {} maybe, {} refused, {} tries again; {} records read\n",
-                 run.acknowledged, run.maybe, run.refused, run.reconnects, run.records_read);
+      tell("{} appends acknowledged, {} maybe, {} refused, {} tries again; {} records read\n",
+           run.acknowledged, run.maybe, run.refused, run.reconnects, run.records_read);
     }
     co_await pause_for(kTick);
   }

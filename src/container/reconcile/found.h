@@ -6,6 +6,7 @@
 
 #include "container/spec/service_spec.h"
 #include "container/state/instance_key.h"
+#include "core/time.h"
 
 namespace container {
 
@@ -23,13 +24,18 @@ struct Found {
   State state = State::running;
   Health health = Health::none;
   std::int64_t exit_code = 0;
-  /// It did not end by itself: this node stopped it, or the machine went down. No exit that a
-  /// restart policy knows (rule Q43).
+  /// It did not end by itself: this node stopped it, or the machine or its engine went down. No
+  /// exit that a restart policy knows (rule Q43).
   bool was_stopped = false;
   /// The guard has killed it and nothing of it is left: whatever the engine says, it never runs
   /// again.
   bool is_dead = false;
   Words networks;  // Of its stack.
+  core::Time ran_for{};        // At least.
+  std::uint32_t restarts = 0;  // RunLabels::restarts.
+  /// It was killed just now, and not by this node. The engine may be going down as well: whether it
+  /// ended by itself is known in a moment.
+  bool is_uncertain = false;
   bool operator==(const Found&) const = default;
 
   bool may_run() const { return state == State::running && !is_dead; }

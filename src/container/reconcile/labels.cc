@@ -15,6 +15,9 @@ constexpr const char* kSlot = "io.clouduler.slot";
 constexpr const char* kEpoch = "io.clouduler.epoch";
 constexpr const char* kRun = "io.clouduler.run";
 constexpr const char* kNetworks = "io.clouduler.networks";
+constexpr const char* kRestarts = "io.clouduler.restarts";
+
+constexpr std::size_t kUniqueDigits = 16;
 
 std::string find(const Texts& labels, const char* name) {
   const auto found = labels.find(name);
@@ -46,7 +49,8 @@ Texts to_labels(const RunLabels& labels) {
           {kSlot, std::to_string(instance.slot)},
           {kEpoch, std::to_string(labels.run.epoch)},
           {kRun, labels.start},
-          {kNetworks, fmt::format("{}", fmt::join(labels.networks, " "))}};
+          {kNetworks, fmt::format("{}", fmt::join(labels.networks, " "))},
+          {kRestarts, std::to_string(labels.restarts)}};
 }
 
 RunLabels from_labels(const Texts& labels) {
@@ -57,11 +61,31 @@ RunLabels from_labels(const Texts& labels) {
                                .slot = number(find(labels, kSlot))},
                   .epoch = number(find(labels, kEpoch))},
           .start = find(labels, kRun),
-          .networks = split(find(labels, kNetworks))};
+          .networks = split(find(labels, kNetworks)),
+          .restarts = core::parse_number<std::uint32_t>(find(labels, kRestarts)).value_or(0)};
 }
 
 std::string start_name(const Run& run, std::uint64_t unique) {
   return fmt::format("{}-{}-{:016x}", text_of(run.instance), run.epoch, unique);
+}
+
+std::optional<Run> run_of_start(std::string_view name) {
+  if (name.size() < kUniqueDigits + 1) return std::nullopt;
+  name.remove_suffix(kUniqueDigits + 1);
+  const std::size_t dash = name.rfind('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const auto instance = parse_instance_key(name.substr(0, dash));
+  const auto epoch = core::parse_number<std::uint64_t>(name.substr(dash + 1));
+  if (!instance || !epoch) return std::nullopt;
+  return Run{.instance = *instance, .epoch = *epoch};
+}
+
+Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack) {
+  return {{kClusterLabel, core::text_of(cluster)}, {kStack, stack}};
+}
+
+std::string stack_of_network(const Texts& labels) {
+  return find(labels, kStack);
 }
 
 }  // namespace container

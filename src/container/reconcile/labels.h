@@ -1,6 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "container/spec/service_spec.h"
 #include "container/state/instance_key.h"
@@ -18,6 +21,7 @@ struct RunLabels {
   Run run;
   std::string start;  // One start of the run: also what the guard calls it. Never used twice.
   Words networks;     // That were made for its stack, by their names.
+  std::uint32_t restarts = 0;  // In a row, of which this is the last: Tries::Row.
   bool operator==(const RunLabels&) const = default;
 };
 
@@ -28,5 +32,12 @@ RunLabels from_labels(const Texts& labels);
 
 /// A name for a start: `unique` must be new for each.
 std::string start_name(const Run& run, std::uint64_t unique);
+
+/// Whose start has that name; none: nobody's.
+std::optional<Run> run_of_start(std::string_view name);
+
+/// What a network says of itself: whose it is, and of which stack.
+Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack);
+std::string stack_of_network(const Texts& labels);
 
 }  // namespace container

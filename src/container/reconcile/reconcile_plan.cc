@@ -93,16 +93,32 @@ class Planner {
     switch (found.state) {
       case Found::State::created:
         // One that an earlier process made lies in a place that may be closed.
-        if (found.was_stopped || found.is_dead) return end(found);
+        if (found.was_stopped || found.is_dead || is_broken(found)) return end(found);
         if (waits(run)) return;
         plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id});
         return;
       case Found::State::running:
         // A guard that died is back soon, or what it guarded stops (rule Q22).
         if (found.is_dead || (!row.claims.empty() && !facts_.has_guard)) return end(found);
+        if (writes_to_lost_drive(run)) return end(found);
         return watch(run, row, found);
       case Found::State::ended: return restart(run, row, found);
     }
+  }
+
+  bool is_broken(const Found& found) const {
+    return !found.start.empty() && tries_.of(found.run).broken == found.start;
+  }
+
+  /// Others may be given what it writes to, and it could not be told to stop in time once the drive
+  /// goes on.
+  bool writes_to_lost_drive(const Run& run) const {
+    if (facts_.lasting_drives == nullptr) return false;
+    const std::vector<Mount>& mounts = find_spec(facts_.state, run.instance)->mounts;
+    return std::any_of(mounts.begin(), mounts.end(), [this](const Mount& mount) {
+      return mount.kind == MountKind::drive && !mount.read_only &&
+             !facts_.lasting_drives->contains(mount.source);
+    });
   }
 
   void watch(const Run& run, const InstanceRow& row, const Found& found) {
@@ -132,7 +148,10 @@ class Planner {
               .why = fmt::format("it ended with status {}", found.exit_code),
               .exit_code = found.exit_code,
               .restarts = std::bit_floor(tried.restarts)};
+    if (!goes_on && found.is_uncertain) return;
     if (!goes_on) seen.state = has_failed ? RunState::failed : RunState::completed;
+    // What it did was asked of an earlier version: the present one is still to run.
+    if (!goes_on && row.is_outdated) seen.state = RunState::stopped;
     report(run, row, std::move(seen));
     if (!goes_on) return;
     facts_.now < tried.not_before ? look_again(tried.not_before) : end(found);
@@ -152,7 +171,7 @@ class Planner {
       report(run, row, {.state = RunState::preparing, .container = {}, .why = {}});
     }
     if (waits(run)) return;
-    tried.has_image ? plan_.steps.emplace_back(MakeContainer{run})
+    tried.has_image ? plan_.steps.emplace_back(MakeContainer{run, tried.restarts})
                     : plan_.steps.emplace_back(PullImage{run});
   }
 

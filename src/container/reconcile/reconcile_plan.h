@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,6 +28,7 @@ struct PullImage {
 /// Its networks, a place with the guard, the container: everything but its start.
 struct MakeContainer {
   Run run;
+  std::uint32_t restarts = 0;  // In a row, this one included.
   bool operator==(const MakeContainer&) const = default;
 };
 
@@ -80,6 +82,9 @@ struct ReconcileFacts {
   /// Something is being done about them, or was since the engine was asked.
   const std::set<InstanceKey>& busy;
   const std::map<std::string, Drive>& drives;  // That can be used here now.
+  /// And those that could within the fence timeout: who writes to another one stops. Null: this
+  /// node has not looked for as long.
+  const std::map<std::string, Drive>* lasting_drives = nullptr;
   bool has_guard = false;
   core::Time now{};
   core::WallMs at_ms = 0;

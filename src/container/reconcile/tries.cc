@@ -48,16 +48,21 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.start = found.start;
     row.up_since.reset();
     row.ended.reset();
+    // An earlier process of this node may have counted before.
+    row.restarts = std::max(row.restarts, found.restarts);
   }
   if (found.state == Found::State::running) {
     row.has_started = true;
     row.failures = 0;
-    if (!row.up_since) row.up_since = now;
+    if (!row.up_since) row.up_since = now - found.ran_for;
     if (now - *row.up_since >= restart_window(policy)) row.restarts = 0;
   } else if (found.state == Found::State::ended && !row.ended) {
     row.has_started = true;
     row.ended = now;
     if (found.was_stopped) return;
+    // It may have been up for the window since it was last looked at.
+    const core::Time up = row.up_since ? now - *row.up_since : found.ran_for;
+    if (up >= restart_window(policy)) row.restarts = 0;
     row.not_before = now + (policy.delay_ms > 0 ? core::Time(milliseconds(policy.delay_ms))
                                                 : back_off(row.restarts));
     row.restarts += 1;
@@ -73,7 +78,9 @@ void Tries::on_failure(const Run& run, const core::Error& why, core::Time now) {
   row.not_before = now + back_off(row.failures);
   row.failures += 1;
   row.why = why.context;
-  if (why.code == core::Errc::not_found) row.has_image = false;  // Somebody removed it.
+  if (why.code != core::Errc::not_found) return;
+  row.has_image = false;  // Somebody removed it, or a network of the container that was made.
+  row.broken = row.start;
 }
 
 const Tries::Row& Tries::of(const Run& run) const {

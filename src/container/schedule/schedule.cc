@@ -5,6 +5,7 @@
 
 #include "container/schedule/filters.h"
 #include "container/schedule/spread.h"
+#include "container/schedule/standby.h"
 #include "container/schedule/unit.h"
 #include "container/state/constraints.h"
 #include "container/state/generation.h"
@@ -32,7 +33,10 @@ class Scheduler {
         const Slot& at = board_.slots()[slot];
         if (at.seat == kNowhere || is_completed(*at.row)) continue;
         const NodeRow& node = *board_.seats()[at.seat].row;
-        const bool may_stay = node.is_reachable && node.availability != Availability::drained;
+        // Its node has said that nothing of it runs, and cannot start it either.
+        const bool is_stranded = at.row->seen.state == RunState::stopped && !node.facts.has_engine;
+        const bool may_stay =
+            node.is_reachable && node.availability != Availability::drained && !is_stranded;
         if (!may_stay) withdraw({slot, i});
       }
     }
@@ -119,7 +123,8 @@ class Scheduler {
     return best;
   }
 
-  /// Where an operator wants them, then where they were: their images are there.
+  /// Where an operator wants them, then where they were, then who has fetched ahead: their images
+  /// are there.
   std::vector<std::uint32_t> asked_for(const Unit& unit) const {
     std::vector<std::uint32_t> seats;
     const auto look_at = [&](core::NodeId InstanceRow::*field) {
@@ -130,6 +135,13 @@ class Scheduler {
     };
     look_at(&InstanceRow::wanted);
     look_at(&InstanceRow::last);
+    for (const Member& member : unit.waiting) {
+      const Slot& slot = board_.slots()[member.slot];
+      if (slot.row->last == core::NodeId{}) continue;  // Nobody has fetched anything yet.
+      const auto standby = standby_of(state_, *slot.key, slot.row->last);
+      const std::uint32_t seat = standby ? board_.seat_of(*standby) : kNowhere;
+      if (seat != kNowhere) seats.push_back(seat);
+    }
     return seats;
   }
 

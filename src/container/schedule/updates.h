@@ -1,21 +1,40 @@
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "container/state/command.h"
 #include "container/state/state.h"
+#include "core/time.h"
 
 namespace container {
 
 /// Whether some instance still runs as an earlier version of its service asked.
 bool has_outdated(const State& state);
 
-/// Which of those the leader takes away now, so that they are made anew: no more of a service at a
-/// time than its updates_at_once, what does not run for other reasons included. So an update whose
-/// first instance does not come up ends there, and the others go on as they are.
-///
-/// `at_ms` also decides whether a new one has run for long enough; a clock that differs from a
-/// node's makes that shorter and never longer.
-std::vector<Command> plan_updates(const State& state, core::WallMs at_ms);
+/// Replaces what is outdated, a few at a time. One leader's: the next one counts anew for how long
+/// something has run. By its own clock alone: those of nodes may say anything.
+class Updates {
+ public:
+  /// Which of those the leader takes away now, so that they are made anew: no more of a service at
+  /// a time than its updates_at_once, what does not run for other reasons included. So an update
+  /// whose first instance does not come up ends there, and the others go on as they are.
+  ///
+  /// `at_ms` is only written into the commands.
+  std::vector<Command> plan(const State& state, core::Time now, core::WallMs at_ms);
+
+ private:
+  /// What a node last said of a run, and since when it says just that.
+  struct Sight {
+    Seen seen;
+    core::Time since{};
+  };
+
+  void look(const State& state, core::Time now);
+  bool is_up(const State& state, const InstanceKey& key, const InstanceRow& row,
+             core::Time now) const;
+
+  std::map<Run, Sight> sights_;  // Of services that are being updated.
+};
 
 }  // namespace container

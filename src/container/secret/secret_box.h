@@ -38,4 +38,7 @@ std::string place_of(std::string_view stack, std::string_view secret);
 std::string place_of_variable(std::string_view stack, std::string_view name);
 std::string place_of_file(std::string_view stack, std::string_view path);
 
+/// Of what the containers of a service get as their environment.
+std::string place_of_environment(std::string_view stack, std::string_view service);
+
 }  // namespace container

@@ -165,6 +165,8 @@ struct ServiceSpec {
   /// `sha256:...`: which image `image` meant when it was deployed (rule Q15). Empty: nobody could
   /// say.
   std::string digest;
+  /// In place of `environment`, which is empty then: it, sealed. container/secret/environment.h.
+  std::string sealed_environment;
   static constexpr std::size_t kFieldsAtFirst = 42;
   bool operator==(const ServiceSpec&) const = default;
 };

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "container/state/apply_areas.h"
+#include "container/state/drives.h"
 #include "container/state/events.h"
+#include "container/state/format.h"
 #include "container/state/generation.h"
 #include "container/state/names.h"
 #include "container/state/runs.h"
@@ -55,8 +57,10 @@ Outcome take_back(State& state, core::NodeId id, NodeRow& row, const AddNode& co
 
 /// Takes over what the node tells of itself. An address that it leaves out stays. False if all is
 /// known.
-bool describe(State& state, NodeRow& row, NodeFacts facts) {
+bool describe(State& state, core::NodeId id, NodeFacts facts) {
+  NodeRow& row = state.nodes.at(id);
   if (facts.address.empty()) facts.address = row.facts.address;
+  settle_drives(state, id, facts);
   if (facts == row.facts) return false;
   row.facts = std::move(facts);
   settle_global_slots(state);
@@ -198,13 +202,13 @@ Outcome apply_one(State& state, const StartNode& command) {
 
   row.epoch = next(row.epoch);
   row.token = command.token;
-  (void)describe(state, row, command.facts);
+  (void)describe(state, command.node, command.facts);
   return {.verdict = Verdict::applied, .value = core::raw(row.epoch)};
 }
 
 Outcome apply_one(State& state, const DescribeNode& command) {
   if (!reads_this_cluster(state, command.facts)) return {.verdict = Verdict::invalid};
-  const bool changes = describe(state, state.nodes.at(command.life.node), command.facts);
+  const bool changes = describe(state, command.life.node, command.facts);
   return {.verdict = changes ? Verdict::applied : Verdict::redundant};
 }
 
@@ -216,7 +220,9 @@ Outcome apply_one(State& state, const SetFormatLevel& command) {
   if (std::any_of(state.nodes.begin(), state.nodes.end(), cannot_read)) {
     return {.verdict = Verdict::changed_since};
   }
+  const bool had_ids = state.cluster.format_level >= kFormatOfDriveIds;
   state.cluster.format_level = command.level;
+  if (!had_ids && command.level >= kFormatOfDriveIds) settle_all_drives(state);
   note(
       state, command.at_ms, "format-raised",
       fmt::format("the log is written in format {}: earlier builds cannot read it", command.level));

@@ -8,6 +8,7 @@
 #include "container/state/check_stack.h"
 #include "container/state/constraints.h"
 #include "container/state/events.h"
+#include "container/state/format.h"
 #include "container/state/runs.h"
 
 namespace container {
@@ -17,6 +18,9 @@ using cmdlog::Outcome;
 using cmdlog::Verdict;
 
 using Instances = std::map<InstanceKey, InstanceRow>;
+
+// Below it, what an outdated run completes counts for the version that replaces it.
+constexpr std::uint32_t kLevelOfOutdatedEnds = 3;
 
 Instances::iterator first_of(State& state, const std::string& stack) {
   return state.instances.lower_bound({stack, "", 0});
@@ -45,22 +49,32 @@ bool same_parts(const StackSpec& left, const StackSpec& right, const ServiceSpec
 }
 
 /// Whether the containers of a service stay as they are when its stack changes.
-bool stays(const StackSpec& before, const StackSpec& after, const std::string& service) {
-  const auto had = before.services.find(service);
-  const auto has = after.services.find(service);
-  return had != before.services.end() && has != after.services.end() &&
-         makes_same_containers(had->second, has->second) && same_parts(before, after, has->second);
+bool stays(const StackRow& before, const DeployStack& command, const std::string& service) {
+  const auto found = before.spec.services.find(service);
+  const auto has = command.spec.services.find(service);
+  if (found == before.spec.services.end() || has == command.spec.services.end()) return false;
+  ServiceSpec had = found->second;
+  const Words& kept = command.kept_environments;
+  if (command.seen == before.version &&
+      std::find(kept.begin(), kept.end(), service) != kept.end()) {
+    had.environment = has->second.environment;
+    had.sealed_environment = has->second.sealed_environment;
+  }
+  return makes_same_containers(had, has->second) &&
+         same_parts(before.spec, command.spec, has->second);
 }
 
-/// Renews what runs otherwise than `after` asks for. What stays, and what it completed, is taken
-/// over to the version that this entry makes.
-void carry_over(State& state, const std::string& stack, const StackSpec& after) {
+/// Renews what runs otherwise than the command asks for. What stays, and what it completed, is
+/// taken over to the version that this entry makes.
+void carry_over(State& state, const DeployStack& command) {
+  const std::string& stack = command.name;
+  const StackSpec& after = command.spec;
   const StackRow& row = state.stacks.at(stack);
   const core::Index version = next(state.applied);
   for (auto at = first_of(state, stack); at != state.instances.end(); ++at) {
     auto& [key, instance] = *at;
     if (key.stack != stack) break;
-    const bool is_same = stays(row.spec, after, key.service);
+    const bool is_same = stays(row, command, key.service);
     if (is_same && is_completed(instance)) instance.completed = version;
     instance.version = version;
     if (instance.node == core::NodeId{}) continue;
@@ -68,16 +82,21 @@ void carry_over(State& state, const std::string& stack, const StackSpec& after) 
     const bool may_stay =
         wanted != after.services.end() &&
         satisfies(instance.node, state.nodes.at(instance.node), wanted->second.constraints);
-    if (!may_stay) {
+    const bool is_wanted = wanted != after.services.end();
+    // From level 3 on others go on meanwhile here, too: no node may suit them as they are to be.
+    const bool may_wait = is_wanted && state.cluster.format_level >= kFormatOfKeptHomes;
+    if (!may_stay && !may_wait) {
       withdraw(state, key, instance);
-    } else if (!is_same) {
+    } else if (!may_stay || !is_same) {
       renew(state, key, instance, wanted->second);
     }
   }
 }
 
-/// Those that keep nothing on their node any more may go anywhere.
+/// Those that keep nothing on their node any more may go anywhere. Since level 3 their homes are
+/// remembered: who takes a volume out of a compose file may put it in again.
 void forget_homes(State& state, const std::string& stack) {
+  if (state.cluster.format_level >= kFormatOfKeptHomes) return;
   std::erase_if(state.homes, [&](const auto& home) {
     const ServiceSpec* spec = home.first.stack == stack ? find_spec(state, home.first) : nullptr;
     return spec != nullptr && !is_tied(*spec);
@@ -95,7 +114,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   }
   if (!check(state, command.name, command.spec)) return {.verdict = Verdict::invalid};
 
-  if (is_there) carry_over(state, command.name, command.spec);
+  if (is_there) carry_over(state, command);
   const core::Index version = next(state.applied);
   state.stacks.insert_or_assign(command.name, StackRow{.version = version,
                                                        .spec = command.spec,
@@ -145,7 +164,8 @@ Outcome apply_one(State& state, const MoveInstance& command) {
     const auto member = state.instances.find(key);
     const ServiceSpec& spec = stack.services.at(key.service);
     const auto home = state.homes.find(key);
-    const bool leaves_data = home != state.homes.end() && home->second != command.to;
+    const bool leaves_data =
+        home != state.homes.end() && home->second != command.to && is_tied(spec);
     if (find_missing_drive(to->second, spec) != nullptr ||
         (leaves_data && !command.leaves_volumes)) {
       return {.verdict = Verdict::changed_since};
@@ -178,7 +198,8 @@ Outcome apply_one(State& state, const ReportInstances& command) {
            fmt::format("{} has {}, with status {}", text_of(run.instance), name_of(seen.state),
                        seen.exit_code));
     }
-    if (seen.state == RunState::completed) row.completed = row.version;
+    const bool is_of_before = row.is_outdated && state.cluster.format_level >= kLevelOfOutdatedEnds;
+    if (seen.state == RunState::completed && !is_of_before) row.completed = row.version;
     row.seen = seen;
     changes = true;
   }

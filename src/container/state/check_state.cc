@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "container/state/drives.h"
 #include "container/state/files.h"
 
 namespace container {
@@ -46,6 +47,10 @@ class StateCheck {
                node.stop_grace_ms >= state_.settings.stop_grace_ms,
            "node {} is expected to be quicker than the settings", node.name);
     expect(node.flagged <= state_.applied, "node {} was flagged by an entry to come", node.name);
+    for (const auto& [name, drive] : node.facts.drives) {
+      expect(is_the_drive(state_, id, name, drive), "node {} has other storage behind the drive {}",
+             node.name, name);
+    }
   }
 
   void check_removed(core::NodeId id, const NodeRow& node) {

@@ -210,6 +210,10 @@ struct DeployStack {
   Texts variables;     // What its ${...} were taken from, if there are no `inputs`.
   core::WallMs at_ms = 0;
   std::optional<StackInputs> inputs = std::nullopt;
+  /// Services whose environment is that of the stack's version `seen`, which had it unsealed: that
+  /// is no reason for new containers.
+  Words kept_environments = {};
+  core::Index seen{};
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };

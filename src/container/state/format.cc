@@ -6,6 +6,12 @@
 namespace container {
 namespace {
 
+bool has_sealed_environment(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return !service.second.sealed_environment.empty();
+  });
+}
+
 bool has_digest(const StackSpec& spec) {
   return std::any_of(spec.services.begin(), spec.services.end(),
                      [](const auto& service) { return !service.second.digest.empty(); });
@@ -17,6 +23,7 @@ std::uint32_t format_of(const Command& command) {
   // Raises the level itself, once all nodes read it.
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;
     return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
   }
   constexpr std::size_t kCommandsOf1 = 25;

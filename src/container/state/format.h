@@ -7,9 +7,16 @@
 namespace container {
 
 // Format levels of the container service's log that this build reads and writes (rule Q18): 2 came
-// with SetFormatLevel and all commands behind it. docs/container-log.md.
+// with SetFormatLevel and all commands behind it, 3 with sealed environments and State::drive_ids.
+// docs/container-log.md.
 inline constexpr std::uint32_t kOldestFormat = 1;
-inline constexpr std::uint32_t kNewestFormat = 2;
+inline constexpr std::uint32_t kNewestFormat = 3;
+
+/// From this level on apply() judges some commands otherwise than before: whatever changes that has
+/// to ask for the cluster's level.
+inline constexpr std::uint32_t kFormatOfDriveIds = 3;
+inline constexpr std::uint32_t kFormatOfSealedEnvironments = 3;
+inline constexpr std::uint32_t kFormatOfKeptHomes = 3;
 
 /// The first level whose builds read the command. Nobody proposes what the cluster's level does not
 /// have: nodes of an earlier build would stop at it.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -48,7 +49,10 @@ struct NodeFacts {
   std::uint32_t newest_format = 1;
   std::string api;  // URL of its API, as it is reached from elsewhere; empty: from nowhere.
   bool has_stuck_run = false;  // Something there did not stop when it was killed (rule Q27).
+  /// Replicated drives whose storage it can tell to shut another node out (rule Q30). Ascending.
+  Words fences = {};
   bool operator==(const NodeFacts&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 12;
 };
 
 }  // namespace container

@@ -15,7 +15,7 @@ void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId 
 void withdraw(State& state, const InstanceKey& key, InstanceRow& row);
 
 /// Its container is not what the service asks for any more, which is `wanted` from now on. One of
-/// several that runs and claims nothing goes on until the leader replaces it (plan_updates); any
+/// several that runs and claims nothing goes on until the leader replaces it (Updates); any
 /// other is withdrawn.
 void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted);
 

@@ -39,6 +39,7 @@ struct Head {
   RecoveryKey recovery;
   BackupRow backup;
   std::map<std::string, AccessRow> access;
+  std::map<std::string, std::string> drive_ids;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -63,7 +64,8 @@ Head head_of(const State& state) {
           state.reclaimed,
           state.recovery,
           state.backup,
-          state.access};
+          state.access,
+          state.drive_ids};
 }
 
 State state_of(Head head) {
@@ -83,6 +85,7 @@ State state_of(Head head) {
   state.recovery = std::move(head.recovery);
   state.backup = std::move(head.backup);
   state.access = std::move(head.access);
+  state.drive_ids = std::move(head.drive_ids);
   return state;
 }
 

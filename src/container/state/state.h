@@ -88,7 +88,7 @@ struct InstanceRow {
   core::Index completed{};    // The stack's version with which it completed (rule Q43).
   core::NodeId last{};        // Who has or had its newest run.
   std::vector<Claim> claims;  // Of the run that it has.
-  bool is_outdated = false;   // It runs as an earlier version of its service asked: plan_updates().
+  bool is_outdated = false;   // It runs as an earlier version of its service asked: Updates.
   bool operator==(const InstanceRow&) const = default;
 };
 
@@ -165,6 +165,8 @@ struct State {
   RecoveryKey recovery;
   BackupRow backup;
   std::map<std::string, AccessRow> access;  // By name.
+  /// Which storage is meant by the name of a replicated drive: the id that lies on it (rule Q42).
+  std::map<std::string, std::string> drive_ids;
   std::vector<EventRow> events;             // Oldest first.
   std::vector<FailoverRow> failovers;
   /// All claims of runs that may be running, placed or leaving. Follows from them.

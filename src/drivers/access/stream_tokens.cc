@@ -27,6 +27,12 @@ void StreamTokens::update(const stream::ViewPtr& view) {
 }
 
 ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
+  if (token.name == kFirstToken) {
+    co_return core::fail(core::Errc::conflict,
+                         fmt::format("'{}' is what the token of --bootstrap-token-file is called: "
+                                     "choose another name",
+                                     kFirstToken));
+  }
   const stream::ViewPtr view = engine_.context().view();
   const std::uint32_t level = view->nodes.cluster.format_level;
   if (level < stream::kTopicsFormat) {

@@ -14,6 +14,10 @@ namespace drivers {
 // the stream's settings (docs/decisions/0031): `__access/tokens/NAME`.
 inline constexpr std::string_view kTokenStreams = "__access/tokens/";
 
+/// The token of --bootstrap-token-file. Nodes have their own, so none in the log is called so:
+/// which of the two counts would depend on the node.
+inline constexpr std::string_view kFirstToken = "bootstrap";
+
 /// Has a book follow a stream node's view. On the logic thread.
 class StreamTokens {
  public:

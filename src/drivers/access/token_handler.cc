@@ -79,8 +79,14 @@ core::HttpResponse TokenHandler::list() const {
 ports::Task<core::HttpResponse> TokenHandler::change(HttpMethod method, std::string path,
                                                      std::string body) {
   if (method == HttpMethod::remove) {
-    std::string name = path.substr(path_.size() + 1);
-    const auto done = co_await keeper_.remove(std::move(name));
+    const std::string name = path.substr(path_.size() + 1);
+    auto done = co_await keeper_.remove(name);
+    if (!done && done.error().code == core::Errc::not_found && book_.tokens()->contains(name)) {
+      done = core::fail(core::Errc::conflict,
+                        "'" + name +
+                            "' is the token of this node's --bootstrap-token-file: it is worth "
+                            "nothing once the node was started without that flag");
+    }
     co_return reply_to(done);
   }
   auto token = token_in(body);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "container/secret/environment.h"
 #include "container/spec/parts.h"
 #include "container/state/files.h"
 #include "drivers/container/container_config.h"
@@ -107,12 +108,15 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.cluster = cluster_;
   place.labels.run = step.run;
   place.labels.start = container::start_name(step.run, ports_.random.next());
+  place.labels.restarts = step.restarts;
   for (ports::NetworkConfig& network : networks_of(stack, *service, instance.stack)) {
     place.labels.networks.push_back(network.name);
+    network.labels.merge(container::network_labels(cluster_, instance.stack));
     CO_TRY_VOID(co_await ports_.engine.ensure_network(std::move(network)));
   }
   CO_TRY_VOID(co_await find_volumes(stack, *service, instance.stack));
   CO_TRY(place.sources, co_await prepare(*service));
+  CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));
   const std::string start = place.labels.start;
   if (ports_.guard != nullptr) {
     // Before it is created: a start that a hung engine carries out later is covered, too (Q24).
@@ -133,6 +137,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   }
   place.files = std::move(*files);
   ports::ContainerConfig config = container_config(stack, *service, place);
+  config.environment = std::move(environment);
   const auto id = co_await create(std::move(config));
   if (id) co_return Result<void>();
   const bool may_be_there = id.error().code == Errc::unknown;
@@ -249,7 +254,8 @@ Task<void> EngineSteps::forget(std::string start) {
 void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watched) {
   has_asked_guard_ = true;
   for (const ports::FenceGuard::Watched& one : watched) {
-    guarded_.try_emplace(one.run);
+    Guarded& known = guarded_.try_emplace(one.run).first->second;
+    known.was_populated = known.was_populated || one.is_populated;
     if (one.is_killed && !one.is_populated) killed_.insert(one.run);
   }
 }
@@ -270,6 +276,26 @@ Task<void> EngineSteps::adopt(std::vector<Found> found) {
     const auto released = co_await ports_.guard->release(start);
     if (released) guarded_.erase(start);
   }
+}
+
+std::vector<container::GuardedStart> EngineSteps::starts(
+    const std::vector<ports::FenceGuard::Watched>& watched, const std::vector<Found>& found) const {
+  std::vector<container::GuardedStart> starts;
+  std::set<std::string> elsewhere;  // They run, and the guard has never seen them do so.
+  for (const Found& one : found) {
+    const auto guarded = guarded_.find(one.start);
+    const bool is_seen = guarded != guarded_.end() && guarded->second.was_populated;
+    if (!one.may_run() || is_seen) continue;
+    elsewhere.insert(one.start);
+    starts.push_back({.start = one.start, .run = one.run, .may_run = true, .is_closed = true});
+  }
+  for (const ports::FenceGuard::Watched& one : watched) {
+    const auto run = container::run_of_start(one.run);
+    if (!run || elsewhere.contains(one.run)) continue;
+    starts.push_back(
+        {.start = one.run, .run = *run, .may_run = one.is_populated, .is_closed = one.is_killed});
+  }
+  return starts;
 }
 
 Task<void> EngineSteps::sweep_files(std::vector<Found> found) {
@@ -294,6 +320,8 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
   found.start = std::move(labels.start);
   found.networks = std::move(labels.networks);
   found.exit_code = seen.exit_code;
+  found.ran_for = seen.ran_for;
+  found.restarts = labels.restarts;
   found.is_dead = killed_.contains(found.start);
   switch (seen.state) {
     case State::created:
@@ -308,7 +336,9 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
     case State::dead:
       found.state = Found::State::ended;
       found.was_stopped = stopped_.contains(found.start) || found.is_dead ||
-                          (has_asked_guard_ && !guarded_.contains(found.start));
+                          (has_asked_guard_ && !guarded_.contains(found.start)) ||
+                          endings_.is_by_engine(seen.id);
+      found.is_uncertain = !endings_.is_certain(seen.id);
       break;
   }
   switch (seen.health) {

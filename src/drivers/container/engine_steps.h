@@ -10,6 +10,8 @@
 #include "container/reconcile/found.h"
 #include "container/reconcile/labels.h"
 #include "container/reconcile/reconcile_plan.h"
+#include "container/reconcile/without_engine.h"
+#include "drivers/container/endings.h"
 #include "drivers/container/node_ports.h"
 
 namespace drivers {
@@ -21,7 +23,7 @@ class EngineSteps {
   using View = std::function<container::StatePtr()>;
 
   EngineSteps(const ContainerNodePorts& ports, core::ClusterIdentity cluster, View view)
-      : ports_(ports), cluster_(cluster), view_(std::move(view)) {}
+      : ports_(ports), cluster_(cluster), view_(std::move(view)), endings_(ports) {}
 
   ports::Task<core::Result<void>> carry_out(container::Step step);
 
@@ -36,7 +38,15 @@ class EngineSteps {
   /// Removes the files that earlier processes have left to containers that are gone. Does it once.
   ports::Task<void> sweep_files(std::vector<container::Found> found);
 
+  /// Who ended what has exited: to be known before `found` says so.
+  Endings& endings() { return endings_; }
+
   container::Found found(const ports::ContainerSeen& seen) const;
+
+  /// What the guard and the engine's last list show of each start.
+  std::vector<container::GuardedStart> starts(
+      const std::vector<ports::FenceGuard::Watched>& watched,
+      const std::vector<container::Found>& found) const;
 
   bool has_stuck_run() const { return !stuck_.empty(); }
 
@@ -75,6 +85,7 @@ class EngineSteps {
   struct Guarded {
     container::Run run;               // Of nobody, if an earlier process began it.
     std::optional<core::Time> grace;  // None: unknown, of an earlier process.
+    bool was_populated = false;       // Its container lies where the guard looks.
   };
 
   const ContainerNodePorts& ports_;
@@ -85,6 +96,7 @@ class EngineSteps {
   std::set<std::string> killed_;   // By the guard; nothing of them is left.
   std::set<std::string> stuck_;    // Not confirmed to have stopped.
   std::map<std::string, Guarded> guarded_;
+  Endings endings_;
   bool has_asked_guard_ = false;
   bool has_swept_files_ = false;
 };

@@ -12,7 +12,6 @@
 #include "container/handover/handover.h"
 #include "container/quorum/timing.h"
 #include "container/schedule/schedule.h"
-#include "container/schedule/updates.h"
 #include "core/codec.h"
 
 namespace drivers {
@@ -149,7 +148,9 @@ Task<void> Leader::decide(LeadPtr lead) {
     commands = plan_schedule(*view, at_ms);
     lead->is_updating = has_outdated(*view);
   }
-  if (commands.empty() && lead->is_updating) commands = plan_updates(*view, at_ms);
+  if (commands.empty() && lead->is_updating) {
+    commands = lead->updates.plan(*view, ports_.timers.now(), at_ms);
+  }
   for (Command& giving_up : plan_handovers(*view, *lead)) {
     commands.push_back(std::move(giving_up));
   }
@@ -169,6 +170,8 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
   const container::LeaderEvidence* evidence = pulse_.leading();
   if (evidence == nullptr || evidence->term() != lead.term) return {};
   container::Contacts contacts{.began = lead.began, .heard = evidence->contacts(), .unsure = {}};
+  // It hears itself: what a leader whose machine goes off still runs is not over yet.
+  contacts.heard[options_.node] = ports_.timers.now();
   for (const auto* nodes : {&view.nodes, &view.removed}) {
     for (const auto& [node, row] : *nodes) {
       if (row.facts.has_stuck_run) contacts.unsure.insert(node);

@@ -10,6 +10,7 @@
 #include "container/handover/reclaim.h"
 #include "container/quorum/probe_tracker.h"
 #include "container/roster/membership.h"
+#include "container/schedule/updates.h"
 #include "drivers/container/node_ports.h"
 #include "drivers/container/proposer.h"
 #include "drivers/container/pulse.h"
@@ -60,6 +61,7 @@ class Leader {
     core::Index scheduled{};   // The view that was last planned from.
     bool is_updating = false;  // Something in it waits to be renewed.
     bool is_changing_group = false;
+    container::Updates updates;
     container::DriveWatch drives;
     StorageFences fences;
   };

@@ -1,9 +1,12 @@
 #include "drivers/container/node.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "container/state/drives.h"
 #include "container/state/format.h"
 #include "core/codec.h"
 
@@ -57,6 +60,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
                .life = [this] { return registration_.life(); },
                .probe = [this] { return answer_probe(); }}),
       backup_keeper_(ports_, proposer_, {.life = [this] { return registration_.life(); }}),
+      images_ahead_(ports_, options_.node, [this] { return proposer_.view(); }),
       loops_(ports_.executor) {
   wire();
 }
@@ -99,6 +103,7 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(run_registration());
   loops_.spawn(leader_.run());
   loops_.spawn(backup_keeper_.run());
+  loops_.spawn(images_ahead_.run());
   loops_.spawn(learn_capacity());
   co_return Result<void>();
 }
@@ -209,8 +214,13 @@ void ContainerNode::update_members() {
 
 container::NodeFacts ContainerNode::facts() const {
   container::NodeFacts facts = options_.facts;
-  for (const auto& [name, drive] : ports_.files.drives()) {
-    facts.drives[name] = {.is_replicated = drive.is_replicated, .id = drive.id};
+  facts.drives = reconciler_.lasting_drives();
+  const StatePtr view = proposer_.view();
+  std::erase_if(facts.drives, [&](const auto& one) {
+    return !is_the_drive(*view, options_.node, one.first, one.second);
+  });
+  for (const auto& [name, id] : view->drive_ids) {
+    if (ports_.storage != nullptr && ports_.storage->covers(name)) facts.fences.push_back(name);
   }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();
@@ -220,10 +230,30 @@ container::NodeFacts ContainerNode::facts() const {
   return facts;
 }
 
+/// Rule Q42: what is wrong with a drive that others mean something else by; empty: nothing.
+std::string ContainerNode::foreign_drive() const {
+  const StatePtr view = proposer_.view();
+  for (const auto& [name, drive] : ports_.files.drives()) {
+    const container::Drive found{.is_replicated = drive.is_replicated, .id = drive.id};
+    if (is_the_drive(*view, options_.node, name, found)) continue;
+    const auto known = view->drive_ids.find(name);
+    if (known == view->drive_ids.end() || known->second == drive.id) {
+      return fmt::format(
+          "it does not use the drive {}: on some nodes it is replicated, on others not", name);
+    }
+    return fmt::format(
+        "it does not use the drive {}: that is other storage, with the id {} instead "
+        "of {}",
+        name, drive.id, known->second);
+  }
+  return "";
+}
+
 std::string ContainerNode::problem() const {
   if (is_stepping_down_) return "its machine is going off";
   if (!reconciler_.has_engine()) return "its Docker does not answer";
   if (reconciler_.has_stuck_run()) return "something did not stop when it was killed";
+  if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
   return reconciler_.fence().because();
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drivers/container/backup_keeper.h"
+#include "drivers/container/images_ahead.h"
 #include "drivers/container/leader.h"
 #include "drivers/container/node_ports.h"
 #include "drivers/container/proposer.h"
@@ -86,6 +87,7 @@ class ContainerNode final : public ContainerService {
   ports::Task<bool> tell_stop();
   core::Time longest_grace() const;
   bool has_work() const;
+  std::string foreign_drive() const;
   std::string problem() const;
   ports::Task<core::Result<std::string>> local_logs(container::InstanceKey instance,
                                                     std::uint32_t lines);
@@ -105,6 +107,7 @@ class ContainerNode final : public ContainerService {
   Registration registration_;
   Leader leader_;
   BackupKeeper backup_keeper_;
+  ImagesAhead images_ahead_;
   std::map<core::NodeId, std::string> members_;  // As the peers were told, and:
   core::NodeId newest_ = ports::kNewestNode;
   bool is_stepping_down_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <chrono>
 #include <set>
 #include <utility>
 
@@ -19,6 +20,7 @@ namespace {
 
 // What is for people to see goes with every so many beats.
 constexpr std::uint64_t kBeatsBetweenNews = 10;
+constexpr core::Time kBetweenKnocks = std::chrono::seconds(1);
 
 std::set<core::NodeId> voters_of(const ports::Standing& standing) {
   std::set<core::NodeId> voters;
@@ -53,6 +55,7 @@ ports::Task<void> Pulse::run() {
   using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     beat();
+    knock();
     co_await (woken_.wait() || ports_.timers.sleep_until(ports_.timers.now() +
                                                          container::kBeatInterval));
   }
@@ -87,11 +90,29 @@ void Pulse::beat() {
     on_quorum({.as_of = *majority, .committed = standing.committed});
   }
   if (rounds_++ % kBeatsBetweenNews == 0) beat.news = news_ = tell();
+  heard_ = now;
+  for (const core::NodeId node : others()) beat_to(node, beat);
+}
+
+std::set<core::NodeId> Pulse::others() const {
   std::set<core::NodeId> nodes;
-  for (const ports::Member& member : standing.members) nodes.insert(member.node);
+  for (const ports::Member& member : ports_.consensus.standing().members) {
+    nodes.insert(member.node);
+  }
   for (const auto& [node, row] : view_()->nodes) nodes.insert(node);
   nodes.erase(self_);
-  for (const core::NodeId node : nodes) beat_to(node, beat);
+  return nodes;
+}
+
+/// The leader may look for this node where it was before. An answer to no beat proves nothing, but
+/// the connection that it takes says where this node is now.
+void Pulse::knock() {
+  const core::Time now = ports_.timers.now();
+  if (now - heard_ < container::kRecent || now - knocked_ < kBetweenKnocks) return;
+  knocked_ = now;
+  for (const core::NodeId node : others()) {
+    ports_.peers.post(node, PeerTopic::beat, encoded(BeatAnswer{}));
+  }
 }
 
 void Pulse::beat_to(core::NodeId node, Beat beat) {
@@ -111,6 +132,7 @@ void Pulse::on_message(core::NodeId from, const std::string& text) {
 void Pulse::on_beat(core::NodeId from, const Beat& beat) {
   const ports::Standing standing = ports_.consensus.standing();
   if (standing.leader != from || standing.term != beat.term || !speaks(standing)) return;
+  heard_ = ports_.timers.now();
   if (const auto quorum = following_.on_beat(beat)) on_quorum(*quorum);
   if (!beat.news.empty()) news_ = beat.news;
   const BeatAnswer answer{.term = beat.term,

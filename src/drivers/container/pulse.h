@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,8 @@ class Pulse {
  private:
   void beat();
   void beat_to(core::NodeId node, container::Beat beat);
+  void knock();
+  std::set<core::NodeId> others() const;
   void on_message(core::NodeId from, const std::string& text);
   void on_beat(core::NodeId from, const container::Beat& beat);
   void on_answer(core::NodeId from, const container::BeatAnswer& answer);
@@ -52,6 +55,8 @@ class Pulse {
   std::uint64_t rounds_ = 0;
   container::FollowerEvidence following_;
   std::vector<container::ProbeNews> news_;
+  core::Time heard_{0};    // When a beat came last, or this node has led,
+  core::Time knocked_{0};  // and when it last said that it is here.
   ports::Signal woken_;
 };
 

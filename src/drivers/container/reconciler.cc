@@ -11,6 +11,7 @@
 
 #include "container/quorum/timing.h"
 #include "container/reconcile/labels.h"
+#include "container/state/drives.h"
 
 namespace drivers {
 
@@ -24,12 +25,6 @@ using std::chrono::seconds;
 
 namespace {
 
-// The engine tells of what happens; this is for what it did not tell.
-constexpr core::Time kSweep = seconds(5);
-constexpr core::Time kLeastBetweenLists = milliseconds(20);
-constexpr core::Time kEngineAgain = milliseconds(500);
-// An engine that does not answer for so long counts as none (rule Q10).
-constexpr core::Time kEngineHangs = seconds(5);
 // A guard that died is replaced within a second; what it guarded goes on for that long (rule Q22).
 constexpr core::Time kGuardAway = seconds(2);
 constexpr core::Time kGuardPatience = seconds(1);
@@ -54,6 +49,8 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Self self, View view)
       view_(view),
       fence_(std::nullopt),
       steps_(ports, self.cluster, std::move(view)),
+      networks_(ports, cluster_, [this] { return stacks_here(); }),
+      drives_(ports.timers.now()),
       last_turn_(ports.timers.now()),
       woken_(ports.executor),
       list_wanted_(ports.executor) {}
@@ -98,6 +95,7 @@ core::Time Reconciler::turn() {
   const core::Time now = ports_.timers.now();
   if (ports_.guard != nullptr && ports_.guard->deadline()) guard_answered_ = now;
   const bool has_turned = look_at_fence(*view);
+  look_at_drives(*view);
   const bool looks_again = look_again_ && now >= *look_again_;
   if (is_due_ || has_turned || looks_again) plan(view);
   last_turn_ = now;
@@ -191,9 +189,12 @@ bool Reconciler::keeps_to_settings() const {
 // ---- plans and steps -------------------------------------------------------------------------
 
 void Reconciler::plan(const StatePtr& view) {
+  look_again_.reset();  // Whatever ends a wait from here on wakes this up.
   // What runs is not known before the engine has told it once, and nothing starts unguarded.
   if (lists_done_ == 0 || is_arming_) return;
   is_due_ = false;
+  // It can do nothing, and what there is to say is said by do_without_engine().
+  if (fence_.state() == FenceState::open && has_lost_engine()) return;
   const std::set<InstanceKey> busy_ones = busy();
   const std::map<std::string, container::Drive> usable = drives();
   const container::ReconcileFacts facts{.state = *view,
@@ -202,6 +203,7 @@ void Reconciler::plan(const StatePtr& view) {
                                         .found = found_,
                                         .busy = busy_ones,
                                         .drives = usable,
+                                        .lasting_drives = knows_drives_ ? &lasting_ : nullptr,
                                         .has_guard = has_guard(),
                                         .now = ports_.timers.now(),
                                         .at_ms = ports_.timers.wall_now()};
@@ -211,11 +213,14 @@ void Reconciler::plan(const StatePtr& view) {
     work_[run_of(step).instance].under_way += 1;
     ports::asio::co_spawn(ports_.executor, carry_out(std::move(step)), ports::asio::detached);
   }
-  const bool has_news = !plan.reports.empty() || !plan.stopped.empty();
-  if (!has_news || is_reporting_) return;
+  tell(std::move(plan.reports), std::move(plan.stopped));
+}
+
+void Reconciler::tell(std::vector<container::InstanceReport> reports,
+                      std::vector<container::StoppedRun> stopped) {
+  if ((reports.empty() && stopped.empty()) || is_reporting_) return;
   is_reporting_ = true;
-  ports::asio::co_spawn(ports_.executor,
-                        send_reports(std::move(plan.reports), std::move(plan.stopped)),
+  ports::asio::co_spawn(ports_.executor, send_reports(std::move(reports), std::move(stopped)),
                         ports::asio::detached);
 }
 
@@ -256,56 +261,37 @@ std::set<InstanceKey> Reconciler::busy() const {
   return instances;
 }
 
+/// The stacks that have something on this node, or are about to.
+std::set<std::string> Reconciler::stacks_here() const {
+  const StatePtr view = view_();
+  std::set<std::string> stacks;
+  for (const auto& [key, row] : view->instances) {
+    if (row.node == self_) stacks.insert(key.stack);
+  }
+  for (const container::Found& found : found_) stacks.insert(found.run.instance.stack);
+  for (const auto& [key, work] : work_) stacks.insert(key.stack);
+  return stacks;
+}
+
+/// One that stands still is not lost yet: nobody has to move for it.
+void Reconciler::look_at_drives(const State& view) {
+  const core::Time now = ports_.timers.now();
+  drives_.look(drives(), now);
+  auto lasting = drives_.within(fence_timeout(view), now);
+  const bool knows = drives_.is_sure(fence_timeout(view), now);
+  if (lasting == lasting_ && knows == knows_drives_) return;
+  lasting_ = std::move(lasting);
+  knows_drives_ = knows;
+  is_due_ = true;
+}
+
 std::map<std::string, container::Drive> Reconciler::drives() const {
   std::map<std::string, container::Drive> usable;
   for (const auto& [name, drive] : ports_.files.drives()) {
-    usable[name] = {.is_replicated = drive.is_replicated, .id = drive.id};
+    container::Drive found{.is_replicated = drive.is_replicated, .id = drive.id};
+    if (is_the_drive(*view_(), self_, name, found)) usable[name] = std::move(found);
   }
   return usable;
-}
-
-// ---- what the engine shows -------------------------------------------------------------------
-
-Task<void> Reconciler::run_engine() {
-  using namespace ports::asio::experimental::awaitable_operators;
-  const std::string label = container::kClusterLabel;
-  for (;;) {
-    const std::uint64_t number = ++lists_begun_;
-    is_list_wanted_ = false;
-    list_begun_ = ports_.timers.now();
-    auto seen = co_await ports_.engine.list(label, cluster_);
-    engine_answers_ = seen.has_value();
-    if (ports_.guard != nullptr) {
-      const auto watched = co_await ports_.guard->list();
-      if (watched) steps_.note_guard(*watched);
-    }
-    if (seen) take(*seen, number);
-    if (seen && ports_.guard != nullptr) co_await steps_.adopt(found_);
-    if (seen) co_await steps_.sweep_files(found_);
-    list_begun_.reset();
-    const core::Time now = ports_.timers.now();
-    if (!is_list_wanted_ && seen) {
-      co_await (ports_.engine.wait(label, cluster_) || list_wanted_.wait() ||
-                ports_.timers.sleep_until(now + kSweep));
-    }
-    co_await ports_.timers.sleep_until(now + (seen ? kLeastBetweenLists : kEngineAgain));
-  }
-}
-
-void Reconciler::take(const std::vector<ports::ContainerSeen>& seen, std::uint64_t number) {
-  found_.clear();
-  for (const ports::ContainerSeen& one : seen) found_.push_back(steps_.found(one));
-  lists_done_ = number;
-  std::erase_if(work_, [this](const auto& entry) {
-    return entry.second.under_way == 0 && entry.second.stale_until < lists_done_;
-  });
-  tries_.observe(*view_(), self_, found_, ports_.timers.now());
-  wake();
-}
-
-bool Reconciler::has_engine() const {
-  const bool hangs = list_begun_ && ports_.timers.now() - *list_begun_ > kEngineHangs;
-  return engine_answers_ && !hangs;
 }
 
 }  // namespace drivers

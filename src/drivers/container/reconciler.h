@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "container/quorum/fence.h"
+#include "container/reconcile/lasting_drives.h"
 #include "container/reconcile/reconcile_plan.h"
 #include "drivers/container/engine_steps.h"
+#include "drivers/container/network_sweep.h"
 #include "drivers/container/node_ports.h"
 #include "ports/signal.h"
 
@@ -58,6 +60,8 @@ class Reconciler {
   core::Time pass_age() const { return ports_.timers.now() - last_turn_; }
   bool has_engine() const;
   bool has_guard() const;
+  /// The drives that this node counts on: also one that has just begun to hang.
+  const std::map<std::string, container::Drive>& lasting_drives() const { return lasting_; }
   /// Something did not stop when it was killed.
   bool has_stuck_run() const { return steps_.has_stuck_run(); }
   /// The guard lets runs go on no longer than the view's settings say: they can be acknowledged.
@@ -76,12 +80,19 @@ class Reconciler {
   void renew_guard(core::Time fence_timeout);
   ports::Task<void> send_renewal(core::Time deadline, bool opens);
   ports::Task<void> renew_graces();
+  void look_at_drives(const container::State& view);
   void plan(const container::StatePtr& view);
+  void tell(std::vector<container::InstanceReport> reports,
+            std::vector<container::StoppedRun> stopped);
   ports::Task<void> send_reports(std::vector<container::InstanceReport> reports,
                                  std::vector<container::StoppedRun> stopped);
   ports::Task<void> carry_out(container::Step step);
+  ports::Task<bool> list_containers();
+  ports::Task<void> do_without_engine(std::vector<ports::FenceGuard::Watched> watched);
+  bool has_lost_engine() const;
   void take(const std::vector<ports::ContainerSeen>& seen, std::uint64_t number);
   std::set<container::InstanceKey> busy() const;
+  std::set<std::string> stacks_here() const;
   std::map<std::string, container::Drive> drives() const;
 
   /// Of an instance: steps under way, and the newest list that had begun when the last one ended.
@@ -99,12 +110,17 @@ class Reconciler {
   std::string is_over_;  // Why this node has given up for good.
   container::Tries tries_;
   EngineSteps steps_;
+  NetworkSweep networks_;
+  container::LastingDrives drives_;
+  std::map<std::string, container::Drive> lasting_;  // As of the last turn.
+  bool knows_drives_ = false;                        // It has looked for long enough.
   std::vector<container::Found> found_;
   std::map<container::InstanceKey, Work> work_;
   std::uint64_t lists_begun_ = 0;
   std::uint64_t lists_done_ = 0;
   std::optional<core::Time> list_begun_;  // That is under way.
   bool engine_answers_ = false;
+  std::optional<core::Time> silent_since_;  // It has not answered since.
   bool is_list_wanted_ = false;
   std::optional<core::Time> guard_answered_;
   core::Time guard_deadline_{0};  // That this node asked for last.

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include "container/state/drives.h"
+
 namespace drivers {
 namespace {
 
@@ -22,11 +24,18 @@ ports::SilentNode described(const container::State& state, core::NodeId id) {
 std::optional<std::string> StorageFences::find_obstacle(const container::State& state,
                                                         const container::GiveUpRun& command) {
   const auto row = state.leaving.find(command.run);
-  if (ports_.storage == nullptr || row == state.leaving.end()) return std::nullopt;
+  if (row == state.leaving.end()) return std::nullopt;
   const core::NodeId node = row->second.node;
   std::optional<std::string> obstacle;
   for (const container::Claim& claim : row->second.claims) {
-    if (!ports_.storage->covers(claim.drive)) continue;
+    if (ports_.storage == nullptr || !ports_.storage->covers(claim.drive)) {
+      if (!can_be_fenced(state, claim.drive)) continue;
+      obstacle = fmt::format(
+          "the storage of drive {} has to shut node {} out first, and the leader "
+          "has no fence_command for it, as others have",
+          claim.drive, find_node(state, node)->name);
+      continue;
+    }
     TryPtr& one = tries_[{claim.drive, node, command.flagged}];
     if (!one) one = std::make_shared<Try>();
     if (one->has_worked) continue;

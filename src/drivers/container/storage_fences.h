@@ -20,7 +20,9 @@ class StorageFences {
   explicit StorageFences(const ContainerNodePorts& ports) : ports_(ports) {}
 
   /// Whether the storage keeps out the node of a run that is to be given up, wherever it could
-  /// write. None: it does, or cannot. Else why not yet; what is missing is under way.
+  /// write. None: it does, or cannot. Else why not yet; what is missing is under way. What other
+  /// nodes could have the storage do, and this one cannot, holds the run up until one of them
+  /// leads.
   std::optional<std::string> find_obstacle(const container::State& state,
                                            const container::GiveUpRun& command);
 

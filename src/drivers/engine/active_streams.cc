@@ -11,6 +11,9 @@ namespace {
 // Of batches that are not held any more, before all are looked at.
 constexpr std::size_t kMostNames = 8'192;
 
+// What a batch takes whose bytes are held, beside them: of small ones that is most.
+constexpr std::uint64_t kHeldCost = 256;
+
 /// Whether all that the batch says is in data objects and in the command log.
 bool is_safe(const CachedBatch& batch, core::Offset uploaded, bool end_committed) {
   const bool ends_stream = batch.kind != stream::WalEntryKind::append;
@@ -179,7 +182,7 @@ void ActiveStreams::drop_bytes(CachedBatch& batch) {
 }
 
 void ActiveStreams::evict() {
-  while (cached_bytes_ > cache_limit_ && !by_age_.empty()) {
+  while (cached_bytes_ + kHeldCost * held_ > cache_limit_ && !by_age_.empty()) {
     const auto [id, base] = by_age_.front();
     by_age_.pop_front();
     ActiveStream* stream = find(id);

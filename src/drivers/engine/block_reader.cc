@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "ports/checked_reads.h"
 #include "stream/object/layout.h"
 
 namespace drivers {
@@ -15,6 +16,8 @@ namespace asio = ports::asio;
 
 // Footer and a small index come with one request.
 constexpr std::uint64_t kTailRead = 64u << 10;
+
+constexpr core::Time kUnread = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -57,10 +60,15 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
       if (slices.empty()) co_return tl::unexpected<core::Error>(std::move(content).error());
       break;  // The next read begins at the bad block and says so.
     }
-    bytes += content->size();
-    slices.push_back(stream::BatchSlice{.batches = std::move(*content),
-                                        .first = std::max(from, wanted.base),
-                                        .end = std::min(until, wanted.end)});
+    const core::Offset last = std::min(until, wanted.end);
+    const std::size_t room = max_bytes > bytes ? max_bytes - bytes : 0;
+    stream::BatchSlice slice{
+        .batches = std::move(*content), .first = std::max(from, wanted.base), .end = last};
+    const bool is_part = from > wanted.base || last < wanted.end || slice.batches.size() > room;
+    if (is_part) narrow(Key{extent.object, wanted.position}, room, slice);
+    bytes += slice.batches.size();
+    slices.push_back(std::move(slice));
+    if (slices.back().end < last) break;
   }
   if (slices.empty()) {
     CO_TRY(const stream::DataObject object, look_up(extent.object));
@@ -69,6 +77,14 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
                                                   std::to_string(raw(id)));
   }
   co_return slices;
+}
+
+/// Who wants a few records of a block that is kept gets the batches around them.
+void BlockReader::narrow(const Key& key, std::size_t max_bytes, stream::BatchSlice& slice) {
+  Held* const held = find(key);
+  if (held == nullptr) return;
+  if (!held->marks) held->marks = std::make_unique<const BlockMarks>(held->block.view());
+  held->marks->narrow(slice, max_bytes);
 }
 
 ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> BlockReader::index(
@@ -183,6 +199,15 @@ core::Result<stream::DataObject> BlockReader::look_up(core::ObjectId object) con
 ports::Task<core::Result<core::Bytes>> BlockReader::load_block(core::ObjectId object,
                                                                stream::BlockInfo info) {
   CO_TRY(const stream::DataObject wanted, look_up(object));
+  if (auto* checked = dynamic_cast<ports::CheckedReads*>(&store_)) {
+    CO_TRY(auto range, co_await checked->get_checked(name_of(wanted), info.position, info.length));
+    stats_.bytes_fetched += range.bytes.size();
+    const bool is_it = range.bytes.size() == info.length && range.crc32c == info.crc32c;
+    if (!is_it) {  // It says what differs.
+      CO_TRY_VOID(stream::check_block(wanted, info, range.bytes.view()));
+    }
+    co_return std::move(range.bytes);
+  }
   CO_TRY(core::Bytes content,
          co_await store_.get_range(name_of(wanted), info.position, info.length));
   stats_.bytes_fetched += content.size();
@@ -194,6 +219,7 @@ BlockReader::Held* BlockReader::find(const Key& key) {
   const auto found = held_.find(key);
   if (found == held_.end()) return nullptr;
   by_age_.splice(by_age_.end(), by_age_, found->second.age);
+  found->second.read_at = now_;
   return &found->second;
 }
 
@@ -201,12 +227,22 @@ void BlockReader::hold(const Key& key, Held held) {
   if (held_.contains(key)) return;
   bytes_ += held.bytes;
   held.age = by_age_.insert(by_age_.end(), key);
+  held.read_at = now_;
   held_.emplace(key, std::move(held));
-  while (bytes_ > limit_ && by_age_.size() > 1) {
-    const auto oldest = held_.find(by_age_.front());
-    bytes_ -= oldest->second.bytes;
-    held_.erase(oldest);
-    by_age_.pop_front();
+  while (bytes_ > limit_ && by_age_.size() > 1) drop_oldest();
+}
+
+void BlockReader::drop_oldest() {
+  const auto oldest = held_.find(by_age_.front());
+  bytes_ -= oldest->second.bytes;
+  held_.erase(oldest);
+  by_age_.pop_front();
+}
+
+void BlockReader::forget_unread(core::Time now) {
+  now_ = now;
+  while (!by_age_.empty() && held_.find(by_age_.front())->second.read_at < now - kUnread) {
+    drop_oldest();
   }
 }
 

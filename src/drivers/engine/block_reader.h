@@ -12,6 +12,8 @@
 #include "core/bytes.h"
 #include "core/ids.h"
 #include "core/result.h"
+#include "core/time.h"
+#include "drivers/engine/block_marks.h"
 #include "ports/object_store.h"
 #include "ports/signal.h"
 #include "stream/object/index.h"
@@ -37,7 +39,7 @@ class BlockReader {
               std::size_t cache_bytes, std::size_t readahead_blocks);
 
   /// Records of `id` from `from` up to `until`, all of which `extent` must hold; about `max_bytes`
-  /// of them, at least one block's worth.
+  /// of them, at least one batch.
   ///
   /// not_found: the object is gone (compacted away: look at the view again). corrupt: names the
   /// object and the position.
@@ -51,6 +53,10 @@ class BlockReader {
       core::ObjectId object);
 
   std::uint64_t cached_bytes() const { return bytes_; }
+
+  /// To be called now and then: lets go of what nobody has read for a minute. A node that once
+  /// served a large read must not hold that memory for ever.
+  void forget_unread(core::Time now);
 
   /// Objects that the command log knows and that are missing or damaged, as far as somebody asked
   /// for them, each with the newest reason.
@@ -67,7 +73,9 @@ class BlockReader {
     core::Bytes block;
     std::shared_ptr<const stream::ObjectIndex> index;
     std::uint64_t bytes = 0;
+    core::Time read_at{};
     std::list<Key>::iterator age;
+    std::unique_ptr<const BlockMarks> marks{};  // Once somebody wanted a part of the block.
   };
   struct Fetch {
     explicit Fetch(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
@@ -79,6 +87,7 @@ class BlockReader {
   static constexpr std::uint64_t kIndex = ~std::uint64_t{0};
 
   ports::Task<core::Result<core::Bytes>> block(core::ObjectId object, stream::BlockInfo info);
+  void narrow(const Key& key, std::size_t max_bytes, stream::BatchSlice& slice);
   std::shared_ptr<Fetch> start_block(core::ObjectId object, const stream::BlockInfo& info);
   ports::Task<void> fetch_block(core::ObjectId object, stream::BlockInfo info,
                                 std::shared_ptr<Fetch> fetch);
@@ -90,6 +99,7 @@ class BlockReader {
   ports::Task<core::Result<core::Bytes>> load_block(core::ObjectId object, stream::BlockInfo info);
   Held* find(const Key& key);
   void hold(const Key& key, Held held);
+  void drop_oldest();
 
   ports::asio::any_io_executor executor_;
   ports::ObjectStore& store_;
@@ -100,6 +110,7 @@ class BlockReader {
   std::list<Key> by_age_;  // Least recently used first.
   std::map<Key, std::shared_ptr<Fetch>> fetches_;
   std::uint64_t bytes_ = 0;
+  core::Time now_{};  // When forget_unread was called last.
   std::map<core::ObjectId, std::string> damaged_;
   BlockReaderStats stats_;
 };

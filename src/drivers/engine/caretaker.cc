@@ -45,6 +45,7 @@ ports::Task<void> Caretaker::stop() {
 }
 
 ports::Task<void> Caretaker::pass() {
+  context_.blocks.forget_unread(context_.ports.timers.now());
   settle_doubts();
   co_await expire_due();
   co_await uses_.save();

@@ -1,10 +1,10 @@
+#include <algorithm>
 #include <utility>
 
 #include "drivers/engine/engine.h"
 #include "drivers/engine/uploader.h"
 #include "stream/content_type.h"
-#include "stream/record/record_batch.h"
-#include "stream/record/record_reader.h"
+#include "stream/record/plain_batch.h"
 
 namespace drivers {
 namespace {
@@ -51,7 +51,8 @@ bool is_same_config(const stream::CreateRequest& request, const stream::StreamRo
 /// The records [offset, offset + 1) of a slice as the first `bytes` of that record's value.
 core::Result<std::string> value_prefix(const stream::BatchSlice& slice, core::Offset offset,
                                        std::uint64_t bytes) {
-  TRY(auto reader, stream::RecordReader::open(slice.batches.view()));
+  TRY(const stream::PlainBatch batch, stream::PlainBatch::open(slice.batches.view()));
+  stream::RecordReader reader = batch.records();
   for (stream::Record record; reader.next(record);) {
     if (record.offset != offset) continue;
     const std::string_view value = record.value.value_or("");
@@ -278,7 +279,9 @@ ports::Task<core::Result<stream::CreateStatus>> Engine::place_sub_offset(
     CO_TRY(const stream::BatchHeader batch, stream::peek_batch(rest));
     rest.remove_prefix(batch.size);
     if (batch.end <= point.requested) continue;
-    if (point.sub_offset > batch.end - point.requested) break;
+    // What a fork inherits may end inside of its parent's batch.
+    const core::Offset end = std::min(batch.end, slices.front().end);
+    if (point.sub_offset > end - point.requested) break;
     point.offset = point.requested + point.sub_offset;
     co_return stream::CreateStatus::created;
   }

@@ -3,6 +3,7 @@
 
 #include "drivers/engine/engine.h"
 #include "drivers/engine/expire_stream.h"
+#include "drivers/engine/forget_stream.h"
 #include "drivers/engine/uploader.h"
 #include "drivers/engine/use_keeper.h"
 #include "drivers/slice.h"
@@ -122,7 +123,9 @@ ports::Task<core::Result<DeleteStatus>> Engine::remove(std::string name) {
   const stream::Command command = stream::DeleteStream{context_.life, id};
   const auto outcome = co_await context_.ports.proposer.propose(command);
   if (!outcome) {
-    if (outcome.error().code == core::Errc::unknown) context_.in_doubt.emplace(id, Doubt{view});
+    if (outcome.error().code == core::Errc::unknown) {
+      context_.in_doubt.emplace(id, doubt_of(*view, id, false));
+    }
     co_return tl::unexpected<core::Error>(outcome.error());
   }
   if (outcome->verdict == cmdlog::Verdict::not_found) co_return DeleteStatus::not_found;
@@ -171,28 +174,8 @@ ports::Task<core::Result<void>> Engine::expire(Found found) {
   co_return core::Result<void>{};
 }
 
-/// After a deletion: drops what is in memory of the stream, and of the forks' parents that went
-/// with it. `before` is a view in which they all were there.
 void Engine::forget_gone(const stream::View& before, core::StreamId id) {
-  const stream::ViewPtr now = context_.view();
-  for (;;) {
-    const stream::StreamRow* was = before.find(id);
-    const stream::StreamRow* row = now->find(id);
-    if (was == nullptr || (row != nullptr && !row->deleted)) return;
-    if (ActiveStream* stream = context_.active.find(id)) {
-      auto update = std::make_shared<stream::TailUpdate>();
-      update->tail = stream->durable;
-      update->gone = true;
-      publish(*stream, std::move(update));
-      stream->listeners.reset();
-    }
-    context_.expiry.forget(id);
-    if (row != nullptr) return;  // Soft-deleted: its data stays for its forks.
-    context_.active.erase(id);
-    context_.upload_wanted.notify_all();  // What the logs had of it is not needed any more.
-    if (!was->fork) return;
-    id = was->fork->parent;
-  }
+  forget_stream(context_, before, id);
 }
 
 }  // namespace drivers

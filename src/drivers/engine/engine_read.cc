@@ -1,4 +1,7 @@
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <optional>
 #include <utility>
 
 #include "drivers/engine/batch_load.h"
@@ -37,6 +40,27 @@ const stream::Extent* extent_at(const stream::StreamRow& row, core::Offset offse
       std::partition_point(row.extents.begin(), row.extents.end(),
                            [offset](const stream::Extent& one) { return one.end <= offset; });
   return found != row.extents.end() && found->base <= offset ? &*found : nullptr;
+}
+
+// A reader in bulk takes at least so much at once; with so much left of one object it will soon
+// want the next one, whose index would else be read while it waits.
+constexpr std::size_t kBulk = std::size_t{1} << 20;
+constexpr std::uint64_t kNearEnd = std::uint64_t{4} << 20;
+
+/// The object after `extent`, if whoever reads on from `offset` is about to need it.
+std::optional<stream::Extent> soon_needed(const stream::StreamRow& row,
+                                          const stream::Extent& extent, core::Offset offset) {
+  if (&extent == &row.extents.back()) return std::nullopt;
+  const auto records = static_cast<double>(extent.end - extent.base);
+  const double left = static_cast<double>(extent.end - offset) / records;
+  const bool is_near = left * static_cast<double>(extent.bytes) <= static_cast<double>(kNearEnd);
+  return is_near ? std::optional(*(&extent + 1)) : std::nullopt;
+}
+
+/// Has the beginning of `extent` in memory; whoever wants it is told if that fails.
+ports::Task<void> fetch_ahead(BlockReader& blocks, core::StreamId id, stream::Extent extent) {
+  const core::Offset first = extent.base;
+  (void)co_await blocks.read(id, extent, first, first + 1, 1);
 }
 
 /// The batches of the log that hold what is from `offset` on, up to `until` or about `max_bytes`,
@@ -172,6 +196,11 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> Engine::collect_once(
     const stream::Extent wanted = *extent;
     const core::Offset end = std::min(wanted.end, holder.until);
     const core::StreamId in = holder.id;
+    const auto next = room >= kBulk ? soon_needed(*holder.row, *extent, from) : std::nullopt;
+    if (next && next->base < holder.until) {
+      ports::asio::co_spawn(context_.ports.executor, fetch_ahead(context_.blocks, in, *next),
+                            ports::asio::detached);
+    }
     auto part = co_await context_.blocks.read(in, wanted, from, end, room);
     if (!part) {
       if (!slices.empty()) break;  // The next read begins here and says what is wrong.

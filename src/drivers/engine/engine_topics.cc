@@ -1,9 +1,8 @@
 #include "drivers/engine/engine.h"
+#include "drivers/engine/topic_streams.h"
 
 namespace drivers {
 namespace {
-
-const char kBytes[] = "application/octet-stream";
 
 core::Error refused(const char* what, cmdlog::Verdict verdict) {
   return {core::Errc::fenced,
@@ -14,24 +13,10 @@ core::Error refused(const char* what, cmdlog::Verdict verdict) {
 
 ports::Task<core::Result<void>> Engine::create_anywhere(std::string name,
                                                         stream::TopicSettings topic) {
-  if (context_.is_stopping) {
-    co_return core::fail(core::Errc::unavailable, "this node is shutting down");
-  }
-  stream::CreateStream command;
-  command.life = context_.life;
-  command.name = std::move(name);
-  command.config.content_type = kBytes;
-  command.at_ms = context_.now_ms();
-  command.placed = true;
-  command.topic = std::move(topic);
-  const stream::Command proposal = command;
-  CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(proposal));
-  const bool is_taken =
-      outcome.verdict == cmdlog::Verdict::exists || outcome.verdict == cmdlog::Verdict::redundant;
-  if (is_taken) co_return core::fail(core::Errc::conflict, "there is such a stream");
-  if (!outcome.holds()) {
-    co_return tl::unexpected<core::Error>(refused("the stream", outcome.verdict));
-  }
+  std::vector<std::string> names(1, std::move(name));
+  CO_TRY(const std::vector<bool> made,
+         co_await create_streams(context_, std::move(names), std::move(topic)));
+  if (!made.front()) co_return core::fail(core::Errc::conflict, "there is such a stream");
   co_return core::Result<void>{};
 }
 

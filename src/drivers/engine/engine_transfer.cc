@@ -31,6 +31,27 @@ stream::StreamRelease release_of(core::StreamId id, const stream::StreamRow& row
   return {.stream = id, .epoch = row.epoch, .end = end, .ended = ended};
 }
 
+/// Whether the command log counts on a log of an earlier life, for records that are nowhere else.
+bool needs_earlier_logs(const EngineContext& context) {
+  const stream::ViewPtr view = context.view();
+  const auto& lives = view->nodes.lives;
+  return std::any_of(lives.begin(), lives.end(), [&](const cluster::LifeRow& row) {
+    const bool is_earlier = row.life.node == context.life.node && row.life < context.life;
+    return is_earlier && context.active.first_needed(row.life).has_value();
+  });
+}
+
+/// Whether they are there for the sake of damaged records alone: until an operator decides.
+bool is_damage_all_that_is_left(EngineContext& context) {
+  bool is_more_left = false;
+  context.active.for_each([&](const ActiveStream& stream) {
+    const CachedBatch* first = ActiveStreams::first_dirty(stream);
+    const bool waits = first != nullptr && first->life != context.life && stream.damage.empty();
+    is_more_left = is_more_left || waits;
+  });
+  return !is_more_left;
+}
+
 }  // namespace
 
 /// Streams of this node that are to become another's: routing sends nobody here any more. And those
@@ -91,7 +112,23 @@ ports::Task<core::Result<void>> Engine::hand_over(std::vector<core::StreamId> st
   }
   CO_TRY_VOID(co_await uses_->save_all());
   co_await uploader_->trim_logs();
-  co_return co_await release(std::move(ready));
+  // Rule P02: the command log lets nothing go as long as it counts on a log of an earlier life.
+  if (ready.empty() || !needs_earlier_logs(context_)) co_return co_await release(std::move(ready));
+  if (!is_damage_all_that_is_left(context_)) {
+    CO_TRY_VOID(co_await uploader_->upload_now());
+    co_return core::fail(core::Errc::unavailable, "what an earlier life left is not stored yet");
+  }
+  // To wait for an operator would keep them from their clients for as long: requests are sent to
+  // who is to have them.
+  for (const core::StreamId id : ready) {
+    releasing_.erase(id);
+    CO_TRY_VOID(co_await take_back(id));
+  }
+  context_.log_line(std::to_string(ready.size()) +
+                    " streams that were to move stay here: a write-ahead log of an earlier life of "
+                    "this node is damaged, and before it is restored or given up (clouduler admin "
+                    "abandon-wal) this node lets go of none");
+  co_return core::Result<void>{};
 }
 
 ports::Task<core::Result<void>> Engine::store_all_of(core::StreamId id) {

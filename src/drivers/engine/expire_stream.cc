@@ -1,9 +1,22 @@
 #include "drivers/engine/expire_stream.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace drivers {
+
+Doubt doubt_of(const stream::View& before, core::StreamId id, bool is_expiry) {
+  const auto line = std::make_shared<stream::View>();
+  for (;;) {
+    const stream::StreamRow* row = before.find(id);
+    if (row == nullptr) break;
+    line->streams.put(id, *row);
+    if (!row->fork) break;
+    id = row->fork->parent;
+  }
+  return Doubt{line, is_expiry};
+}
 
 bool may_yet_expire(const EngineContext& context, core::StreamId id) {
   const auto doubt = context.in_doubt.find(id);
@@ -22,7 +35,7 @@ ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
   const auto outcomes = co_await context.ports.proposer.propose_all(std::move(commands));
   const bool is_unknown = !outcomes && outcomes.error().code == core::Errc::unknown;
   for (const core::StreamId id : streams) {
-    if (is_unknown) context.in_doubt.emplace(id, Doubt{before, true});
+    if (is_unknown) context.in_doubt.emplace(id, doubt_of(*before, id, true));
     context.expiring.erase(id);
   }
   context.expiry_settled.notify_all();

@@ -18,6 +18,11 @@ ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
 ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context, core::StreamId id,
                                                          core::WallMs now);
 
+/// What is remembered of a removal that may happen yet, as long as it may. `before` has the stream;
+/// of it no more is kept than that stream and those that it was forked from, else all rows that
+/// change from then on would stay in memory as they were.
+Doubt doubt_of(const stream::View& before, core::StreamId id, bool is_expiry);
+
 /// Whether the log may yet hear that the stream is to expire.
 bool may_yet_expire(const EngineContext& context, core::StreamId id);
 

@@ -34,13 +34,23 @@ core::Result<void> check_place(const stream::StreamRow& row, const stream::WalEn
                                              std::to_string(raw(entry.epoch)) + " there");
 }
 
+/// Whether the command log proves that the life is over: nothing more is said in its name. One that
+/// this view does not know yet may have begun a moment ago, as another process with the node's id.
+bool has_ended(const cluster::Nodes& nodes, core::Life life) {
+  const cluster::NodeRow* row = nodes.find(life.node);
+  if (row == nullptr || life.epoch > row->epoch) return false;
+  return life.epoch < row->epoch || row->fenced;
+}
+
 }  // namespace
 
 ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
   const stream::ViewPtr view = context_.view();
   std::vector<core::Life> earlier;
   for (const cluster::LifeRow& row : view->nodes.lives) {
-    const bool is_over = context_.is_takeover() || row.life != context_.life;
+    // A later one of the same node is not this one's to end.
+    const bool is_over =
+        context_.is_takeover() ? row.life <= context_.of : row.life < context_.life;
     if (row.life.node == context_.of.node && is_over) earlier.push_back(row.life);
   }
   for (const core::Life life : earlier) {
@@ -52,16 +62,26 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
 }
 
 /// Logs that nobody needs: they were recovered, and a crash came before they were removed, or their
-/// lives ended before the command log heard of them. Admission has seen that nothing is in them.
+/// lives ended before the command log heard of them. Whatever it does not prove to be one of these
+/// may hold records that were acknowledged, and stays.
 ports::Task<core::Result<void>> Recovery::remove_leftovers() {
   CO_TRY(const std::vector<core::Life> there, co_await context_.ports.wals.lives(context_.of.node));
   for (const core::Life life : there) {
     const stream::ViewPtr view = context_.view();
     const cluster::Nodes& nodes = view->nodes;
-    // A later life of a node that is taken over may be beginning right now.
-    const bool is_over = context_.is_takeover() ? life <= context_.of : life != context_.life;
-    if (!is_over || nodes.find(life) != nullptr || nodes.is_abandoned(life)) continue;
+    const bool is_kept = nodes.find(life) != nullptr || nodes.is_abandoned(life);
+    if (is_kept || !has_ended(nodes, life)) continue;
     CO_TRY_VOID(co_await context_.ports.wals.take_over(life));
+    // Of a life that never said that it has a log nothing was acknowledged.
+    if (life.epoch > nodes.find(life.node)->opened) {
+      CO_TRY(const auto records, co_await context_.ports.wals.replay(life, 0, 1));
+      if (!records.empty()) {
+        context_.log_line("the write-ahead log of node " + std::to_string(raw(life.node)) +
+                          " epoch " + std::to_string(raw(life.epoch)) +
+                          " has records, and the command log does not know of it: it stays");
+        continue;
+      }
+    }
     if (const auto removed = co_await context_.ports.wals.remove(life); !removed) {
       context_.log_line("the log of an earlier life stays, the next start tries again: " +
                         removed.error().context);

@@ -1,5 +1,6 @@
 #include "drivers/engine/takeover.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <string>
@@ -17,11 +18,22 @@ namespace asio = ports::asio;
 constexpr std::size_t kStreamsPerCommand = 1'000;
 constexpr std::size_t kRowsPerSlice = 4'096;
 
+// Nodes that died together are taken over side by side, and this node's own caches are full: what
+// does not fit is read again from their logs.
+constexpr std::size_t kLogCache = 64u << 20;
+constexpr std::size_t kBlockCache = 16u << 20;
+
+EngineOptions modest(EngineOptions options) {
+  options.log_cache_bytes = std::min(options.log_cache_bytes, kLogCache);
+  options.block_cache_bytes = std::min(options.block_cache_bytes, kBlockCache);
+  return options;
+}
+
 }  // namespace
 
 Takeover::Takeover(EnginePorts ports, core::Life self, core::Life of, const EngineOptions& options,
                    std::shared_ptr<Reservations> reservations)
-    : context_(std::move(ports), self, options), uploader_(context_) {
+    : context_(std::move(ports), self, modest(options)), uploader_(context_) {
   context_.of = of;
   context_.reservations = std::move(reservations);
   report_.of = of;

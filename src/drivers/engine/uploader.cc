@@ -231,10 +231,20 @@ ports::Task<void> Uploader::mark(const Load& load) {
       const bool is_all = upto == part.upto;
       stream->passed_over = 0;
       context_.active.mark_uploaded(*stream, upto, is_all && part.with_end);
+      if (is_all) forget_producers(*stream);
       if (slice_.is_full(is_all ? kStepsPerStream : kBatchesAtOnce)) co_await slice_.pause();
       if (is_all) break;
     }
   }
+}
+
+/// Those that the stored table leaves out: a stream that ever new ones write to would remember them
+/// all. Their age counts from what is durable.
+void Uploader::forget_producers(ActiveStream& stream) {
+  const core::WallMs newest =
+      stream.undo ? stream.undo->front().producers.newest_ms : stream.producers.newest_ms();
+  stream.producers.forget_before(newest - context_.options.producer_expiry.count());
+  stream.producers.forget_loss_before(context_.losses_since());
 }
 
 ports::Task<void> Uploader::trim_logs() {

@@ -81,6 +81,7 @@ class Uploader {
   ports::Task<core::Result<bool>> commit(const Load& load);
   stream::CommitObject commit_command(const Load& load) const;
   ports::Task<void> mark(const Load& load);
+  void forget_producers(ActiveStream& stream);
   ports::Task<void> remove_log(core::Life life);
 
   EngineContext& context_;

@@ -64,9 +64,17 @@ ports::Task<core::Result<void>> WalWriter::submit(std::optional<stream::WalEntry
   using Signature = void(core::Result<void>);
   return asio::async_initiate<const asio::use_awaitable_t<>, Signature>(
       [this](auto handler, std::optional<stream::WalEntry> taken) {
+        // Not at once: what else is ready now (the other batches of a request, the appends of other
+        // connections) would have to wait for the flush that began with the first of them.
+        if (pending_.empty()) {
+          asio::post(executor_, [this, life = life_] {
+            if (life->is_over) return;
+            start_flushes();
+            if (is_idle()) idle_.notify_all();  // The log is lost, and so was what came.
+          });
+        }
         waiting_bytes_ += taken ? taken->batch.size() : 0;
         pending_.push_back(Pending{std::move(taken), Waiter(std::move(handler)), timers_.now()});
-        start_flushes();
         watch();
       },
       asio::use_awaitable, std::move(entry));

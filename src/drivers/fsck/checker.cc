@@ -45,9 +45,28 @@ Task<core::Result<void>> Checker::check_log() {
   co_return core::Result<void>();
 }
 
+/// Whether the log was shortened behind a newer snapshot while it was looked at. Without this the
+/// state would be one of the past, whose objects are gone.
+Task<core::Result<bool>> Checker::begin_with_newer() {
+  const auto snapshot = co_await log_.load_snapshot();
+  if (!snapshot && snapshot.error().code != Errc::corrupt) {
+    co_return tl::unexpected<core::Error>(snapshot.error());
+  }
+  const bool is_newer = snapshot && *snapshot && (*snapshot)->index > audit_.last();
+  if (is_newer) add_all(audit_.begin_with(**snapshot));
+  co_return is_newer;
+}
+
 Task<core::Result<void>> Checker::read_entries() {
   for (;;) {
     auto entries = co_await log_.read(audit_.last(), kEntriesAtOnce);
+    const bool is_gap =
+        entries ? !entries->empty() && entries->front().index != next(audit_.last())
+                : entries.error().code == Errc::corrupt || entries.error().code == Errc::not_found;
+    if (is_gap) {
+      CO_TRY(const bool goes_on, co_await begin_with_newer());
+      if (goes_on && sink_.goes_on()) continue;
+    }
     if (!entries) {
       const Errc code = entries.error().code;
       if (code != Errc::corrupt && code != Errc::not_found) {

@@ -33,6 +33,7 @@ class Checker {
   void note(std::string what, std::string place, std::string rule);
 
   ports::Task<core::Result<void>> read_entries();
+  ports::Task<core::Result<bool>> begin_with_newer();
   ports::Task<core::Result<void>> check_life(ports::WalStore& wals, core::WalPlace place,
                                              cluster::LifeRow row);
   ports::Task<core::Result<std::string>> broken_origin(ports::WalOrigin origin);

@@ -19,8 +19,8 @@ std::vector<Finding> LogAudit::begin_with(const ports::LogSnapshot& snapshot) {
   last_ = snapshot.index;
   stored_ = computed_ = snapshot.checksum;
   const auto installed = replica_.install(snapshot.index, snapshot.checksum, snapshot.parts);
+  is_whole_ = installed.has_value();
   if (installed) return {};
-  is_whole_ = false;
   return {damaged_log(fmt::format("snapshot {}", raw(snapshot.index)), installed.error().context)};
 }
 

@@ -15,6 +15,7 @@ namespace drivers {
 /// still, and entries are held against their checksums alone.
 class LogAudit {
  public:
+  /// First, or later with a newer one: what lies between was dropped by who writes the log.
   std::vector<Finding> begin_with(const ports::LogSnapshot& snapshot);
   std::vector<Finding> add(const ports::LogEntry& entry);
 

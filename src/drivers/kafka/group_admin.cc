@@ -241,13 +241,7 @@ ports::Task<std::vector<kafka::DeletedGroup>> GroupCoordinator::remove(kafka::Gr
       error = ErrorCode::non_empty_group;
     }
     if (error == ErrorCode::none) {
-      stream::GroupRecord removal = stream::StoredRemoval{name};
-      const auto removed = co_await store(found.shard, std::move(removal));
-      if (removed) {
-        found.shard->entries.erase(name);
-      } else {
-        error = ErrorCode::not_coordinator;
-      }
+      if (!co_await remove_group(found.shard, name)) error = ErrorCode::not_coordinator;
     }
     done.emplace_back(name, error);
   }

@@ -14,7 +14,6 @@ using stream::GroupState;
 
 namespace {
 
-constexpr std::size_t kMostMetadata = 4096;
 constexpr core::Time kJoinLook = std::chrono::milliseconds(50);
 // Versions that know what to do with an id that they are given first.
 constexpr std::int16_t kIdFirstFrom = 4;
@@ -23,6 +22,28 @@ constexpr std::int16_t kSkipsFrom = 9;
 std::uint64_t ms(core::Time time) {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+}
+
+/// Whether a static member's new process is subscribed to other topics than the one before it.
+bool wants_others(const stream::Group& group, const kafka::JoinGroupRequest& request) {
+  const stream::GroupMember* before = request.instance ? group.holder(*request.instance) : nullptr;
+  const auto said = std::find_if(request.protocols.begin(), request.protocols.end(),
+                                 [&](const auto& one) { return one.first == group.protocol(); });
+  if (before == nullptr || said == request.protocols.end()) return false;
+  const auto topics_in = [](const std::string& metadata) {
+    std::vector<std::string> topics = kafka::subscribed_topics(metadata);
+    std::sort(topics.begin(), topics.end());
+    return topics;
+  };
+  return topics_in(said->second) != topics_in(group.metadata_of(*before));
+}
+
+/// What a member hears that has left the group while it waited. The process that was replaced by
+/// the next one of its static member must not come again: they would take each other's place for
+/// ever.
+ErrorCode why_gone(const stream::Group& group, const std::optional<std::string>& instance) {
+  const bool is_replaced = instance && group.holder(*instance) != nullptr;
+  return is_replaced ? ErrorCode::fenced_instance_id : ErrorCode::unknown_member_id;
 }
 
 }  // namespace
@@ -132,6 +153,7 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   join.protocols = request.protocols;
   join.wants_id_first = version >= kIdFirstFrom;
   join.fresh_id = fresh_id(request.instance.value_or(client.id));
+  join.wants_others = wants_others(entry.group, request);
   const std::string leader_before = entry.group.leader();
   const bool was_completing = entry.group.state() == GroupState::completing;
   const stream::JoinVerdict verdict = entry.group.join(join, now(), options_.limits);
@@ -165,7 +187,7 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   if (found.shard->is_gone) {
     answer.error = ErrorCode::not_coordinator;
   } else if (entry.group.find(verdict.member) == nullptr) {
-    answer.error = ErrorCode::unknown_member_id;
+    answer.error = why_gone(entry.group, request.instance);
   } else {
     answer = joined(entry, verdict.member, false);
   }
@@ -220,7 +242,7 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
   if (found.shard->is_gone) {
     answer.error = ErrorCode::not_coordinator;
   } else if (!is_current() || group.state() != GroupState::stable) {
-    answer.error = group.find(request.member) == nullptr ? ErrorCode::unknown_member_id
+    answer.error = group.find(request.member) == nullptr ? why_gone(group, request.instance)
                                                          : ErrorCode::rebalance_in_progress;
   } else {
     answer.protocol_type = group.protocol_type();
@@ -252,133 +274,6 @@ ports::Task<kafka::LeaveGroupAnswer> GroupCoordinator::leave(kafka::LeaveGroupRe
   if (found.entry) {
     (void)found.entry->group.tick(now());
     found.entry->moved.notify_all();
-  }
-  co_return answer;
-}
-
-ErrorCode GroupCoordinator::may_commit(Entry& entry, const kafka::OffsetCommitRequest& request,
-                                       core::Time now) {
-  if (entry.consumers) return error_of(entry.consumers->check(request.member, request.generation));
-  return error_of(entry.group.commit(request.member, request.instance, request.generation, now));
-}
-
-ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
-    kafka::OffsetCommitRequest request) {
-  const bool is_alone = request.generation < 0;  // It assigns partitions itself.
-  const Found found = co_await look_up(request.group, is_alone);
-  ErrorCode error = found.error;
-  if (error == ErrorCode::none && !found.entry) error = ErrorCode::illegal_generation;
-  if (error == ErrorCode::none) error = may_commit(*found.entry, request, now());
-  stream::StoredCommit record{request.group, {}, wall_now()};
-  kafka::OffsetCommitAnswer answer = answer_to(request, error, record.offsets);
-  if (error != ErrorCode::none || record.offsets.empty()) co_return answer;
-  stream::GroupRecord whole = record;
-  const auto done = co_await store(found.shard, std::move(whole));
-  if (done) {
-    take_in(*found.shard, std::move(record));
-    co_return answer;
-  }
-  fail_all(answer, ErrorCode::not_coordinator);
-  co_return answer;
-}
-
-kafka::OffsetCommitAnswer GroupCoordinator::answer_to(
-    const kafka::OffsetCommitRequest& request, ErrorCode error,
-    std::vector<stream::StoredOffset>& offsets) const {
-  kafka::OffsetCommitAnswer answer;
-  const stream::ViewPtr view = engine_.context().view();
-  const bool keeps_streams = view->nodes.cluster.format_level >= stream::kConsumerGroupsFormat;
-  for (const auto& topic : request.topics) {
-    auto& told = answer.topics.emplace_back();
-    told.name = topic.name;
-    for (const auto& one : topic.partitions) {
-      const stream::Partition partition = stream::partition_of(*view, topic.name, one.index);
-      ErrorCode outcome = error;
-      if (outcome != ErrorCode::none) {
-        // Of the group, and so of all.
-      } else if (one.metadata.size() > kMostMetadata) {
-        outcome = ErrorCode::offset_metadata_too_large;
-      } else if (partition.row == nullptr) {
-        outcome = ErrorCode::unknown_topic_or_partition;
-      }
-      told.partitions.emplace_back(one.index, outcome);
-      if (outcome != ErrorCode::none) continue;
-      offsets.push_back({topic.name, one.index, one.offset, one.leader_epoch, one.metadata,
-                         keeps_streams ? raw(partition.id) : 0});
-    }
-  }
-  return answer;
-}
-
-stream::Partition GroupCoordinator::partition_of(const stream::View& view,
-                                                 const stream::StoredOffset& offset) {
-  const stream::Partition found = stream::partition_of(view, offset.topic, offset.partition);
-  const bool is_same = offset.stream == 0 || offset.stream == raw(found.id);
-  return is_same ? found : stream::Partition();
-}
-
-void GroupCoordinator::fail_all(kafka::OffsetCommitAnswer& answer, ErrorCode error) {
-  for (auto& topic : answer.topics) {
-    for (auto& [index, result] : topic.partitions) result = error;
-  }
-}
-
-ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFetchRequest request) {
-  kafka::OffsetFetchAnswer answer;
-  for (const auto& wanted : request.groups) {
-    auto& told = answer.groups.emplace_back();
-    told.id = wanted.id;
-    const Found found = co_await look_up(wanted.id, false);
-    told.error = found.error;
-    if (found.error != ErrorCode::none) continue;
-    // Positions never go back: nobody else has taken over since.
-    if (!co_await engine_.facts(found.shard->stream) || found.shard->is_gone) {
-      told.error = ErrorCode::not_coordinator;
-      continue;
-    }
-    const bool says_who = wanted.epoch >= 0 || !wanted.member.empty();
-    if (says_who && found.entry && found.entry->consumers) {
-      told.error = error_of(found.entry->consumers->check(wanted.member, wanted.epoch));
-      if (told.error != ErrorCode::none) continue;
-    }
-    const auto tell = [&](const std::string& topic, std::int32_t index) {
-      kafka::OffsetFetchAnswer::Partition one;
-      one.index = index;
-      if (!found.entry) return one;
-      const auto is_pending = [&](const auto& held) {
-        return held.second.contains({topic, index});
-      };
-      const auto& pending = found.entry->pending;
-      if (request.wants_stable && std::any_of(pending.begin(), pending.end(), is_pending)) {
-        one.error = ErrorCode::unstable_offset_commit;
-        return one;
-      }
-      const auto known = found.entry->offsets.find({topic, index});
-      const bool counts = known != found.entry->offsets.end() &&
-                          partition_of(*engine_.context().view(), known->second).row != nullptr;
-      if (!counts) return one;
-      one.offset = known->second.offset;
-      one.leader_epoch = known->second.leader_epoch;
-      one.metadata = known->second.metadata;
-      return one;
-    };
-    if (wanted.topics) {
-      for (const auto& topic : *wanted.topics) {
-        auto& named = told.topics.emplace_back();
-        named.name = topic.name;
-        for (const std::int32_t index : topic.partitions) {
-          named.partitions.push_back(tell(topic.name, index));
-        }
-      }
-    } else if (found.entry) {
-      for (const auto& [place, offset] : found.entry->offsets) {
-        if (partition_of(*engine_.context().view(), offset).row == nullptr) continue;
-        if (told.topics.empty() || told.topics.back().name != place.first) {
-          told.topics.push_back({place.first, {}});
-        }
-        told.topics.back().partitions.push_back(tell(place.first, place.second));
-      }
-    }
   }
   co_return answer;
 }

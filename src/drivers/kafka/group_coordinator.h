@@ -152,6 +152,8 @@ class GroupCoordinator {
     std::size_t pending_in_flight = 0;  // Of those, positions of transactions.
     bool is_rewriting = false;
     std::uint64_t records = 0;  // Since it was begun or written anew.
+    std::optional<std::uint64_t> removals;  // So many streams were gone when leftovers were sought.
+    core::Time leftovers_look{};            // Not before then again.
     std::map<std::string, std::shared_ptr<Entry>> entries;
     ports::Signal changed;
   };
@@ -185,12 +187,19 @@ class GroupCoordinator {
   void drop(Shard& shard);
   ports::Task<Found> look_up(std::string group, bool may_create);
   ports::Task<void> look_after(ShardPtr shard);
+  ports::Task<void> forget_leftovers(ShardPtr shard);
+  ports::Task<core::Result<void>> remove_group(ShardPtr shard, std::string name);
 
   // Groups whose partitions the server shares out, group_consumers.cc.
   stream::ConsumerGroup::FindTopics finder() const;
   ports::Task<bool> settle(ShardPtr shard, EntryPtr entry);
   ports::Task<void> look_after_consumers(ShardPtr shard, EntryPtr entry);
   static std::string state_of(const Entry& entry);
+  /// Nobody is in it, or about to be.
+  static bool is_deserted(const Entry& entry) {
+    return !entry.has_members() && !entry.group.has_pending() &&
+           entry.group.state() == stream::GroupState::empty;
+  }
   static bool wants_topic(const Entry& entry, const std::string& topic);
   static kafka::ErrorCode may_commit(Entry& entry, const kafka::OffsetCommitRequest& request,
                                      core::Time now);

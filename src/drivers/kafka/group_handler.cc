@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/number.h"
-#include "drivers/http/json_answer.h"
+#include "drivers/http/json_reply.h"
 #include "durable/answer.h"
 #include "durable/target.h"
 
@@ -56,26 +56,26 @@ ports::Task<core::HttpResponse> GroupHandler::answer(std::string query) {
   const std::string asked = parsed ? parsed->first("node") : "?";
   const auto node = core::parse_number<std::uint32_t>(asked);
   if (!asked.empty() && !node) {
-    co_return error_answer(400, "invalid", fmt::format("node '{}' is no node's number", asked));
+    co_return error_reply(400, "invalid", fmt::format("node '{}' is no node's number", asked));
   }
   if (node && core::NodeId{*node} != engine_.context().life.node) {
     const stream::ViewPtr view = engine_.context().view();
     const auto row = view->nodes.rows.find(core::NodeId{*node});
     if (row == view->nodes.rows.end()) {
-      co_return error_answer(404, "not_found", fmt::format("there is no node {}", *node));
+      co_return error_reply(404, "not_found", fmt::format("there is no node {}", *node));
     }
     co_return durable::answer_elsewhere(row->second.address, kPath);
   }
   const auto standings = co_await groups_.standings(kMostPositions);
-  if (!standings) co_return error_answer(503, "unavailable", standings.error().context);
+  if (!standings) co_return error_reply(503, "unavailable", standings.error().context);
   Json list = Json::array();
   std::size_t positions = 0;
   for (const GroupStanding& group : *standings) {
     positions += group.positions.size();
     list.push_back(json_of(group));
   }
-  co_return json_answer(200,
-                        Json{{"groups", std::move(list)}, {"is_all", positions < kMostPositions}});
+  co_return json_reply(200,
+                       Json{{"groups", std::move(list)}, {"is_all", positions < kMostPositions}});
 }
 
 }  // namespace drivers

@@ -16,6 +16,8 @@ using kafka::ErrorCode;
 const char kType[] = "application/octet-stream";
 constexpr std::size_t kReadBytes = 4u << 20;
 constexpr std::size_t kRewrittenAtOnce = 500;  // Records of one batch.
+// Streams go all the time, and few of them with positions.
+constexpr core::Time kLeftoversLook = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -178,7 +180,11 @@ void GroupCoordinator::take_in(Shard& shard, stream::GroupRecord record) {
     for (stream::StoredOffset& offset : commit->offsets) {
       const Place place{offset.topic, offset.partition};
       if (offset.offset < 0) {
-        entry.offsets.erase(place);
+        // Of a topic that was made again since it is another one's position.
+        const auto known = entry.offsets.find(place);
+        const bool is_it = known != entry.offsets.end() &&
+                           (offset.stream == 0 || offset.stream == known->second.stream);
+        if (is_it) entry.offsets.erase(known);
       } else {
         entry.offsets.insert_or_assign(place, std::move(offset));
       }
@@ -327,12 +333,15 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
     const auto age_ms = wall_now() - entry->used_ms;
     const auto kept_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
-    const bool is_old = is_empty && !entry->group.has_pending() && entry->pending.empty() &&
-                        age_ms > kept_ms.count();
-    if (!is_old) continue;
-    stream::GroupRecord removal = stream::StoredRemoval{name};
-    const auto removed = co_await store(shard, std::move(removal));
-    if (removed) shard->entries.erase(name);
+    const bool is_old = is_deserted(*entry) && entry->pending.empty() && age_ms > kept_ms.count();
+    if (is_old) (void)co_await remove_group(shard, name);
+  }
+  const stream::ViewPtr view = engine_.context().view();
+  const std::uint64_t removals = raw(view->next_stream) - view->streams.size();
+  if (shard->removals != removals && now() >= shard->leftovers_look && !shard->is_gone) {
+    shard->removals = removals;
+    shard->leftovers_look = now() + kLeftoversLook;
+    co_await forget_leftovers(shard);
   }
   const bool is_long =
       shard->records > options_.snapshot_records && shard->records > 4 * shard->entries.size();

@@ -4,6 +4,7 @@
 
 #include "drivers/kafka/kafka_service.h"
 #include "durable/read.h"
+#include "stream/fork_parts.h"
 #include "stream/record/cut_batch.h"
 #include "stream/record/record_batch.h"
 
@@ -67,6 +68,35 @@ core::Result<core::Bytes> whole_batches(const stream::BatchSlice& slice) {
   return core::Bytes(std::string(all.substr(first, last - first)) + cut);
 }
 
+/// What a fork inherits was written at its parent's epochs, which may be higher than its own. In a
+/// partition epochs never go back: consumers take that for lost records. So to them it is all of
+/// epoch 0, and the fork's own first record is the first of the next one.
+core::Bytes as_inherited(const core::Bytes& batches) {
+  std::string copy(batches.view());
+  for (std::size_t at = 0; at < copy.size();) {
+    const auto header = stream::peek_batch(std::string_view(copy).substr(at));
+    if (!header) break;  // They were walked before.
+    stream::set_place(copy.data() + at, header->base, core::Epoch{});
+    at += header->size;
+  }
+  return core::Bytes(std::move(copy));
+}
+
+/// The batches that a reply has, up to the first one that is damaged: the next fetch begins there.
+/// Returns where they end. `own_from`: what comes before was written to a parent.
+core::Result<core::Offset> take_slices(const stream::ReadReply& read, core::Offset own_from,
+                                       std::vector<core::Bytes>& records) {
+  core::Offset next = read.start;
+  for (const stream::BatchSlice& slice : read.slices) {
+    auto batches = whole_batches(slice);
+    if (!batches && records.empty()) return tl::unexpected<core::Error>(batches.error());
+    if (!batches) break;
+    records.push_back(slice.first >= own_from ? std::move(*batches) : as_inherited(*batches));
+    next = slice.end;
+  }
+  return next;
+}
+
 std::size_t size_of(const std::vector<core::Bytes>& records) {
   std::size_t bytes = 0;
   for (const core::Bytes& batches : records) bytes += batches.size();
@@ -124,8 +154,10 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
   request.max_bytes = most;
   request.at_ms = wall_now();
   const auto fail = [&](const core::Error& error) {
-    told.error = kafka_error(error);
+    const bool is_damage = error.code == core::Errc::corrupt;
+    told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
     told.leader = other_leader(topic, wanted.index);
+    if (is_damage) note_damage(partition.row->name, wanted.offset, error);
   };
   core::Offset decided = 0;
   if (is_committed) {
@@ -152,36 +184,49 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
   }
   if (wanted.offset < 0) told.error = ErrorCode::offset_out_of_range;
   if (told.error != ErrorCode::none) co_return told;
+  const auto inherited = stream::inherited_until(*now, *partition.row, read->start);
   if (is_committed) {
     told.decided_end = static_cast<std::int64_t>(std::min(decided, read->facts.tail));
-    durable::cut_reply(*read, decided);
+    // What was open at a fork point never ends: an answer that went on behind it would have the
+    // producer's next marker there, or no end of it, stand for what came before.
+    durable::cut_reply(*read, std::min(decided, inherited.value_or(decided)));
   }
-  for (const stream::BatchSlice& slice : read->slices) {
-    auto batches = whole_batches(slice);
-    if (!batches) {
-      if (told.records.empty()) told.error = ErrorCode::kafka_storage_error;
-      break;
-    }
-    told.records.push_back(std::move(*batches));
+  const core::Offset own_from = partition.row->fork ? partition.row->fork->offset : 0;
+  const auto taken = take_slices(*read, own_from, told.records);
+  if (!taken) {
+    fail({core::Errc::corrupt, taken.error().context});
+    co_return told;
   }
-  const core::Offset next = fit(told.records, most, is_first).value_or(read->next);
-  if (!is_committed || told.error != ErrorCode::none) co_return told;
-  OutcomeReader::Run run{read->facts.id, partition.row->name, told.records, next, read->facts.tail};
-  // What a fork inherits was decided before its fork point, or never was.
-  if (partition.row->fork && run.next <= partition.row->fork->offset) {
-    run.tail = partition.row->fork->offset;
-  }
+  const core::Offset next = fit(told.records, most, is_first).value_or(*taken);
+  if (!is_committed) co_return told;
+  const core::Offset last = inherited.value_or(read->facts.tail);
+  OutcomeReader::Run run{read->facts.id, partition.row->name, told.records, next, last};
+  co_await tell_aborted(std::move(run), told);
+  co_return told;
+}
+
+/// Which of the records of a fetch its reader is to leave out.
+ports::Task<void> KafkaService::tell_aborted(OutcomeReader::Run run, Fetched& told) {
   const auto aborted = co_await outcomes_.aborted_in(std::move(run));
   if (!aborted) {
     told.records.clear();
     told.error = kafka_error(aborted.error());
-    co_return told;
+    co_return;
   }
   told.aborted.emplace();
   for (const stream::AbortedRecords& one : *aborted) {
     told.aborted->push_back({one.producer, static_cast<std::int64_t>(one.first)});
   }
-  co_return told;
+}
+
+/// A consumer hears of damage by a code alone; the log has the place and the reason, once for each.
+void KafkaService::note_damage(const std::string& stream, std::int64_t offset,
+                               const core::Error& error) {
+  constexpr std::size_t kMostNoted = 1'000;
+  if (damage_.size() >= kMostNoted) damage_.clear();
+  if (!damage_.emplace(stream, offset).second) return;
+  engine_.context().log_line("consumers cannot read " + stream + " from offset " +
+                             std::to_string(offset) + " on: " + error.context);
 }
 
 /// Everything that is there now; how many bytes. `must_answer`: waiting would not help.

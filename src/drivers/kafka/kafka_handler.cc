@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "core/fixed.h"
+#include "drivers/kafka/allowed_operations.h"
 #include "drivers/kafka/kafka_reply.h"
 #include "kafka/api_versions.h"
 #include "kafka/sasl.h"
-#include "stream/record/record_batch.h"
 
 namespace drivers {
 
@@ -20,9 +20,6 @@ using ports::FrameReply;
 using ports::Task;
 
 namespace {
-
-constexpr std::int16_t kZstdFrom = 7;
-constexpr std::int16_t kZstd = 4;
 
 std::size_t place_of(const kafka::Api& api) {
   return static_cast<std::size_t>(&api - kafka::apis().data());
@@ -47,57 +44,6 @@ GroupClient client_of(const RequestHeader& header) {
 }
 
 }  // namespace
-
-ProducedBatch check_produced(std::string topic, std::int32_t partition, std::string_view records,
-                             std::int16_t version, std::size_t max_batch) {
-  ProducedBatch batch;
-  batch.topic = std::move(topic);
-  batch.partition = partition;
-  const auto refuse = [&batch](ErrorCode error, std::string why) {
-    batch.error = error;
-    batch.message = std::move(why);
-  };
-  if (records.size() > max_batch) {
-    refuse(ErrorCode::message_too_large, "a batch has " + std::to_string(records.size()) +
-                                             " bytes, at most " + std::to_string(max_batch) +
-                                             " are allowed");
-    return batch;
-  }
-  if (records.size() < stream::kBatchHeaderSize) {
-    refuse(ErrorCode::invalid_record, "no whole batch of records");
-    return batch;
-  }
-  batch.bytes = std::string(records);
-  stream::set_place(batch.bytes, 0, core::Epoch{});  // Outside of its checksum, and ours to set.
-  const auto header = stream::inspect_batch(batch.bytes);
-  if (!header) {
-    // What was damaged on its way is worth sending again; what makes no sense never will be.
-    const bool is_damaged = stream::peek_batch(batch.bytes) && !stream::check_batch(batch.bytes);
-    refuse(is_damaged ? ErrorCode::corrupt_message : ErrorCode::invalid_record,
-           header.error().context);
-    return batch;
-  }
-  batch.header = *header;
-  const bool counts = header->producer >= 0;
-  if (header->size != records.size()) {
-    refuse(ErrorCode::invalid_record, "more than one batch for one partition");
-  } else if (header->end - header->base != header->records) {
-    refuse(ErrorCode::invalid_record, "a batch of a producer has no gaps between its records");
-  } else if ((header->attributes & stream::kControlBit) != 0) {
-    refuse(ErrorCode::invalid_record, "control batches are the server's to write");
-  } else if ((header->attributes & stream::kTransactionalBit) != 0 && !counts) {
-    refuse(ErrorCode::invalid_record, "a transaction is that of a producer with an id");
-  } else if ((header->attributes & stream::kAppendTimeBit) != 0) {
-    refuse(ErrorCode::invalid_record, "the time of append is the server's to write");
-  } else if (counts && (header->first_sequence < 0 || header->producer_epoch < 0)) {
-    refuse(ErrorCode::invalid_record, "a producer with an id needs an epoch and sequences");
-  } else if ((header->attributes & stream::kCodecBits) == kZstd && version < kZstdFrom) {
-    refuse(ErrorCode::unsupported_compression_type, "zstd needs Produce 7 or later");
-  } else if ((header->attributes & stream::kCodecBits) > kZstd) {
-    refuse(ErrorCode::unsupported_compression_type, "a codec that nobody knows");
-  }
-  return batch;
-}
 
 KafkaHandler::KafkaHandler(KafkaService& service, GroupCoordinator& groups,
                            TransactionCoordinator& transactions, ports::asio::any_io_executor logic,
@@ -139,7 +85,8 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
   }
   KafkaApiMeter& meter = meters_[place_of(*header.api)];
   meter.requests.fetch_add(1, std::memory_order_relaxed);
-  auto reply = co_await answer(header, read->rest, sender);
+  const Asking asking{sender, meter};
+  auto reply = co_await answer(header, read->rest, asking);
   if (reply) co_return std::move(*reply);
   meter.malformed.fetch_add(1, std::memory_order_relaxed);
   spdlog::warn("a Kafka connection is closed: {} version {}: {}", header.api->name, header.version,
@@ -148,7 +95,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
 }
 
 Task<KafkaHandler::Reply> KafkaHandler::answer(const RequestHeader& header, std::string_view body,
-                                               const KafkaSender* sender) {
+                                               Asking asking) {
   const bool says_who =
       header.api->key == kafka::kSaslHandshake || header.api->key == kafka::kSaslAuthenticate;
   if (says_who) co_return refuse_words(header);
@@ -161,24 +108,27 @@ Task<KafkaHandler::Reply> KafkaHandler::answer(const RequestHeader& header, std:
     }
     case ApiKey::metadata: {
       CO_TRY(auto request, kafka::read_metadata(body, header));
-      const auto answer =
-          co_await ask(sender, service_, &KafkaService::metadata, std::move(request));
+      const bool of_topics = request.wants_topic_operations;
+      const bool of_cluster = request.wants_cluster_operations;
+      auto answer = co_await ask(asking, service_, &KafkaService::metadata, std::move(request));
+      if (of_topics) tell_topic_operations(asking.sender, answer);
+      if (of_cluster) tell_cluster_operations(asking.sender, answer);
       kafka::write_metadata(out, header.version, answer);
       co_return reply_of(out);
     }
-    case ApiKey::produce: co_return co_await produce(header, body, sender);
-    case ApiKey::fetch: co_return co_await fetch(header, body, sender);
+    case ApiKey::produce: co_return co_await produce(header, body, asking);
+    case ApiKey::fetch: co_return co_await fetch(header, body, asking);
     case ApiKey::list_offsets: {
       CO_TRY(auto request, kafka::read_list_offsets(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::list_offsets, std::move(request));
+          co_await ask(asking, service_, &KafkaService::list_offsets, std::move(request));
       kafka::write_list_offsets(out, header.version, answer);
       co_return reply_of(out);
     }
     case ApiKey::offset_for_leader_epoch: {
       CO_TRY(auto request, kafka::read_leader_epoch(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::leader_epoch, std::move(request));
+          co_await ask(asking, service_, &KafkaService::leader_epoch, std::move(request));
       kafka::write_leader_epoch(out, answer);
       co_return reply_of(out);
     }
@@ -194,7 +144,7 @@ Task<KafkaHandler::Reply> KafkaHandler::answer(const RequestHeader& header, std:
     case ApiKey::list_groups:
     case ApiKey::delete_groups:
     case ApiKey::consumer_group_heartbeat:
-    case ApiKey::consumer_group_describe: co_return co_await answer_group(header, body, sender);
+    case ApiKey::consumer_group_describe: co_return co_await answer_group(header, body, asking);
     case ApiKey::init_producer_id:
     case ApiKey::add_partitions_to_txn:
     case ApiKey::add_offsets_to_txn:
@@ -202,13 +152,13 @@ Task<KafkaHandler::Reply> KafkaHandler::answer(const RequestHeader& header, std:
     case ApiKey::txn_offset_commit:
     case ApiKey::describe_producers:
     case ApiKey::describe_transactions:
-    case ApiKey::list_transactions: co_return co_await answer_transaction(header, body, sender);
-    default: co_return co_await answer_admin(header, body, sender);
+    case ApiKey::list_transactions: co_return co_await answer_transaction(header, body, asking);
+    default: co_return co_await answer_admin(header, body, asking);
   }
 }
 
 Task<KafkaHandler::Reply> KafkaHandler::produce(const RequestHeader& header, std::string_view body,
-                                                const KafkaSender* sender) {
+                                                Asking asking) {
   CO_TRY(const auto request, kafka::read_produce(body, header));
   std::vector<ProducedBatch> batches;
   for (const auto& topic : request.topics) {
@@ -219,7 +169,7 @@ Task<KafkaHandler::Reply> KafkaHandler::produce(const RequestHeader& header, std
       if (is_odd) batches.back().error = ErrorCode::invalid_required_acks;
     }
   }
-  const auto answer = co_await ask(sender, service_, &KafkaService::produce, std::move(batches));
+  const auto answer = co_await ask(asking, service_, &KafkaService::produce, std::move(batches));
   FrameReply reply;
   if (request.acks == 0) {
     // Nobody waits for an answer; that something went wrong is told by the end of the connection.
@@ -237,17 +187,18 @@ Task<KafkaHandler::Reply> KafkaHandler::produce(const RequestHeader& header, std
 }
 
 Task<KafkaHandler::Reply> KafkaHandler::fetch(const RequestHeader& header, std::string_view body,
-                                              const KafkaSender* sender) {
+                                              Asking asking) {
   CO_TRY(auto request, kafka::read_fetch(body, header));
-  auto answer = co_await ask(sender, service_, &KafkaService::fetch, std::move(request));
+  request.max_bytes = fetched_.allow(request.max_bytes);
+  auto answer = co_await ask(asking, service_, &KafkaService::fetch, std::move(request));
   FrameReply reply;
   reply.parts = kafka::write_fetch(header, std::move(answer));
+  fetched_.charge(reply.parts);
   co_return reply;
 }
 
 Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header,
-                                                     std::string_view body,
-                                                     const KafkaSender* sender) {
+                                                     std::string_view body, Asking asking) {
   Writer out = begin_answer(header);
   switch (header.api->key) {
     case ApiKey::find_coordinator: {
@@ -255,9 +206,9 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header
       std::vector<kafka::Coordinator> answer;
       if (request.is_of_transactions()) {
         answer =
-            co_await ask(sender, transactions_, &TransactionCoordinator::find, std::move(request));
+            co_await ask(asking, transactions_, &TransactionCoordinator::find, std::move(request));
       } else {
-        answer = co_await ask(sender, groups_, &GroupCoordinator::find, std::move(request));
+        answer = co_await ask(asking, groups_, &GroupCoordinator::find, std::move(request));
       }
       kafka::write_find_coordinator(out, header.version, answer);
       break;
@@ -265,7 +216,7 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header
     case ApiKey::join_group: {
       CO_TRY(auto request, kafka::read_join_group(body, header));
       GroupClient client = client_of(header);
-      const auto answer = co_await ask(sender, groups_, &GroupCoordinator::join, std::move(request),
+      const auto answer = co_await ask(asking, groups_, &GroupCoordinator::join, std::move(request),
                                        header.version, std::move(client));
       kafka::write_join_group(out, header.version, answer);
       break;
@@ -273,78 +224,82 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header
     case ApiKey::sync_group: {
       CO_TRY(auto request, kafka::read_sync_group(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::sync, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::sync, std::move(request));
       kafka::write_sync_group(out, header.version, answer);
       break;
     }
     case ApiKey::heartbeat: {
       CO_TRY(auto request, kafka::read_heartbeat(body, header));
       const ErrorCode error =
-          co_await ask(sender, groups_, &GroupCoordinator::heartbeat, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::heartbeat, std::move(request));
       kafka::write_heartbeat(out, header.version, error);
       break;
     }
     case ApiKey::leave_group: {
       CO_TRY(auto request, kafka::read_leave_group(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::leave, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::leave, std::move(request));
       kafka::write_leave_group(out, header.version, answer);
       break;
     }
     case ApiKey::offset_commit: {
       CO_TRY(auto request, kafka::read_offset_commit(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::commit, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::commit, std::move(request));
       kafka::write_offset_commit(out, header.version, answer);
       break;
     }
     case ApiKey::offset_fetch: {
       CO_TRY(auto request, kafka::read_offset_fetch(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::offsets, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::offsets, std::move(request));
       kafka::write_offset_fetch(out, header.version, answer);
       break;
     }
     case ApiKey::offset_delete: {
       CO_TRY(auto request, kafka::read_offset_delete(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::forget_offsets, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::forget_offsets, std::move(request));
       kafka::write_offset_delete(out, answer);
       break;
     }
     case ApiKey::describe_groups: {
       CO_TRY(auto request, kafka::read_describe_groups(body, header));
-      const auto answer = co_await ask(sender, groups_, &GroupCoordinator::describe,
-                                       std::move(request), header.version);
+      const bool of_groups = request.wants_operations;
+      auto answer = co_await ask(asking, groups_, &GroupCoordinator::describe, std::move(request),
+                                 header.version);
+      if (of_groups) tell_operations(asking.sender, answer);
       kafka::write_describe_groups(out, header.version, answer);
       break;
     }
     case ApiKey::consumer_group_heartbeat: {
       CO_TRY(auto request, kafka::read_consumer_heartbeat(body, header));
       GroupClient client = client_of(header);
-      const auto answer = co_await ask(sender, groups_, &GroupCoordinator::beat, std::move(request),
+      const auto answer = co_await ask(asking, groups_, &GroupCoordinator::beat, std::move(request),
                                        std::move(client));
       kafka::write_consumer_heartbeat(out, answer);
       break;
     }
     case ApiKey::consumer_group_describe: {
       CO_TRY(auto request, kafka::read_describe_consumers(body, header));
-      const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::describe_consumers, std::move(request));
+      const bool of_groups = request.wants_operations;
+      auto answer =
+          co_await ask(asking, groups_, &GroupCoordinator::describe_consumers, std::move(request));
+      if (of_groups) tell_operations(asking.sender, answer);
       kafka::write_describe_consumers(out, header.version, answer);
       break;
     }
     case ApiKey::list_groups: {
       CO_TRY(auto request, kafka::read_list_groups(body, header));
       const auto listed =
-          co_await ask(sender, groups_, &GroupCoordinator::list, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::list, std::move(request));
       kafka::write_list_groups(out, header.version, listed);
       break;
     }
     case ApiKey::delete_groups: {
       CO_TRY(auto request, kafka::read_delete_groups(body, header));
       const auto answer =
-          co_await ask(sender, groups_, &GroupCoordinator::remove, std::move(request));
+          co_await ask(asking, groups_, &GroupCoordinator::remove, std::move(request));
       kafka::write_delete_groups(out, answer);
       break;
     }
@@ -354,49 +309,48 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header
 }
 
 Task<KafkaHandler::Reply> KafkaHandler::answer_admin(const RequestHeader& header,
-                                                     std::string_view body,
-                                                     const KafkaSender* sender) {
+                                                     std::string_view body, Asking asking) {
   Writer out = begin_answer(header);
   switch (header.api->key) {
     case ApiKey::create_topics: {
       CO_TRY(auto request, kafka::read_create_topics(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::create_topics, std::move(request));
+          co_await ask(asking, service_, &KafkaService::create_topics, std::move(request));
       kafka::write_create_topics(out, header.version, answer);
       break;
     }
     case ApiKey::delete_topics: {
       CO_TRY(auto request, kafka::read_delete_topics(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::delete_topics, std::move(request));
+          co_await ask(asking, service_, &KafkaService::delete_topics, std::move(request));
       kafka::write_delete_topics(out, header.version, answer);
       break;
     }
     case ApiKey::create_partitions: {
       CO_TRY(auto request, kafka::read_create_partitions(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::create_partitions, std::move(request));
+          co_await ask(asking, service_, &KafkaService::create_partitions, std::move(request));
       kafka::write_create_partitions(out, answer);
       break;
     }
     case ApiKey::delete_records: {
       CO_TRY(auto request, kafka::read_delete_records(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::delete_records, std::move(request));
+          co_await ask(asking, service_, &KafkaService::delete_records, std::move(request));
       kafka::write_delete_records(out, answer);
       break;
     }
     case ApiKey::describe_log_dirs: {
       CO_TRY(auto request, kafka::read_log_dirs(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::log_dirs, std::move(request));
+          co_await ask(asking, service_, &KafkaService::log_dirs, std::move(request));
       kafka::write_log_dirs(out, header.version, answer);
       break;
     }
     case ApiKey::describe_configs: {
       CO_TRY(auto request, kafka::read_describe_configs(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::describe_configs, std::move(request));
+          co_await ask(asking, service_, &KafkaService::describe_configs, std::move(request));
       kafka::write_describe_configs(out, header.version, answer);
       break;
     }
@@ -406,13 +360,14 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_admin(const RequestHeader& header
       CO_TRY(auto request, is_incremental ? kafka::read_incremental_alter_configs(body, header)
                                           : kafka::read_alter_configs(body, header));
       const auto answer =
-          co_await ask(sender, service_, &KafkaService::alter_configs, std::move(request));
+          co_await ask(asking, service_, &KafkaService::alter_configs, std::move(request));
       kafka::write_altered(out, answer);
       break;
     }
     case ApiKey::describe_cluster: {
-      CO_TRY_VOID(kafka::read_describe_cluster(body, header));
-      const auto answer = co_await on_logic(service_.describe_cluster());
+      CO_TRY(const auto request, kafka::read_describe_cluster(body, header));
+      auto answer = co_await on_logic(service_.describe_cluster());
+      if (request.wants_operations) tell_cluster_operations(asking.sender, answer);
       kafka::write_describe_cluster(out, header.version, answer);
       break;
     }

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "drivers/kafka/answer_errors.h"
+#include "drivers/kafka/fetch_room.h"
 #include "drivers/kafka/group_coordinator.h"
 #include "drivers/kafka/kafka_judge.h"
 #include "drivers/kafka/kafka_service.h"
@@ -22,6 +24,17 @@ namespace drivers {
 struct KafkaApiMeter {
   std::atomic<std::uint64_t> requests{0};
   std::atomic<std::uint64_t> malformed{0};
+  /// In answers, by code; the first one is -1. There may be several in one.
+  static constexpr std::size_t kCodes = 160;
+  std::array<std::atomic<std::uint64_t>, kCodes> errors{};
+
+  void count(kafka::ErrorCode error) {
+    const std::size_t place = static_cast<std::size_t>(static_cast<int>(error) + 1);
+    if (place < kCodes) errors[place].fetch_add(1, std::memory_order_relaxed);
+  }
+  static kafka::ErrorCode code_at(std::size_t place) {
+    return static_cast<kafka::ErrorCode>(static_cast<int>(place) - 1);
+  }
 };
 
 /// Kafka's protocol: reads requests and checks batches on the connection's thread, asks the service
@@ -49,29 +62,42 @@ class KafkaHandler final : public ports::FrameHandler {
 
  private:
   static constexpr std::size_t kMostApis = 64;
+  static constexpr std::size_t kMostFetched = std::size_t{256} << 20;  // And not sent yet.
   using Reply = core::Result<ports::FrameReply>;
+  /// Whose request it is (null: of somebody who may do everything), and where it is counted.
+  struct Asking {
+    const KafkaSender* sender;
+    KafkaApiMeter& meter;
+  };
 
   ports::Task<Reply> answer(const kafka::RequestHeader& header, std::string_view body,
-                            const KafkaSender* sender);
+                            Asking asking);
   ports::Task<Reply> produce(const kafka::RequestHeader& header, std::string_view body,
-                             const KafkaSender* sender);
+                             Asking asking);
   ports::Task<Reply> fetch(const kafka::RequestHeader& header, std::string_view body,
-                           const KafkaSender* sender);
+                           Asking asking);
   ports::Task<Reply> answer_group(const kafka::RequestHeader& header, std::string_view body,
-                                  const KafkaSender* sender);
+                                  Asking asking);
   ports::Task<Reply> answer_transaction(const kafka::RequestHeader& header, std::string_view body,
-                                        const KafkaSender* sender);
+                                        Asking asking);
   ports::Task<Reply> answer_admin(const kafka::RequestHeader& header, std::string_view body,
-                                  const KafkaSender* sender);
+                                  Asking asking);
 
   /// The way of every request with names in it to who answers it: that gets what the sender may
   /// have. A request that KafkaJudge does not know does not compile.
   template <class Service, class Answer, class Request, class... More>
-  ports::Task<Answer> ask(const KafkaSender* sender, Service& service,
+  ports::Task<Answer> ask(Asking asking, Service& service,
                           ports::Task<Answer> (Service::*method)(Request, More...),
                           std::type_identity_t<Request> request,
                           std::type_identity_t<More>... more) {
-    return on_logic(ask_judged(sender, service, method, std::move(request), std::move(more)...));
+    Answer answer = co_await on_logic(
+        ask_judged(asking.sender, service, method, std::move(request), std::move(more)...));
+    count_errors(answer, asking.meter);
+    co_return answer;
+  }
+  template <class Answer>
+  static void count_errors(const Answer& answer, KafkaApiMeter& meter) {
+    for_each_error(answer, [&meter](kafka::ErrorCode error) { meter.count(error); });
   }
   template <class Service, class Answer, class Request, class... More>
   ports::Task<Answer> ask_judged(const KafkaSender* sender, Service& service,
@@ -100,12 +126,8 @@ class KafkaHandler final : public ports::FrameHandler {
   TransactionCoordinator& transactions_;
   ports::asio::any_io_executor logic_;
   KafkaOptions options_;
+  FetchRoom fetched_{kMostFetched};
   std::array<KafkaApiMeter, kMostApis> meters_;
 };
-
-/// What a producer sent for one partition, looked at: one whole batch of records, as the protocol
-/// wants it of a client.
-ProducedBatch check_produced(std::string topic, std::int32_t partition, std::string_view records,
-                             std::int16_t version, std::size_t max_batch);
 
 }  // namespace drivers

@@ -81,9 +81,13 @@ std::optional<std::string> KafkaJudge::name_of(const Thing& thing) const {
     const bool is_topic = thing.kind == static_cast<std::int8_t>(kafka::ConfigKind::topic);
     return is_topic ? std::optional(thing.name) : std::nullopt;
   } else if constexpr (requires { thing.id.is_known(); }) {
+    // Whoever is asked goes by the name if there is one, so that is what has to be granted,
+    // whatever id comes with it.
+    const std::optional<std::string> name = thing.name;
+    if (name && !name->empty()) return name;
     // Of one that is not there any more whoever looks for it says so.
     if (thing.id.is_known()) return stream::topic_with_id(*view_, {thing.id.high, thing.id.low});
-    return thing.name;
+    return name;
   } else if constexpr (requires { thing.name; }) {
     return thing.name;
   } else {

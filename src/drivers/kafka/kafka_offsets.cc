@@ -2,9 +2,7 @@
 #include <utility>
 
 #include "drivers/kafka/kafka_service.h"
-#include "stream/record/record_batch.h"
-#include "stream/record/record_reader.h"
-#include "stream/record/unpack_batch.h"
+#include "stream/record/plain_batch.h"
 
 namespace drivers {
 
@@ -23,20 +21,14 @@ std::optional<std::pair<core::Offset, core::WallMs>> first_since(
     while (!rest.empty()) {
       const auto header = stream::peek_batch(rest);
       if (!header) return std::nullopt;
-      std::string_view batch = rest.substr(0, header->size);
+      if (header->base >= slice.end) break;
+      const std::string_view batch = rest.substr(0, header->size);
       rest.remove_prefix(header->size);
       if (header->max_timestamp < time) continue;
-      std::string unpacked;
-      if (header->is_compressed) {
-        auto plain = stream::unpack_batch(batch);
-        // Of one that cannot be unpacked its first record stands for all.
-        if (!plain) return std::pair(header->base, header->max_timestamp);
-        unpacked = std::move(*plain);
-        batch = unpacked;
-      }
-      const auto opened = stream::RecordReader::open(batch);
-      if (!opened) return std::nullopt;
-      stream::RecordReader reader = *opened;
+      const auto plain = stream::PlainBatch::open(batch);
+      // Of one that cannot be unpacked its first record stands for all.
+      if (!plain) return std::pair(std::max(header->base, from), header->max_timestamp);
+      stream::RecordReader reader = plain->records();
       for (stream::Record record; reader.next(record);) {
         const bool is_it = record.timestamp >= time && record.offset >= from;
         if (is_it && record.offset < slice.end) return std::pair(record.offset, record.timestamp);

@@ -5,9 +5,7 @@
 
 #include "drivers/kafka/kafka_service.h"
 #include "stream/content_type.h"
-#include "stream/record/record_batch.h"
-#include "stream/record/record_reader.h"
-#include "stream/record/unpack_batch.h"
+#include "stream/record/plain_batch.h"
 
 namespace drivers {
 
@@ -66,13 +64,8 @@ void claim(const stream::BatchHeader& header, stream::AppendRequest& request) {
 core::Result<std::vector<kafka::ProduceAnswer::RecordError>> KafkaService::check_records(
     std::string_view batch, bool is_json, bool needs_keys) {
   std::vector<kafka::ProduceAnswer::RecordError> rejected;
-  TRY(const stream::BatchHeader header, stream::peek_batch(batch));
-  std::string unpacked;
-  if (header.is_compressed) {
-    TRY(unpacked, stream::unpack_batch(batch));
-    batch = unpacked;
-  }
-  TRY(auto reader, stream::RecordReader::open(batch));
+  TRY(const stream::PlainBatch plain, stream::PlainBatch::open(batch));
+  stream::RecordReader reader = plain.records();
   std::vector<std::string_view> messages;
   std::int32_t index = 0;
   for (stream::Record record; reader.next(record); ++index) {

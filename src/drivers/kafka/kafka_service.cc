@@ -129,7 +129,7 @@ ports::Task<MetadataAnswer::Topic> KafkaService::describe_or_create(std::string 
   stream::TopicSettings none;
   co_await make_partitions(topic, 0, options_.default_partitions, std::move(none), outcome);
   told = describe(*view(), topic);
-  if (told.error != ErrorCode::none && outcome.error != ErrorCode::none) {
+  if (told.error != ErrorCode::none && outcome.error == ErrorCode::request_timed_out) {
     told.error = ErrorCode::leader_not_available;  // Not now: ask again.
   }
   co_return told;

@@ -3,12 +3,15 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/result.h"
 #include "drivers/engine/engine.h"
+#include "drivers/kafka/produced_batch.h"
 #include "drivers/outcome_reader.h"
 #include "durable/json_messages.h"
 #include "kafka/cluster.h"
@@ -23,7 +26,6 @@
 #include "kafka/topics.h"
 #include "kafka/transaction_admin.h"
 #include "ports/signal.h"
-#include "stream/record/record_batch.h"
 #include "stream/topic.h"
 #include "stream/topic_settings.h"
 
@@ -34,16 +36,6 @@ struct KafkaOptions {
   bool creates_topics = true;  // Who asks for a topic that is not there gets it.
   std::size_t max_batch = 10u << 20;
   std::size_t max_fetch = 64u << 20;  // Of one answer, whatever is asked for.
-};
-
-/// A batch that a producer sent, judged on the connection's thread.
-struct ProducedBatch {
-  std::string topic;
-  std::int32_t partition = 0;
-  kafka::ErrorCode error = kafka::ErrorCode::none;  // It is no good...
-  std::string message;                              // ...because.
-  std::string bytes;                                // As sent, but for its place.
-  stream::BatchHeader header{};
 };
 
 /// What Kafka's protocol asks of a stream node, without its bytes: topics are streams
@@ -106,6 +98,7 @@ class KafkaService {
 
   ports::Task<void> create_one(kafka::CreateTopicsRequest::Topic topic, bool validate_only,
                                kafka::TopicOutcome& outcome);
+  std::string obstacle(const std::string& topic, std::int32_t from, std::int32_t upto) const;
   ports::Task<void> make_partitions(std::string topic, std::int32_t from, std::int32_t upto,
                                     stream::TopicSettings settings, kafka::TopicOutcome& outcome);
 
@@ -135,7 +128,9 @@ class KafkaService {
                                                        kafka::FetchRequest::Partition wanted,
                                                        std::size_t room, bool is_first,
                                                        bool is_committed);
+  ports::Task<void> tell_aborted(OutcomeReader::Run run, kafka::FetchAnswer::Partition& told);
   void add_leaders(kafka::FetchAnswer& answer) const;
+  void note_damage(const std::string& stream, std::int64_t offset, const core::Error& error);
   ports::Task<core::Result<kafka::ListOffsetsAnswer::Partition>> offset_at(std::string name,
                                                                            std::int64_t timestamp,
                                                                            bool is_committed);
@@ -146,6 +141,7 @@ class KafkaService {
   durable::JsonSplitter splitter_;
   std::uint64_t next_producer_ = 0;  // Of a reserved run.
   std::uint64_t last_producer_ = 0;  // Its end.
+  std::set<std::pair<std::string, std::int64_t>> damage_;  // Places that the log has named.
   bool is_ending_ = false;
   ports::Signal ending_;
 };

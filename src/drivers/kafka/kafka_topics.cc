@@ -1,6 +1,8 @@
 #include <algorithm>
+#include <map>
 #include <utility>
 
+#include "drivers/engine/topic_streams.h"
 #include "drivers/kafka/kafka_service.h"
 
 // Topics are made, grow and go: their partitions are streams.
@@ -15,23 +17,69 @@ namespace {
 constexpr const char* kNoAssignments =
     "nodes are chosen by their load; name a number of partitions instead";
 
+/// Takes the topics out of a request that it names more than once, and refuses them: nobody knows
+/// which of the two is meant.
+template <class Topic>
+std::vector<TopicOutcome> refuse_twins(std::vector<Topic>& topics) {
+  std::map<std::optional<std::string>, int> times;
+  for (const Topic& topic : topics) times[topic.name] += 1;
+  std::vector<TopicOutcome> refused;
+  for (const auto& [name, count] : times) {
+    if (!name || count < 2) continue;
+    TopicOutcome& outcome = refused.emplace_back();
+    outcome.name = *name;
+    outcome.error = ErrorCode::invalid_request;
+    outcome.message = "it is named more than once";
+  }
+  std::erase_if(topics, [&times](const Topic& topic) {
+    const std::optional<std::string> name = topic.name;
+    return name && times[name] > 1;
+  });
+  return refused;
+}
+
+/// Whether the stream may as well have been made now: earlier releases made partitions one by one,
+/// and may have left some.
+bool is_as_new(const stream::StreamRow& row) {
+  return !row.deleted && !row.fork && row.epoch == core::Epoch{} && row.end == 0 &&
+         row.config.content_type == "application/octet-stream";
+}
+
 }  // namespace
 
-/// The last one first: with the first one all of them are there at once, and before it none. So
-/// nobody sees a topic that is half made, whoever dies in between.
+/// Why the topic could not have just these partitions; empty: it can. Streams of such names may be
+/// there since somebody made them over HTTP, or deleted the topic's first one alone.
+std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
+                                   std::int32_t upto) const {
+  const stream::ViewPtr now = view();
+  for (std::int32_t index = from; index <= upto; ++index) {
+    const std::string name = stream::partition_name(topic, index);
+    const stream::StreamRow* row = now->find(name);
+    if (row == nullptr || (index == upto && row->deleted)) continue;
+    if (index < upto && is_as_new(*row)) continue;
+    if (row->deleted) return name + " was deleted, and forks of it keep its name";
+    return "the stream " + name + " is there already, and would become part of the topic";
+  }
+  return "";
+}
+
+/// All at once, the first one last: other nodes may see some before the others, and a topic is not
+/// there before its first partition is.
 ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t from,
                                                 std::int32_t upto, stream::TopicSettings settings,
                                                 TopicOutcome& outcome) {
+  std::vector<std::string> names;
   for (std::int32_t index = upto - 1; index >= from; --index) {
-    std::string name = stream::partition_name(topic, index);
-    // They are the first stream's to keep: the topic appears with them or not at all.
-    stream::TopicSettings own = index == 0 ? settings : stream::TopicSettings();
-    const auto made = co_await engine_.create_anywhere(std::move(name), std::move(own));
-    // What an earlier try has made already is as good.
-    if (made || made.error().code == core::Errc::conflict) continue;
+    names.push_back(stream::partition_name(topic, index));
+  }
+  const auto made =
+      co_await create_streams(engine_.context(), std::move(names), std::move(settings));
+  if (!made) {
     outcome.error = ErrorCode::request_timed_out;
     outcome.message = made.error().context;
-    co_return;
+  } else if (!made->back()) {
+    outcome.error = ErrorCode::topic_already_exists;
+    outcome.message = "it was made by somebody else just now";
   }
 }
 
@@ -42,7 +90,8 @@ ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic top
   outcome.partitions = partitions;
   if (!stream::is_topic_name(topic.name)) {
     outcome.error = ErrorCode::invalid_topic;
-    outcome.message = "a topic's name is 1 to 249 of [a-zA-Z0-9._-], and neither . nor ..";
+    outcome.message =
+        "a topic's name is 1 to 249 of [a-zA-Z0-9._-], neither . nor .., and no reserved one";
   } else if (stream::partition_of(*view(), topic.name, 0).row != nullptr) {
     outcome.error = ErrorCode::topic_already_exists;
     outcome.message = "there is a stream of that name, or of its partition 0";
@@ -64,23 +113,21 @@ ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic top
     co_return;
   }
   outcome.configs = entries_of(&*settings, false);
+  outcome.message = obstacle(topic.name, 0, partitions);
+  if (!outcome.message.empty()) {
+    outcome.error = ErrorCode::topic_already_exists;
+    co_return;
+  }
   if (validate_only) co_return;
   co_await make_partitions(topic.name, 0, partitions, *settings, outcome);
-  const stream::ViewPtr now = view();
-  if (const auto id = stream::id_of_topic(*now, topic.name)) {
+  if (const auto id = stream::id_of_topic(*view(), topic.name)) {
     outcome.id = {id->first, id->second};
-  }
-  const stream::TopicSettings* kept = stream::settings_of(*now, topic.name);
-  const bool is_ours = kept == nullptr ? settings->empty() : *kept == *settings;
-  if (outcome.error == ErrorCode::none && !is_ours) {
-    outcome.error = ErrorCode::topic_already_exists;
-    outcome.message = "it was made by somebody else just now, with other configurations";
   }
 }
 
 ports::Task<std::vector<TopicOutcome>> KafkaService::create_topics(
     kafka::CreateTopicsRequest request) {
-  std::vector<TopicOutcome> outcomes;
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   for (auto& topic : request.topics) {
     TopicOutcome outcome;
     outcome.name = topic.name;
@@ -92,7 +139,7 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_topics(
 
 ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
     kafka::CreatePartitionsRequest request) {
-  std::vector<TopicOutcome> outcomes;
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   for (const auto& topic : request.topics) {
     TopicOutcome outcome;
     outcome.name = topic.name;
@@ -111,6 +158,9 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
     } else if (topic.has_assignments) {
       outcome.error = ErrorCode::invalid_replica_assignment;
       outcome.message = kNoAssignments;
+    } else if (std::string why = obstacle(topic.name, there, topic.count); !why.empty()) {
+      outcome.error = ErrorCode::invalid_partitions;
+      outcome.message = std::move(why);
     } else if (!request.validate_only) {
       stream::TopicSettings none;
       co_await make_partitions(topic.name, there, topic.count, std::move(none), outcome);
@@ -122,28 +172,45 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
 
 ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
     kafka::DeleteTopicsRequest request) {
-  std::vector<TopicOutcome> outcomes;
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
+  // Before anything is waited for: these are the topics whose deletion was granted.
+  const stream::ViewPtr granted = view();
   for (const auto& topic : request.topics) {
-    TopicOutcome outcome;
+    TopicOutcome& outcome = outcomes.emplace_back();
     outcome.id = topic.id;
-    const stream::ViewPtr now = view();
     const std::optional<std::string> name =
-        topic.name ? topic.name : stream::topic_with_id(*now, {topic.id.high, topic.id.low});
-    const std::vector<stream::Partition> partitions =
-        name ? stream::partitions_of(*now, *name) : std::vector<stream::Partition>();
+        topic.name ? topic.name : stream::topic_with_id(*granted, {topic.id.high, topic.id.low});
     outcome.name = name.value_or("");
-    if (partitions.empty()) {
-      outcome.error = name ? ErrorCode::unknown_topic_or_partition : ErrorCode::unknown_topic_id;
+    if (topic.name && topic.id.is_known()) {
+      outcome.error = ErrorCode::invalid_request;
+      outcome.message = "a topic is named by its name or by its id, not by both";
+    } else if (!name) {
+      outcome.error = ErrorCode::unknown_topic_id;
     }
-    // The last one first: a topic that is half gone has no gap, and can be deleted again.
-    for (auto one = partitions.rbegin(); one != partitions.rend(); ++one) {
-      const auto removed = co_await engine_.remove_anywhere(one->row->name);
-      if (removed) continue;
-      outcome.error = ErrorCode::request_timed_out;
-      outcome.message = removed.error().context;
-      break;
+  }
+  for (TopicOutcome& outcome : outcomes) {
+    if (outcome.error != ErrorCode::none) continue;
+    const stream::ViewPtr now = view();
+    // Meanwhile another topic may have got the name.
+    const stream::TopicId id{outcome.id.high, outcome.id.low};
+    const bool is_other = outcome.id.is_known() && stream::id_of_topic(*now, outcome.name) != id;
+    std::vector<std::string> names;
+    if (!is_other) {
+      for (const stream::Partition& one : stream::partitions_of(*now, outcome.name)) {
+        names.push_back(one.row->name);
+      }
     }
-    outcomes.push_back(std::move(outcome));
+    if (names.empty()) {
+      outcome.error = outcome.id.is_known() ? ErrorCode::unknown_topic_id
+                                            : ErrorCode::unknown_topic_or_partition;
+      continue;
+    }
+    // The last one first: a topic that is half gone for some node has no gap.
+    std::reverse(names.begin(), names.end());
+    const auto removed = co_await remove_streams(engine_, std::move(names));
+    if (removed) continue;
+    outcome.error = ErrorCode::request_timed_out;
+    outcome.message = removed.error().context;
   }
   co_return outcomes;
 }

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "drivers/serve/live_reads.h"
+#include "drivers/serve/live_use.h"
 #include "durable/answer.h"
 #include "durable/coding.h"
 #include "durable/cursor.h"
@@ -20,9 +21,11 @@ struct Session {
   std::string name;
   std::string content_type;  // As which its events are sent.
   bool in_base64 = false;    // Though it is text.
+  std::optional<std::uint64_t> ttl_s{};
   core::Offset position = 0;
   std::optional<std::uint64_t> cursor;  // None: the present interval, as nearly everybody.
   core::Time deadline{};
+  core::Time spoke{};  // When something was last sent.
   bool ended = false;  // The stream's end was sent.
   bool has_begun = false;
   bool is_packed = false;  // In gzip: pieces that all readers share, and what is ours of it.
@@ -122,21 +125,25 @@ core::Result<std::vector<core::Bytes>> take_events(ServeThread& thread, Session&
   return parts;
 }
 
-ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Session& session) {
-  FeedSeat seat(session.in_base64 ? thread.base64_feeds : thread.feeds, session.name, exchange);
-  Feed& feed = seat.feed();
-  while (!session.ended && !thread.ending) {
-    const core::Time left = session.deadline - thread.clock.now();
-    if (left <= core::Time::zero()) co_return;
+ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
+                         Feed& feed, LiveUse& use) {
+  session.spoke = thread.clock.now();
+  for (core::Time now = session.spoke; !session.ended && !thread.ending && now < session.deadline;
+       now = thread.clock.now()) {
     if (!feed.has_news(session.position)) {
-      const core::Time pause = std::min(left, thread.options.sse_heartbeat);
-      const ports::HttpWake wake = co_await exchange.wait(pause);
+      const core::Time beat = session.spoke + thread.options.sse_heartbeat;
+      const core::Time until = std::min({session.deadline, beat, use.due()});
+      const ports::HttpWake wake =
+          co_await exchange.wait(std::max(until - now, core::Time::zero()));
       if (wake == ports::HttpWake::peer_gone) co_return;
-      if (wake == ports::HttpWake::woken || pause == left) continue;
+      co_await use.tell();
+      const core::Time woke = thread.clock.now();
+      if (wake == ports::HttpWake::woken || woke < beat || woke >= session.deadline) continue;
       std::vector<core::Bytes> comment{heartbeat()};
       pack(thread, session, comment);
       const bool beats = co_await exchange.write(std::move(comment));
       if (!beats) co_return;
+      session.spoke = woke;
       continue;
     }
     if (feed.gone()) co_return;
@@ -150,6 +157,7 @@ ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Ses
       sent = co_await exchange.write(std::move(*parts));
     }
     if (!sent) co_return;
+    session.spoke = thread.clock.now();
   }
 }
 
@@ -191,6 +199,7 @@ ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, 
     co_return 204;
   }
   session.content_type = reply->facts.config.content_type;
+  session.ttl_s = reply->facts.config.ttl_s;
   // What ends the lines of JSON is not part of it.
   session.in_base64 = query.in_base64 && !stream::is_json(session.content_type);
   if (session.in_base64) session.content_type = "application/octet-stream";
@@ -216,7 +225,12 @@ ports::Task<unsigned> stream_events(ServeThread& thread, ports::HttpExchange& ex
   const unsigned refused = co_await begin(thread, exchange, session, std::move(query));
   if (refused != 0) co_return refused;
   exchange.request() = core::HttpRequest();  // It may be a long time: keep nothing.
-  co_await follow(thread, exchange, session);
+  {
+    FeedSeat seat(session.in_base64 ? thread.base64_feeds : thread.feeds, session.name, exchange);
+    LiveUse use(thread, seat.feed(), session.name, session.ttl_s);
+    co_await follow(thread, exchange, session, seat.feed(), use);
+    if (!session.ended) co_await use.leave();
+  }
   if (!session.ended) {
     const core::Time least = begun + thread.options.sse_min_duration;
     co_await stay_open(thread, exchange, std::min(least, session.deadline));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <utility>
 
 namespace drivers {
 namespace {
@@ -51,23 +52,43 @@ void Feed::update(const stream::TailUpdate& news) {
     chunk.end = news.tail;
     chunk.slices = news.slices;
     chunk.bytes = size_of(news.slices);
-    if (chunk.base != tail_) {
-      chunks_.clear();
-      bytes_ = 0;
-    }
-    bytes_ += chunk.bytes;
-    chunks_.push_back(std::move(chunk));
-    trim();
+    if (chunk.base != tail_) drop();
+    add(std::move(chunk));
   }
   if (!news.gone) tail_ = news.tail;
   for (ports::HttpExchange* waiter : waiters) waiter->wake();
+}
+
+void Feed::add(Chunk chunk) {
+  if (!chunks_.empty()) memory_.by_age_.erase(age_);
+  age_ = memory_.by_age_.insert(memory_.by_age_.end(), this);
+  bytes_ += chunk.bytes;
+  memory_.held_ += chunk.bytes;
+  chunks_.push_back(std::move(chunk));
+  trim();
+  make_room();
+}
+
+void Feed::drop() {
+  if (chunks_.empty()) return;
+  memory_.by_age_.erase(age_);
+  memory_.held_ -= std::exchange(bytes_, 0);
+  chunks_.clear();
 }
 
 /// The newest chunk stays however large it is: everybody at the tail is about to send it.
 void Feed::trim() {
   while (chunks_.size() > 1 && bytes_ > window_bytes_) {
     bytes_ -= chunks_.front().bytes;
+    memory_.held_ -= chunks_.front().bytes;
     chunks_.pop_front();
+  }
+}
+
+/// Whoever still wants what others give up reads it from the service.
+void Feed::make_room() {
+  while (memory_.held_ > memory_.most_ && memory_.by_age_.front() != this) {
+    memory_.by_age_.front()->drop();
   }
 }
 
@@ -126,7 +147,7 @@ void FeedTable::wake_all() {
 std::shared_ptr<Feed> FeedTable::enter(const std::string& name) {
   std::shared_ptr<Feed>& feed = feeds_[name];
   if (!feed || feed->gone()) {
-    feed = std::make_shared<Feed>(window_bytes_);
+    feed = std::make_shared<Feed>(window_bytes_, memory_);
     feed->follow(service_, logic_, network_, name);
   }
   return feed;

@@ -3,6 +3,7 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,12 +14,30 @@
 #include "core/bytes.h"
 #include "core/ids.h"
 #include "core/result.h"
+#include "core/time.h"
 #include "drivers/stream_service.h"
 #include "durable/coding.h"
 #include "durable/sse.h"
 #include "ports/http.h"
 
 namespace drivers {
+
+class Feed;
+
+/// What the feeds of one network thread hold together. Each has a window of its own, but there may
+/// be as many as there are readers: those without news for longest give up theirs first.
+class FeedMemory {
+ public:
+  explicit FeedMemory(std::size_t most) : most_(most) {}
+
+  std::size_t held() const { return held_; }
+
+ private:
+  friend class Feed;
+  std::size_t most_;
+  std::size_t held_ = 0;
+  std::list<Feed*> by_age_;  // Those that hold something.
+};
 
 /// One stream's news on one network thread, shared by all who follow it there.
 ///
@@ -35,7 +54,12 @@ class Feed : public std::enable_shared_from_this<Feed> {
     bool closes = false;
   };
 
-  explicit Feed(std::size_t window_bytes) : window_bytes_(window_bytes) {}
+  /// `memory` outlives it.
+  Feed(std::size_t window_bytes, FeedMemory& memory)
+      : window_bytes_(window_bytes), memory_(memory) {}
+  ~Feed() { drop(); }
+  Feed(const Feed&) = delete;
+  Feed& operator=(const Feed&) = delete;
 
   /// Subscribes; the first update, with the present state, arrives some time later.
   void follow(StreamService& service, boost::asio::any_io_executor logic,
@@ -61,6 +85,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void update(const stream::TailUpdate& news);
 
   std::unordered_set<ports::HttpExchange*> waiters;
+  core::Time used{};  // When the stream last heard that somebody waits for it: LiveUse.
 
  private:
   struct Chunk {
@@ -75,9 +100,14 @@ class Feed : public std::enable_shared_from_this<Feed> {
     bool control_at_tail = false;
   };
 
+  void add(Chunk chunk);
+  void drop();
   void trim();
+  void make_room();
 
   const std::size_t window_bytes_;
+  FeedMemory& memory_;
+  std::list<Feed*>::iterator age_{};  // Only if chunks_ has something.
   bool known_ = false;
   bool closed_ = false;
   bool gone_ = false;
@@ -91,14 +121,17 @@ class Feed : public std::enable_shared_from_this<Feed> {
 class FeedTable {
  public:
   FeedTable(StreamService& service, boost::asio::any_io_executor logic,
-            boost::asio::any_io_executor network, std::size_t window_bytes)
+            boost::asio::any_io_executor network, std::size_t window_bytes, std::size_t most_bytes)
       : service_(service),
         logic_(std::move(logic)),
         network_(std::move(network)),
-        window_bytes_(window_bytes) {}
+        window_bytes_(window_bytes),
+        memory_(most_bytes) {}
 
   /// Wakes everybody who waits.
   void wake_all();
+
+  const FeedMemory& memory() const { return memory_; }
 
  private:
   friend class FeedSeat;
@@ -109,6 +142,7 @@ class FeedTable {
   boost::asio::any_io_executor logic_;
   boost::asio::any_io_executor network_;
   std::size_t window_bytes_;
+  FeedMemory memory_;
   std::unordered_map<std::string, std::shared_ptr<Feed>> feeds_;
 };
 

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "drivers/serve/live_reads.h"
+#include "drivers/serve/live_use.h"
 #include "durable/answer.h"
 #include "durable/body.h"
 #include "durable/cursor.h"
@@ -12,13 +13,15 @@ namespace {
 enum class Waited : std::uint8_t { news, timeout, ending, peer_gone };
 
 ports::Task<Waited> wait_for_news(ServeThread& thread, ports::HttpExchange& exchange, Feed& feed,
-                                  core::Offset position, core::Time deadline) {
+                                  LiveUse& use, core::Offset position, core::Time deadline) {
   while (!feed.has_news(position)) {
     if (thread.ending) co_return Waited::ending;
-    const core::Time left = deadline - thread.clock.now();
-    if (left <= core::Time::zero()) co_return Waited::timeout;
-    const ports::HttpWake wake = co_await exchange.wait(left);
+    const core::Time now = thread.clock.now();
+    if (now >= deadline) co_return Waited::timeout;
+    const core::Time pause = std::max(std::min(deadline, use.due()) - now, core::Time::zero());
+    const ports::HttpWake wake = co_await exchange.wait(pause);
     if (wake == ports::HttpWake::peer_gone) co_return Waited::peer_gone;
+    co_await use.tell();
   }
   co_return thread.ending ? Waited::ending : Waited::news;
 }
@@ -42,6 +45,7 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
   const GaugeHold hold(thread.metrics.long_polls);
   const core::Time deadline = thread.clock.now() + thread.options.long_poll_timeout;
   std::unique_ptr<FeedSeat> seat;
+  bool is_last = false;  // There is no time to wait for more.
   stream::ReadRequest request;
   request.name = name;
   request.from = query.from;
@@ -57,25 +61,23 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
       co_return answer_found(thread, query, *reply, exchange.request().target);
     const core::Offset tail = reply->next;
     const bool is_over = seat && seat->feed().gone();  // Of a stream that is there again: ask anew.
-    if (reply->at_end() || is_over) {
+    if (reply->at_end() || is_over || is_last) {
       co_return durable::answer_nothing_new(tail, reply->at_end(), cursor_for(thread, query));
     }
     request.from = stream::ReadStart::offset;
     request.offset = tail;
     if (!seat) seat = std::make_unique<FeedSeat>(thread.feeds, name, exchange);
-    const Waited waited = co_await wait_for_news(thread, exchange, seat->feed(), tail, deadline);
+    LiveUse use(thread, seat->feed(), name, reply->facts.config.ttl_s);
+    const Waited waited =
+        co_await wait_for_news(thread, exchange, seat->feed(), use, tail, deadline);
     if (waited == Waited::ending) co_return durable::answer_unavailable("this node is stopping");
-    if (waited == Waited::timeout) {
-      // That nothing came is only true of who may still answer for the stream (rule P06).
-      const auto still = co_await thread.on_logic(thread.service().facts(name));
-      const bool is_gone = !still && still.error().code == core::Errc::not_found;
-      if (!still && !is_gone) {
-        co_return durable::answer_error(still.error(), exchange.request().target);
-      }
-    }
-    if (waited == Waited::timeout || waited == Waited::peer_gone) {
+    if (waited == Waited::peer_gone) {
+      co_await use.leave();
       co_return durable::answer_nothing_new(tail, false, cursor_for(thread, query));
     }
+    // That nothing came is only true of who may still answer for the stream (rule P06): it is read
+    // once more, which is also its last use.
+    is_last = waited == Waited::timeout;
   }
 }
 

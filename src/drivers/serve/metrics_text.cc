@@ -1,5 +1,7 @@
+#include <fmt/format.h>
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
+#include <simdjson.h>
 
 #include <array>
 #include <limits>
@@ -31,9 +33,28 @@ prometheus::MetricType type_of(Sample::Kind kind) {
   return prometheus::MetricType::Untyped;
 }
 
+/// Others chose some of them, names of Kafka's groups for one: whatever is no character of a line
+/// in UTF-8 is shown as \xNN, since Prometheus drops all that a node says for one of them.
+std::string label_text(const std::string& value) {
+  const bool is_text = simdjson::validate_utf8(value.data(), value.size());
+  const auto is_shown = [&](unsigned char c) {
+    return c >= 0x20 && c != 0x7f && (c < 0x80 || is_text);
+  };
+  std::string text;
+  for (const char letter : value) {
+    const auto c = static_cast<unsigned char>(letter);
+    if (is_shown(c)) {
+      text += letter;
+    } else {
+      text += fmt::format("\\x{:02x}", c);
+    }
+  }
+  return text;
+}
+
 prometheus::ClientMetric metric_of(const Sample& sample) {
   prometheus::ClientMetric metric;
-  for (const auto& [name, value] : sample.labels) metric.label.push_back({name, value});
+  for (const auto& [name, value] : sample.labels) metric.label.push_back({name, label_text(value)});
   switch (sample.kind) {
     case Sample::Kind::counter: metric.counter.value = sample.value; break;
     case Sample::Kind::gauge: metric.gauge.value = sample.value; break;

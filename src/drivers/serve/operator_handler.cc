@@ -1,8 +1,9 @@
 #include "drivers/serve/operator_handler.h"
 
-#include <nlohmann/json.hpp>
-#include <string>
+#include <algorithm>
+#include <string_view>
 
+#include "drivers/http/json_reply.h"
 #include "drivers/http/stranger.h"
 #include "durable/answer.h"
 #include "durable/target.h"
@@ -10,35 +11,56 @@
 namespace drivers {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-bool is_for_streams(const core::HttpRequest& request) {
-  return durable::split_target(request.target).path.starts_with(durable::kStreamRoot);
+std::string_view path_of(const core::HttpRequest& request) {
+  return durable::split_target(request.target).path;
 }
 
-core::HttpResponse forbidden(const std::string& why) {
-  core::HttpResponse response = durable::answer(403);
-  response.headers.add("Content-Type", "application/json");
-  response.headers.add("Cache-Control", "no-store");
-  const Json json{{"error", "forbidden"}, {"message", why}};
-  response.body.emplace_back(json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
-  return response;
+bool is_for_streams(const core::HttpRequest& request) {
+  return path_of(request).starts_with(durable::kStreamRoot);
+}
+
+/// Whoever watches a node knows it by any name, and learns nothing but whether it lives. Who names
+/// no host at all is no browser.
+bool is_for_everybody(const core::HttpRequest& request) {
+  const std::string_view path = path_of(request);
+  return path == "/health" || path == "/ready" || !request.fields.has("Host");
 }
 
 }  // namespace
 
-/// Any page may read what administration says; whoever watches a node knows it by any name.
+/// Whether the operator named the page that this comes from, or the host that was asked for.
+bool OperatorHandler::is_reader(const core::HttpRequest& request) const {
+  const auto origin = request.fields.find("Origin");
+  const std::string_view host = request.fields.find("Host").value_or("");
+  return std::any_of(options_.readers.begin(), options_.readers.end(),
+                     [&](std::string_view reader) {
+                       if (reader == "*") return true;
+                       if (origin) return core::equal_without_case(*origin, reader);
+                       return core::equal_without_case(host, reader.substr(reader.find("//") + 2));
+                     });
+}
+
 std::string OperatorHandler::why_refused(const core::HttpRequest& request) const {
-  const bool is_read =
-      request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
-  return is_read && !is_for_streams(request) ? "" : stranger_in(request, is_loopback_);
+  using core::HttpMethod;
+  const bool is_read = request.method == HttpMethod::get || request.method == HttpMethod::head ||
+                       request.method == HttpMethod::options;
+  const bool may_be_granted = is_read && !is_for_streams(request);
+  if (may_be_granted && (is_for_everybody(request) || is_reader(request))) return "";
+  std::string why = stranger_in(request, options_.is_loopback);
+  if (!why.empty() && may_be_granted) why += "; --admin-origin names who may read all the same";
+  return why;
 }
 
 ports::Task<void> OperatorHandler::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
   const std::string why = why_refused(request);
-  if (!why.empty()) co_return exchange.respond(forbidden(why));
-  co_await (is_for_streams(request) ? streams_ : admin_).handle(exchange);
+  if (!why.empty()) co_return exchange.respond(error_reply(403, "forbidden", why));
+  if (is_for_streams(request)) co_return co_await streams_.handle(exchange);
+  if (request.method == core::HttpMethod::options) {
+    const auto wanted = request.fields.find("Access-Control-Request-Headers").value_or("");
+    co_return exchange.respond(durable::answer_options(wanted));
+  }
+  co_await admin_.handle(exchange);
 }
 
 ports::Task<bool> OperatorHandler::refuse(ports::HttpExchange& exchange) {

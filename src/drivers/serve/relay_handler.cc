@@ -4,35 +4,35 @@
 #include <string>
 #include <utility>
 
+#include "drivers/http/passing_exchange.h"
+#include "durable/target.h"
+
 namespace drivers {
 namespace {
 
 /// The exchange as `own` sees it. A redirect is kept back.
-class WatchedExchange final : public ports::HttpExchange {
+class WatchedExchange final : public PassingExchange {
  public:
-  explicit WatchedExchange(ports::HttpExchange& under) : under_(under) {}
+  using PassingExchange::PassingExchange;
 
-  ports::HttpRequest& request() override { return under_.request(); }
-  std::size_t thread() const override { return under_.thread(); }
   void respond(ports::HttpResponse response) override {
     location_.reset();
     if (response.status == 307) location_.emplace(response.headers.value_of("Location"));
-    if (!location_) under_.respond(std::move(response));
+    if (!location_) PassingExchange::respond(std::move(response));
   }
-  void begin(ports::HttpResponse head) override { under_.begin(std::move(head)); }
-  ports::Task<bool> write(std::vector<core::Bytes> parts) override {
-    return under_.write(std::move(parts));
-  }
-  void abort() override { under_.abort(); }
-  ports::Task<ports::HttpWake> wait(core::Time timeout) override { return under_.wait(timeout); }
-  void wake() override { under_.wake(); }
 
   const std::optional<std::string>& location() const { return location_; }
 
  private:
-  ports::HttpExchange& under_;
   std::optional<std::string> location_;
 };
+
+/// Whether the answer may wait for news of the stream.
+bool is_live(const core::HttpRequest& request) {
+  if (request.method != core::HttpMethod::get) return false;
+  const auto query = durable::Query::parse(durable::split_target(request.target).query);
+  return query && !query->first("live").empty();
+}
 
 }  // namespace
 
@@ -42,7 +42,8 @@ ports::Task<void> RelayHandler::handle(ports::HttpExchange& exchange) {
   co_await own_.handle(watched);
   if (!watched.location()) co_return;
   std::string url = *watched.location();
-  co_await relay_.relay(exchange, std::move(url));
+  const bool waits = is_live(exchange.request());
+  co_await relay_.relay(exchange, std::move(url), waits);
 }
 
 /// What another node is to judge needs the body that goes there.

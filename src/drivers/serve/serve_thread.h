@@ -4,7 +4,9 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "drivers/stream_service.h"
 #include "durable/body.h"
 #include "durable/coding.h"
+#include "durable/parsed.h"
 #include "durable/target.h"
 #include "ports/timers.h"
 
@@ -35,6 +38,12 @@ struct ServeOptions {
   std::size_t max_outgoing = 256 * 1024 * 1024;  // Answers not yet sent: beyond it they get small.
   durable::StreamRoots roots{};                  // Below which paths streams are.
   std::uint64_t seed = 0;                        // For what must not be guessed or alike.
+  /// Called on the logic thread if the service refused a good body: why the topic that the stream
+  /// is a partition of takes no batch of so many bytes.
+  std::function<durable::Refusal(const std::string& name, std::size_t bytes)> topic_refusal{};
+  /// Frames large bodies, each of which costs up to a third of a second, so that nobody waits for
+  /// them but who sent them. None: the network threads do.
+  std::optional<ports::asio::any_io_executor> aside{};
 };
 
 /// What the handlers of one network thread share. Used on that thread only.
@@ -44,8 +53,8 @@ class ServeThread {
               ports::asio::any_io_executor network, const ports::Timers& with_clock,
               HttpMetrics& with_metrics, const ServeOptions& how, std::uint64_t seed,
               std::size_t max_outgoing)
-      : feeds(service, logic, network, how.feed_window),
-        base64_feeds(service, logic, network, how.feed_window),
+      : feeds(service, logic, network, how.feed_window, max_outgoing / kFeedShare),
+        base64_feeds(service, logic, network, how.feed_window, max_outgoing / kFeedShare),
         random(seed),
         clock(with_clock),
         metrics(with_metrics),
@@ -118,6 +127,7 @@ class ServeThread {
 
  private:
   static constexpr std::size_t kMostEncoders = 32;
+  static constexpr std::size_t kFeedShare = 4;  // What feeds hold beside answers: a quarter.
   std::size_t encoders_ = 0;
   StreamService& service_;
   ports::asio::any_io_executor logic_;

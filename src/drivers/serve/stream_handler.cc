@@ -1,6 +1,8 @@
 #include "drivers/serve/stream_handler.h"
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "drivers/serve/catch_up.h"
@@ -27,6 +29,23 @@ core::HttpResponse answer_reserved() {
       std::string(R"({"error":{"code":"NOT_FOUND","message":"this server has no subscriptions"}})"
                   "\n"));
   return response;
+}
+
+/// Bodies from this size on are framed aside. A million small messages take a network thread longer
+/// than others should wait, and the change of threads costs less than the transfer did.
+constexpr std::size_t kLargeBody = 128 * 1024;
+
+ports::Task<durable::Parsed<stream::AppendRequest>> parse_large(std::string name,
+                                                                const core::HttpRequest& request,
+                                                                core::WallMs now) {
+  durable::BodyFramer framer;
+  co_return durable::parse_append(std::move(name), request, framer, now);
+}
+
+ports::Task<stream::CreateRequest> add_large(stream::CreateRequest create, std::string_view body) {
+  durable::BodyFramer framer;
+  durable::add_content(create, body, framer);
+  co_return create;
 }
 
 }  // namespace
@@ -107,7 +126,7 @@ ports::Task<void> StreamHandler::handle(ports::HttpExchange& exchange) {
       co_return finish(exchange, method, std::move(response));
     }
     case HttpMethod::head: {
-      auto response = co_await head(thread, std::move(*name), request.target);
+      auto response = co_await head(thread, request, std::move(*name));
       co_return finish(exchange, method, std::move(response));
     }
     case HttpMethod::remove: {
@@ -142,12 +161,38 @@ ports::Task<core::HttpResponse> StreamHandler::append(ServeThread& thread,
   const auto before = durable::parse_trim(query, request);
   if (!before) co_return durable::answer_refusal(before.error());
   if (*before) co_return co_await trim(thread, std::move(name), **before, request.target);
-  auto append = durable::parse_append(std::move(name), request, thread.framer, clock_.wall_now());
+  const bool is_large = options_.aside && request.body.size() >= kLargeBody;
+  durable::Parsed<stream::AppendRequest> append;
+  if (is_large) {
+    auto parsing = parse_large(std::move(name), request, clock_.wall_now());
+    append = co_await asio::co_spawn(*options_.aside, std::move(parsing), asio::use_awaitable);
+  } else {
+    append = durable::parse_append(std::move(name), request, thread.framer, clock_.wall_now());
+  }
   if (!append) co_return durable::answer_refusal(append.error());
   const durable::AppendEcho echo = durable::echo_of(*append);
+  const std::size_t bytes = append->batch.bytes.size();
   const auto reply = co_await thread.on_logic(service_.append(std::move(*append)));
   if (!reply) co_return durable::answer_error(reply.error(), request.target);
+  if (reply->status == stream::AppendStatus::invalid_body && echo.invalid_body.empty()) {
+    auto same = options_.roots.parse_stream_name(durable::split_target(request.target).path);
+    co_return co_await refuse_for_topic(thread, std::move(*same), bytes);
+  }
   co_return durable::answer_append(echo, *reply);
+}
+
+ports::Task<core::HttpResponse> StreamHandler::refuse_for_topic(ServeThread& thread,
+                                                                std::string name,
+                                                                std::size_t bytes) {
+  const auto ask = [](const ServeOptions& options, std::string of,
+                      std::size_t size) -> ports::Task<durable::Refusal> {
+    co_return options.topic_refusal
+        ? options.topic_refusal(of, size)
+        : durable::Refusal{400, "the stream's topic does not take this"};
+  };
+  auto asking = ask(options_, std::move(name), bytes);
+  const durable::Refusal refusal = co_await thread.on_logic(std::move(asking));
+  co_return durable::answer_refusal(refusal);
 }
 
 ports::Task<core::HttpResponse> StreamHandler::create(ServeThread& thread,
@@ -160,9 +205,20 @@ ports::Task<core::HttpResponse> StreamHandler::create(ServeThread& thread,
     if (!source) co_return durable::answer_error(source.error(), request.target);
     create->config.content_type = source->config.content_type;
   }
-  durable::add_content(*create, request.body, thread.framer);
+  if (options_.aside && request.body.size() >= kLargeBody) {
+    auto adding = add_large(std::move(*create), request.body);
+    create = co_await asio::co_spawn(*options_.aside, std::move(adding), asio::use_awaitable);
+  } else {
+    durable::add_content(*create, request.body, thread.framer);
+  }
+  const bool is_good = create->invalid_body.empty();
+  const std::size_t bytes = create->content.bytes.size();
   const auto reply = co_await thread.on_logic(service_.create(std::move(*create)));
   if (!reply) co_return durable::answer_error(reply.error(), request.target);
+  if (reply->status == stream::CreateStatus::invalid_body && is_good) {
+    auto same = options_.roots.parse_stream_name(path);
+    co_return co_await refuse_for_topic(thread, std::move(*same), bytes);
+  }
   co_return durable::answer_create(*reply, durable::location_of(path, request.fields));
 }
 
@@ -179,11 +235,15 @@ ports::Task<core::HttpResponse> StreamHandler::trim(ServeThread& thread, std::st
   }
 }
 
-ports::Task<core::HttpResponse> StreamHandler::head(ServeThread& thread, std::string name,
-                                                    std::string_view target) {
+ports::Task<core::HttpResponse> StreamHandler::head(ServeThread& thread,
+                                                    const core::HttpRequest& request,
+                                                    std::string name) {
+  const auto query =
+      durable::parse_read(durable::split_target(request.target).query, request.fields);
+  if (!query) co_return durable::answer_refusal(query.error());
   const auto facts = co_await thread.on_logic(service_.facts(std::move(name)));
-  if (!facts) co_return durable::answer_error(facts.error(), target);
-  co_return durable::answer_facts(*facts);
+  if (!facts) co_return durable::answer_error(facts.error(), request.target);
+  co_return durable::answer_facts(*query, *facts);
 }
 
 ports::Task<core::HttpResponse> StreamHandler::remove(ServeThread& thread, std::string name,

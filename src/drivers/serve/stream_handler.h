@@ -47,9 +47,11 @@ class StreamHandler : public ports::HttpHandler {
                                std::string name, std::string_view query);
   ports::Task<Response> create(ServeThread& thread, const core::HttpRequest& request,
                                std::string name, std::string_view path);
+  ports::Task<Response> refuse_for_topic(ServeThread& thread, std::string name, std::size_t bytes);
   ports::Task<Response> trim(ServeThread& thread, std::string name, core::Offset before,
                              std::string_view target);
-  ports::Task<Response> head(ServeThread& thread, std::string name, std::string_view target);
+  ports::Task<Response> head(ServeThread& thread, const core::HttpRequest& request,
+                             std::string name);
   ports::Task<Response> remove(ServeThread& thread, std::string name, std::string_view target);
   ports::Task<Response> list(ServeThread& thread, std::string_view target, std::string_view query);
   void finish(ports::HttpExchange& exchange, core::HttpMethod method, Response response);

@@ -27,9 +27,6 @@ std::string frame_of(const Question& question, std::int32_t correlation);
 /// invalid: it answers another question.
 core::Result<std::string_view> open_answer(std::string_view frame, std::int32_t correlation);
 
-/// `UNKNOWN_TOPIC_OR_PARTITION`, as other clients call it; a number if it has no name here.
-std::string name_of(ErrorCode error);
-
 /// For a moment only: whoever asks again, perhaps another node, may hear better.
 bool may_pass(ErrorCode error);
 

@@ -37,9 +37,8 @@ ConsumerVerdict ConsumerGroup::beat(const ConsumerBeat& beat, const FindTopics& 
     share_out(find);
     next_share_ = now + kPause * (members_.size() / kCrowd);
   }
-  const GroupParts had = member.assigned;
-  advance(member, beat, now);
-  if (joins || beat.says_all() || member.assigned != had) verdict.assigned = member.assigned;
+  const bool has_others = advance(member, beat, now);
+  if (joins || beat.says_all() || has_others) verdict.assigned = member.assigned;
   verdict.epoch = member.epoch;
   verdict.is_settled = !is_outdated_ && member.is_settled();
   return verdict;
@@ -76,12 +75,16 @@ void ConsumerGroup::replace(const std::string& before, const std::string& after)
   note_change(after);
 }
 
+/// Whether a static member's place is still that of the process that speaks.
+GroupError ConsumerGroup::check_instance(const ConsumerBeat& beat) const {
+  if (!beat.instance) return GroupError::none;
+  const auto held = instances_.find(*beat.instance);
+  if (held == instances_.end()) return GroupError::unknown_member;
+  return held->second == beat.member ? GroupError::none : GroupError::fenced_instance;
+}
+
 GroupError ConsumerGroup::recognize(const ConsumerBeat& beat) const {
-  if (beat.instance) {
-    const auto held = instances_.find(*beat.instance);
-    if (held == instances_.end()) return GroupError::unknown_member;
-    if (held->second != beat.member) return GroupError::fenced_instance;
-  }
+  if (const GroupError error = check_instance(beat); error != GroupError::none) return error;
   const auto found = members_.find(beat.member);
   if (found == members_.end()) return GroupError::unknown_member;
   const Consumer& member = found->second;
@@ -93,6 +96,7 @@ GroupError ConsumerGroup::recognize(const ConsumerBeat& beat) const {
 }
 
 GroupError ConsumerGroup::dismiss(const ConsumerBeat& beat, core::Time now) {
+  if (const GroupError error = check_instance(beat); error != GroupError::none) return error;
   const auto found = members_.find(beat.member);
   if (found == members_.end()) return GroupError::unknown_member;
   if (beat.epoch == ConsumerBeat::kLeaves) {
@@ -127,8 +131,11 @@ void ConsumerGroup::take_wishes(Consumer& member, const ConsumerBeat& beat) {
 }
 
 /// One step from what the member has towards its target. What it is to give up comes first; its
-/// epoch is the group's once it has.
-void ConsumerGroup::advance(Consumer& member, const ConsumerBeat& beat, core::Time now) {
+/// epoch is the group's once it has. Returns whether it may use others than before.
+bool ConsumerGroup::advance(Consumer& member, const ConsumerBeat& beat, core::Time now) {
+  // Most beats say that all is well, and a member may have very many partitions.
+  if (member.epoch == epoch_ && member.is_settled()) return false;
+  bool has_others = false;
   const bool has_nothing = beat.epoch == ConsumerBeat::kJoins;
   bool has_moved = std::erase_if(member.revoking, [&](const GroupPart& part) {
                      const bool is_free =
@@ -143,7 +150,7 @@ void ConsumerGroup::advance(Consumer& member, const ConsumerBeat& beat, core::Ti
       has_nothing ? (void)holders_.erase(part) : (void)member.revoking.insert(part);
       return true;
     });
-    has_moved = true;
+    has_moved = has_others = true;
   }
   if (member.revoking.empty()) {
     if (member.epoch != epoch_) {
@@ -155,10 +162,11 @@ void ConsumerGroup::advance(Consumer& member, const ConsumerBeat& beat, core::Ti
       if (member.assigned.contains(part)) continue;
       if (!holders_.try_emplace(part, member.id).second) continue;  // Another one has it still.
       member.assigned.insert(part);
-      has_moved = true;
+      has_moved = has_others = true;
     }
   }
   if (has_moved) note_change(member.id);
+  return has_others;
 }
 
 GroupError ConsumerGroup::check(const std::string& member, std::int32_t epoch) const {

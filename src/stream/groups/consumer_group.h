@@ -82,11 +82,12 @@ class ConsumerGroup {
 
  private:
   GroupError admit(const ConsumerBeat& beat);
+  GroupError check_instance(const ConsumerBeat& beat) const;
   GroupError recognize(const ConsumerBeat& beat) const;
   GroupError dismiss(const ConsumerBeat& beat, core::Time now);
   void replace(const std::string& before, const std::string& after);
   void take_wishes(Consumer& member, const ConsumerBeat& beat);
-  void advance(Consumer& member, const ConsumerBeat& beat, core::Time now);
+  bool advance(Consumer& member, const ConsumerBeat& beat, core::Time now);
   void remove(const std::string& id);
   void forget(const std::string& id);
   TopicWishes wishes() const;

@@ -11,6 +11,11 @@ const GroupMember* Group::find(const std::string& member) const {
   return found == members_.end() ? nullptr : &found->second;
 }
 
+const GroupMember* Group::holder(const std::string& instance) const {
+  const auto held = instances_.find(instance);
+  return held == instances_.end() ? nullptr : find(held->second);
+}
+
 void Group::touch(GroupMember& member, core::Time now) const {
   member.deadline = now + member.session_timeout;
 }
@@ -100,18 +105,14 @@ JoinVerdict Group::join_new(const JoinRequest& request, core::Time now, const Gr
   return verdict;
 }
 
-/// A static member whose process was started again: it takes the place of the one before.
+/// A static member whose process was started again: it takes the place of the one before. Others
+/// hear of it only if they would speak another protocol with it, or there are other topics to share
+/// out. What else it says of itself is no reason: the one before had told what it consumed then.
 JoinVerdict Group::join_static(const JoinRequest& request, GroupMember& known, core::Time now) {
   JoinVerdict verdict;
   verdict.member = request.fresh_id;
   GroupMember member = known;
   const std::string before = known.id;
-  const auto same = [&] {
-    const auto said = std::find_if(request.protocols.begin(), request.protocols.end(),
-                                   [this](const auto& one) { return one.first == protocol_; });
-    return said != request.protocols.end() && said->second == metadata_of(known);
-  };
-  const bool stays = state_ == GroupState::stable && same();
   members_.erase(before);
   member.id = request.fresh_id;
   member.client_id = request.client_id;
@@ -124,6 +125,8 @@ JoinVerdict Group::join_static(const JoinRequest& request, GroupMember& known, c
   instances_[*request.instance] = member.id;
   members_[member.id] = std::move(member);
   if (leader_ == before) leader_ = request.fresh_id;
+  const bool stays =
+      state_ == GroupState::stable && !request.wants_others && choose_protocol() == protocol_;
   if (stays) {
     verdict.is_replaced = true;
     return verdict;

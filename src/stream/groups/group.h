@@ -79,6 +79,7 @@ struct JoinRequest {
   core::Time rebalance_timeout{};
   std::string protocol_type{};
   std::vector<GroupProtocol> protocols{};
+  bool wants_others = false;    // Of a static member: it wants other topics than the one before it.
   bool wants_id_first = false;  // The client knows how to come again with an id that it is given.
   std::string fresh_id{};       // The id that a new member gets.
 };
@@ -134,6 +135,8 @@ class Group {
   const std::string& leader() const { return leader_; }
   const std::map<std::string, GroupMember>& members() const { return members_; }
   const GroupMember* find(const std::string& member) const;
+  /// Who has the place of a static member now; null: nobody.
+  const GroupMember* holder(const std::string& instance) const;
   /// What the leader is told of each member: for the protocol that was chosen.
   std::string metadata_of(const GroupMember& member) const;
   bool has_pending() const { return !pending_.empty(); }

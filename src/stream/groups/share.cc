@@ -12,25 +12,26 @@ namespace {
 class EvenShares {
  public:
   EvenShares(const std::vector<Claimant>& claimants, const TopicSizes& sizes)
-      : claimants_(claimants), sizes_(sizes), shares_(claimants.size()) {
-    std::set<GroupPart> taken;
+      : shares_(claimants.size()) {
+    std::vector<GroupPart> taken = keep(claimants, sizes);
+    // There may be as many topics as partitions: sets of them are compared once for each member.
     for (std::size_t i = 0; i < claimants.size(); ++i) {
-      for (const GroupPart& part : claimants[i].has) {
-        if (is_there(part) && claimants[i].topics.contains(part.first) &&
-            taken.insert(part).second) {
-          shares_[i].insert(part);
-        }
-      }
-      lines_[claimants[i].topics].insert({shares_[i].size(), i});
+      Line& line = lines_[claimants[i].topics];
+      line.insert({shares_[i].size(), i});
+      line_of_.push_back(&line);
     }
     for (const auto& [topics, line] : lines_) {
       for (const TopicId& topic : topics) wanted_by_[topic].push_back(&line);
     }
+    auto next = taken.begin();
     for (const auto& [topic, count] : sizes) {
       for (std::int32_t index = 0; index < count; ++index) {
         const GroupPart part{topic, index};
-        if (taken.contains(part)) continue;
-        if (const auto least = least_of(topic)) give(least->second, part);
+        if (next != taken.end() && *next == part) {
+          ++next;
+        } else if (const auto least = least_of(topic)) {
+          give(least->second, part);
+        }
       }
     }
   }
@@ -66,9 +67,24 @@ class EvenShares {
     return has_moved;
   }
 
-  bool is_there(const GroupPart& part) const {
-    const auto size = sizes_.find(part.first);
-    return size != sizes_.end() && part.second < size->second;
+  /// Whoever has something keeps it, if it wants that still. Returns all of that, in order.
+  std::vector<GroupPart> keep(const std::vector<Claimant>& claimants, const TopicSizes& sizes) {
+    std::vector<std::pair<GroupPart, std::size_t>> had;  // And who has it.
+    for (std::size_t i = 0; i < claimants.size(); ++i) {
+      for (const GroupPart& part : claimants[i].has) {
+        const auto size = sizes.find(part.first);
+        const bool is_there = size != sizes.end() && part.second < size->second;
+        if (is_there && claimants[i].topics.contains(part.first)) had.emplace_back(part, i);
+      }
+    }
+    std::sort(had.begin(), had.end());
+    std::vector<GroupPart> taken;
+    for (const auto& [part, who] : had) {
+      if (!taken.empty() && taken.back() == part) continue;  // The first one has it.
+      taken.push_back(part);
+      shares_[who].insert(shares_[who].end(), part);
+    }
+    return taken;
   }
 
   /// None: nobody wants the topic.
@@ -84,6 +100,11 @@ class EvenShares {
 
   std::optional<std::pair<GroupPart, std::size_t>> find_move(std::size_t from) const {
     const GroupParts& share = shares_[from];
+    // Mostly everybody has enough, which need not be found out part by part.
+    const bool is_even = std::none_of(lines_.begin(), lines_.end(), [&share](const auto& one) {
+      return one.second.begin()->first + 1 < share.size();
+    });
+    if (is_even) return std::nullopt;
     for (auto part = share.rbegin(); part != share.rend(); ++part) {
       const auto least = least_of(part->first);
       if (least && least->first + 1 < share.size()) return std::pair(*part, least->second);
@@ -92,23 +113,22 @@ class EvenShares {
   }
 
   void give(std::size_t to, const GroupPart& part) {
-    Line& line = lines_.at(claimants_[to].topics);
+    Line& line = *line_of_[to];
     line.erase({shares_[to].size(), to});
     shares_[to].insert(part);
     line.insert({shares_[to].size(), to});
   }
 
   void take(std::size_t from, const GroupPart& part) {
-    Line& line = lines_.at(claimants_[from].topics);
+    Line& line = *line_of_[from];
     line.erase({shares_[from].size(), from});
     shares_[from].erase(part);
     line.insert({shares_[from].size(), from});
   }
 
-  const std::vector<Claimant>& claimants_;
-  const TopicSizes& sizes_;
   std::vector<GroupParts> shares_;
   std::map<std::set<TopicId>, Line> lines_;
+  std::vector<Line*> line_of_;  // By member.
   std::map<TopicId, std::vector<const Line*>> wanted_by_;
 };
 

@@ -40,10 +40,11 @@ FoundTopics find_topics(const View& view, const TopicWishes& wishes) {
     }
   }
   for (const std::string& name : names) {
-    const auto id = id_of_topic(view, name);
-    if (!id) continue;
-    const std::size_t count = partitions_of(view, name).size();
-    found.shapes[name] = {*id, static_cast<std::int32_t>(count)};
+    const std::vector<Partition> partitions = partitions_of(view, name);
+    if (partitions.empty()) continue;
+    const TopicId id{view.nodes.cluster.identity.high, core::raw(partitions.front().id)};
+    found.shapes.insert(found.shapes.end(),
+                        {name, {id, static_cast<std::int32_t>(partitions.size())}});
   }
   return found;
 }

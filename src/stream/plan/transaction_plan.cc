@@ -42,16 +42,23 @@ std::vector<MarkerDebt> plan_markers(const View& view, core::Life life, MarkerKi
 }
 
 std::vector<EndTransaction> TransactionClock::look(const View& view, core::Life life,
-                                                   core::Time now) {
+                                                   core::Time now, std::uint64_t& from,
+                                                   std::size_t most) {
   std::vector<EndTransaction> late;
-  std::map<std::uint64_t, Seen> seen;
-  for (const auto& [id, row] : view.transactions) {
-    if (row.state != TransactionState::ongoing) continue;
-    const auto known = seen_.find(id);
-    const bool is_same = known != seen_.end() && known->second.number == row.number;
-    const Seen one = is_same ? known->second : Seen{row.number, now};
-    seen.emplace_hint(seen.end(), id, one);
-    if (now - one.since < std::chrono::milliseconds(row.timeout_ms)) continue;
+  auto seen = seen_.lower_bound(from);
+  auto at = view.transactions.from(from);
+  for (std::size_t looks = 0; at != std::default_sentinel && looks < most; ++at, ++looks) {
+    const auto [id, row] = *at;
+    while (seen != seen_.end() && seen->first < id) seen = seen_.erase(seen);  // It is forgotten.
+    const bool is_seen = seen != seen_.end() && seen->first == id;
+    if (row.state != TransactionState::ongoing) {
+      if (is_seen) seen = seen_.erase(seen);
+      continue;
+    }
+    if (!is_seen) seen = seen_.emplace_hint(seen, id, Seen{row.number, now});
+    if (seen->second.number != row.number) seen->second = Seen{row.number, now};
+    const core::Time since = (seen++)->second.since;
+    if (now - since < std::chrono::milliseconds(row.timeout_ms)) continue;
     late.push_back({.life = life,
                     .producer = id,
                     .epoch = row.epoch,
@@ -59,15 +66,17 @@ std::vector<EndTransaction> TransactionClock::look(const View& view, core::Life 
                     .commits = false,
                     .fences = true});
   }
-  seen_ = std::move(seen);
+  from = at == std::default_sentinel ? kNoMoreProducers : (*at).key;
+  seen_.erase(seen, from == kNoMoreProducers ? seen_.end() : seen_.lower_bound(from));
   return late;
 }
 
 std::vector<std::uint64_t> idle_producers(const View& view, core::WallMs used_ms,
-                                          std::size_t most) {
+                                          std::uint64_t from, std::size_t most) {
   std::vector<std::uint64_t> found;
-  for (const auto& [id, row] : view.transactions) {
-    if (found.size() == most) break;
+  auto at = view.transactions.from(from);
+  for (std::size_t looks = 0; at != std::default_sentinel && looks < most; ++at, ++looks) {
+    const auto [id, row] = *at;
     const bool is_over = row.state != TransactionState::ongoing && !row.is_ending();
     if (is_over && row.used_ms <= used_ms) found.push_back(id);
   }

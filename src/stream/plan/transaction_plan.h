@@ -35,8 +35,10 @@ std::vector<MarkerDebt> plan_markers(const View& view, core::Life life, MarkerKi
 /// that begins to count later ends them later, never sooner.
 class TransactionClock {
  public:
-  /// The ends of those that have taken longer than their producers allow.
-  std::vector<EndTransaction> look(const View& view, core::Life life, core::Time now);
+  /// Looks at up to `most` producers from `from` on, which then says where to go on. Returns the
+  /// ends of transactions that have taken longer than their producers allow.
+  std::vector<EndTransaction> look(const View& view, core::Life life, core::Time now,
+                                   std::uint64_t& from, std::size_t most);
 
  private:
   struct Seen {
@@ -46,7 +48,13 @@ class TransactionClock {
   std::map<std::uint64_t, Seen> seen_;  // By producer.
 };
 
-/// Producers with a name that have not been heard of since `used_ms`, at most `most`.
-std::vector<std::uint64_t> idle_producers(const View& view, core::WallMs used_ms, std::size_t most);
+/// Where a look at all producers begins, and where it has come to its end.
+inline constexpr std::uint64_t kFirstProducer = 1;
+inline constexpr std::uint64_t kNoMoreProducers = 0;
+
+/// Of up to `most` producers with a name from `from` on those that have not been heard of since
+/// `used_ms`.
+std::vector<std::uint64_t> idle_producers(const View& view, core::WallMs used_ms,
+                                          std::uint64_t from, std::size_t most);
 
 }  // namespace stream

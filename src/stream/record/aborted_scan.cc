@@ -80,7 +80,9 @@ core::Result<std::vector<BatchSlice>> without_aborted(const std::vector<BatchSli
 
 core::Result<void> MarkerWindow::take(std::string_view batches, core::Offset until) {
   TRY_VOID(for_each_of_transactions(
-      batches, [this](const BatchHeader& header, std::string_view batch) {
+      batches, [this, until](const BatchHeader& header, std::string_view batch) {
+        // Behind a fork point the parent's batches go on, at offsets that mean others here.
+        if (header.base >= until) return;
         const auto marker = read_marker(batch);
         if (marker) markers_[{marker->producer, header.base}] = marker->commits;
       }));

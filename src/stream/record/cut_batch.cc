@@ -5,8 +5,7 @@
 #include "core/check.h"
 #include "core/crc32c.h"
 #include "core/fixed.h"
-#include "stream/record/record_batch.h"
-#include "stream/record/record_reader.h"
+#include "stream/record/plain_batch.h"
 
 namespace stream {
 namespace {
@@ -22,24 +21,29 @@ constexpr std::size_t kLengthExcludes = 12;
 
 }  // namespace
 
-core::Result<std::string> cut_batch(std::string_view batch, core::Offset end) {
-  TRY(const BatchHeader header, peek_batch(batch));
+core::Result<std::string> cut_batch(std::string_view bytes, core::Offset end) {
+  TRY(const PlainBatch plain, PlainBatch::open(bytes));
+  const BatchHeader& header = plain.header();
+  const std::string_view batch = plain.bytes();
   CHECK(end > header.base);
-  TRY(auto reader, RecordReader::open(batch));
+  end = std::min(end, header.end);
+  RecordReader reader = plain.records();
   std::int32_t records = 0;
-  core::Offset last = header.base;
   core::WallMs newest = header.first_timestamp;
   const char* kept = batch.data() + kBatchHeaderSize;
   for (Record record; reader.next(record) && record.offset < end; ++records) {
-    last = record.offset;
     newest = records == 0 ? record.timestamp : std::max(newest, record.timestamp);
     kept = record.headers.data() + record.headers.size();  // A record ends with its headers.
   }
-  if (records == 0)
-    return core::fail(core::Errc::corrupt, "record batch: its first record makes no sense");
+  // What is not understood is not left out in silence.
+  if (records == 0 || !reader.ok()) {
+    return core::fail(core::Errc::corrupt,
+                      "record batch: record " + std::to_string(records) + " makes no sense");
+  }
   std::string cut(batch.substr(0, static_cast<std::size_t>(kept - batch.data())));
   core::store_be(cut.data() + kLengthAt, static_cast<std::int32_t>(cut.size() - kLengthExcludes));
-  core::store_be(cut.data() + kLastOffsetDeltaAt, static_cast<std::int32_t>(last - header.base));
+  // Up to the end, also where offsets have gaps: whoever read it goes on behind it.
+  core::store_be(cut.data() + kLastOffsetDeltaAt, static_cast<std::int32_t>(end - 1 - header.base));
   core::store_be(cut.data() + kMaxTimestampAt, newest);
   core::store_be(cut.data() + kRecordCountAt, records);
   const std::uint32_t crc = core::crc32c(std::string_view(cut).substr(kCheckedFrom));

@@ -8,10 +8,11 @@
 
 namespace stream {
 
-/// The batch that `batch` begins with, without its records from offset `end` on; at least one
-/// stays. What a fork inherits may end inside of a batch.
+/// The batch that `bytes` begins with, without its records from offset `end` on; at least one
+/// stays. What a fork inherits may end inside of a batch. Of a compressed one the records come
+/// unpacked.
 ///
-/// invalid: its records are compressed. corrupt: it makes no sense.
-core::Result<std::string> cut_batch(std::string_view batch, core::Offset end);
+/// corrupt: it makes no sense. limit: unpacked it is too large.
+core::Result<std::string> cut_batch(std::string_view bytes, core::Offset end);
 
 }  // namespace stream

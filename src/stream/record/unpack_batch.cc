@@ -65,6 +65,10 @@ core::Result<void> unpack_gzip(std::string_view packed, std::string& out) {
     if ((result != Z_OK && result != Z_STREAM_END) || (result == Z_OK && is_stuck)) {
       return bad("gzip");
     }
+    // Some clients write in several goes, each of which is whole by itself.
+    const bool goes_on = result == Z_STREAM_END && stream.avail_in >= 2 &&
+                         stream.next_in[0] == 0x1f && stream.next_in[1] == 0x8b;
+    if (goes_on) result = inflateReset(&stream);
   }
   out.resize(used);
   return {};
@@ -96,7 +100,7 @@ core::Result<void> unpack_zstd(std::string_view packed, std::string& out) {
                                                                           ZSTD_freeDStream);
   ZSTD_inBuffer in{packed.data(), packed.size(), 0};
   std::size_t used = out.size();
-  for (std::size_t left = 1; left != 0;) {
+  for (std::size_t left = 1; left != 0 || in.pos < in.size;) {  // One frame, or more.
     char* room = make_room(out, used);
     if (room == nullptr) return too_much();
     ZSTD_outBuffer given{room, out.size() - used, 0};

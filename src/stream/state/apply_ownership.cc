@@ -89,22 +89,24 @@ Outcome apply_one(View& state, const AdoptLife& command) {
   if (!earlier) return {.verdict = Verdict::invalid};
 
   std::vector<core::StreamId> adopted;
+  std::vector<core::StreamId> leaving;
   if (state.owned.contains(command.from)) {
     for (const auto& [id, row] : state.streams) {
-      if (row.owner == command.from) adopted.push_back(id);
+      if (row.owner == command.from) (row.transfer ? leaving : adopted).push_back(id);
     }
   }
-  for (const core::StreamId id : adopted) {
+  give_all(state, adopted, command.from, command.to);
+  for (const core::StreamId id : leaving) {
     const std::optional<core::NodeId> transfer = state.find(id)->transfer;
     give_to(state, id, command.to);
-    if (!transfer) continue;
     if (state.find(id)->open) {
       set_transfer(state, id, transfer);
     } else if (const auto target = live_life(state, *transfer)) {
       give_to(state, id, *target);
     }
   }
-  return {.verdict = adopted.empty() ? Verdict::redundant : Verdict::applied};
+  const bool is_any = !adopted.empty() || !leaving.empty();
+  return {.verdict = is_any ? Verdict::applied : Verdict::redundant};
 }
 
 Outcome apply_one(View& state, const ReleaseStream& command) {

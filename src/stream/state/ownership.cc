@@ -67,6 +67,26 @@ void give_to(View& state, core::StreamId id, core::Life to) {
   count_owned(state, id, row);
 }
 
+void give_all(View& state, const std::vector<core::StreamId>& ids, core::Life from, core::Life to) {
+  Owned moved;
+  for (const core::StreamId id : ids) {
+    StreamRow& row = state.streams.mutate(id);
+    CHECK(row.owner == from && !row.transfer);
+    row.owner = to;
+    if (row.epoch < kLastStreamEpoch) row.epoch = next(row.epoch);
+    moved.streams += 1;
+    if (row.open) moved.open += 1;
+  }
+  if (moved.streams == 0) return;
+  Owned& left = state.owned[from];
+  left.streams -= moved.streams;
+  left.open -= moved.open;
+  if (left.streams == 0) state.owned.erase(from);
+  Owned& owned = state.owned[to];
+  owned.streams += moved.streams;
+  owned.open += moved.open;
+}
+
 std::optional<core::Life> least_loaded(const View& view) {
   std::optional<core::Life> best;
   std::uint64_t best_streams = 0;

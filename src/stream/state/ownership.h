@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "stream/state/view.h"
 
@@ -19,6 +20,9 @@ void set_topic(View& state, core::StreamId id, const TopicSettings& settings);
 
 /// The stream is `to`'s, at its next epoch; no transfer is pending any more.
 void give_to(View& state, core::StreamId id, core::Life to);
+
+/// The same for all of these, which are `from`'s and not to be transferred: there may be a million.
+void give_all(View& state, const std::vector<core::StreamId>& ids, core::Life from, core::Life to);
 
 /// The live node with the fewest streams for its slots; of equals, the one with the lowest id.
 std::optional<core::Life> least_loaded(const View& view);

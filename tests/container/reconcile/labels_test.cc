@@ -10,9 +10,18 @@ TEST(RunLabelsTest, AContainerTellsWhoseItIs) {
   const RunLabels labels{.cluster = {5, 6},
                          .run = run,
                          .start = start_name(run, 0xabc),
-                         .networks = {"shop_default", "front"}};
+                         .networks = {"shop_default", "front"},
+                         .restarts = 3};
   EXPECT_EQ(labels.start, "shop.web.api.3-17-0000000000000abc");
   EXPECT_EQ(from_labels(to_labels(labels)), labels);
+}
+
+TEST(RunLabelsTest, AStartsNameTellsWhoseItIs) {
+  const container::Run run{{"shop", "web-api", 3}, 17};
+  EXPECT_EQ(run_of_start(start_name(run, 5)), run);
+  for (const char* name : {"", "proof", "shop.web.3-17", "shop.web.3-x-0000000000000005"}) {
+    EXPECT_FALSE(run_of_start(name)) << name;
+  }
 }
 
 TEST(RunLabelsTest, WhatMakesNoSenseIsOfNobody) {

@@ -54,6 +54,7 @@ class ReconcilePlanTest : public testing::Test {
                            .found = found,
                            .busy = busy_,
                            .drives = drives_,
+                           .lasting_drives = lasting_drives_,
                            .has_guard = has_guard_,
                            .now = now,
                            .at_ms = 42},
@@ -65,6 +66,7 @@ class ReconcilePlanTest : public testing::Test {
   FenceState fence_ = FenceState::open;
   std::set<InstanceKey> busy_;
   std::map<std::string, Drive> drives_;
+  const std::map<std::string, Drive>* lasting_drives_ = nullptr;
   bool has_guard_ = true;
 };
 
@@ -210,6 +212,56 @@ TEST_F(ReconcilePlanTest, WhatAFenceStoppedIsMadeAnewAtOnce) {
   EXPECT_EQ(plan({}).steps, std::vector<Step>{MakeContainer{kRun}});
 }
 
+// Its engine may be about to die of the same.
+TEST_F(ReconcilePlanTest, AKillIsNotFinalBeforeItIsKnownWhoseItWas) {
+  Found killed = container(Found::State::ended);
+  killed.exit_code = 137;
+  killed.is_uncertain = true;
+  EXPECT_EQ(plan({killed}), ReconcilePlan());
+  killed.is_uncertain = false;
+  EXPECT_EQ(plan({killed}).reports.at(0).seen.state, RunState::failed);
+}
+
+TEST_F(ReconcilePlanTest, WhatAnOutdatedRunCompletesWasNotAskedOfTheNewVersion) {
+  row().is_outdated = true;
+  EXPECT_EQ(plan({container(Found::State::ended)}).reports.at(0).seen.state, RunState::stopped);
+}
+
+TEST_F(ReconcilePlanTest, AContainerWhoseNetworkIsGoneIsMadeAnew) {
+  const Found made = container(Found::State::created);
+  EXPECT_TRUE(std::holds_alternative<StartContainer>(plan({made}).steps.at(0)));
+  tries_.on_failure(kRun, {core::Errc::not_found, "network shop_default not found"}, seconds(100));
+  EXPECT_TRUE(std::holds_alternative<RemoveContainer>(plan({made}, seconds(101)).steps.at(0)));
+  Found next = made;
+  next.start = "another";
+  EXPECT_TRUE(std::holds_alternative<StartContainer>(plan({next}, seconds(102)).steps.at(0)));
+}
+
+// The next process of the node knows from the container how often it was restarted before.
+TEST_F(ReconcilePlanTest, AttemptsCountOnWhenTheDaemonIsRestarted) {
+  web().restart = {.when = RestartWhen::failed, .most_attempts = 2, .window_ms = 60'000};
+  Found ended = container(Found::State::ended);
+  ended.exit_code = 1;
+  ended.restarts = 2;
+  EXPECT_EQ(plan({ended}).reports.at(0).seen.state, RunState::failed);
+  tries_ = Tries();
+  ended.ran_for = seconds(61);
+  EXPECT_EQ(plan({ended}).reports.at(0).seen.state, RunState::waiting) << "it had come up";
+}
+
+TEST_F(ReconcilePlanTest, WhoWasUpForTheWindowHadComeUpAlsoIfNobodyLooked) {
+  web().restart = {.when = RestartWhen::failed, .most_attempts = 1, .window_ms = 2000};
+  Found found = container(Found::State::running);
+  found.exit_code = 1;
+  for (int i = 0; i < 5; ++i) {
+    found.start = std::to_string(i);
+    found.state = Found::State::running;
+    plan({found}, seconds(100 + 10 * i));
+    found.state = Found::State::ended;
+    EXPECT_NE(plan({found}, seconds(103 + 10 * i)).reports.at(0).seen.state, RunState::failed);
+  }
+}
+
 // Q19.
 TEST_F(ReconcilePlanTest, AContainerThatKeepsEndingFillsNoLog) {
   web().restart.when = RestartWhen::always;
@@ -239,6 +291,20 @@ TEST_F(ReconcilePlanTest, AMissingDriveMeansNoStart) {
             "drive fast cannot be used on this node: is it mounted?");
   drives_["fast"] = {};
   EXPECT_EQ(plan({}).steps.size(), 1u);
+}
+
+TEST_F(ReconcilePlanTest, WhoWritesToADriveThatIsLostStops) {
+  Mount mount{
+      .kind = MountKind::drive, .source = "fast", .path = "", .target = "/d", .content = {}};
+  web().mounts.push_back(mount);
+  const std::map<std::string, Drive> hangs{{"fast", {}}};
+  lasting_drives_ = &hangs;
+  EXPECT_TRUE(plan({container(Found::State::running)}).steps.empty());
+  lasting_drives_ = &drives_;
+  EXPECT_TRUE(
+      std::holds_alternative<StopContainer>(plan({container(Found::State::running)}).steps.at(0)));
+  web().mounts[0].read_only = true;
+  EXPECT_TRUE(plan({container(Found::State::running)}).steps.empty());
 }
 
 // Q07, Q22.

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "container/schedule/explain.h"
+#include "container/schedule/standby.h"
 #include "tests/container/state/random_commands.h"
 #include "tests/support/container_world.h"
 
@@ -149,7 +150,9 @@ TEST(ScheduleTest, AWriterFollowsOnceItsOldCopyHasStopped) {
   EXPECT_EQ(why(world, "db.pg.1"), "waits until db.pg.1 is known to have stopped on node a");
   confirm_all(world);
   settle(world);
-  EXPECT_EQ(node_of(world, "db.pg.1"), 2u);
+  const auto standby = standby_of(world.state(), {"db", "pg", 1}, NodeId{1});
+  ASSERT_TRUE(standby);
+  EXPECT_EQ(world.row("db.pg.1").node, *standby) << "its image is there";
 }
 
 // Q07
@@ -330,6 +333,26 @@ TEST(ScheduleTest, APlanAppliesAsAWholeAndIsDoneAfterIt) {
       if (testing::Test::HasFailure()) return;
     }
   }
+}
+
+// Q10: what still runs there goes on.
+TEST(ScheduleTest, WhatEndedWithItsNodesDockerGoesElsewhere) {
+  ContainerWorld world;
+  world.deploy("web", tests::stack({replicated("api", 2)}));
+  world.place("web.api.1", 2);
+  world.place("web.api.2", 2);
+  Seen stopped;
+  stopped.state = RunState::stopped;
+  const container::Run run = world.run_of("web.api.1");
+  world.apply(ReportInstances{.life = world.life(2), .reports = {{run, stopped}}});
+  EXPECT_TRUE(plan_schedule(world.state(), 7).empty());
+  NodeFacts facts = ContainerWorld::facts(2);
+  facts.has_engine = false;
+  world.apply(DescribeNode{.life = world.life(2), .facts = facts});
+  settle(world);
+  EXPECT_NE(node_of(world, "web.api.1"), 2u);
+  EXPECT_NE(node_of(world, "web.api.1"), 0u);
+  EXPECT_EQ(node_of(world, "web.api.2"), 2u);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
+
 #include "tests/support/container_world.h"
 
 namespace container {
@@ -12,7 +14,8 @@ using core::NodeId;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-constexpr core::WallMs kLater = 60'000;
+constexpr core::Time kLater = std::chrono::seconds(60);
+constexpr core::Time kSteady = std::chrono::seconds(5);
 
 StackSpec web(const std::string& image, std::uint32_t at_once = 1) {
   ServiceSpec api = tests::service("api");
@@ -41,9 +44,9 @@ class UpdatesTest : public testing::Test {
     for (const std::uint32_t slot : {1u, 2u, 3u}) run("web.api." + std::to_string(slot), slot);
   }
   /// Those that are taken away, which is done.
-  std::vector<std::string> next(core::WallMs at_ms = kLater) {
+  std::vector<std::string> next(core::Time now = kLater) {
     std::vector<std::string> ids;
-    for (const Command& command : plan_updates(world_.state(), at_ms)) {
+    for (const Command& command : updates_.plan(world_.state(), now, 0)) {
       ids.push_back(text_of(std::get<WithdrawInstance>(command).instance));
       world_.apply(command);
     }
@@ -51,6 +54,7 @@ class UpdatesTest : public testing::Test {
   }
 
   tests::ContainerWorld world_;
+  Updates updates_;
 };
 
 TEST_F(UpdatesTest, OneAfterAnotherIsReplacedAndTheOthersGoOn) {
@@ -61,11 +65,13 @@ TEST_F(UpdatesTest, OneAfterAnotherIsReplacedAndTheOthersGoOn) {
 
   EXPECT_THAT(next(), ElementsAre("web.api.1"));
   EXPECT_THAT(next(), IsEmpty());
-  run("web.api.1", 1, kLater);
-  EXPECT_THAT(next(kLater + 4'999), IsEmpty()) << "it may end at once";
-  EXPECT_THAT(next(kLater + 5'000), ElementsAre("web.api.2"));
+  run("web.api.1", 1);
+  EXPECT_THAT(next(), IsEmpty());
+  EXPECT_THAT(next(kLater + kSteady - core::Time(1)), IsEmpty()) << "it may end at once";
+  EXPECT_THAT(next(kLater + kSteady), ElementsAre("web.api.2"));
   run("web.api.2", 2);
-  EXPECT_THAT(next(2 * kLater), ElementsAre("web.api.3"));
+  EXPECT_THAT(next(2 * kLater), IsEmpty());
+  EXPECT_THAT(next(2 * kLater + kSteady), ElementsAre("web.api.3"));
   run("web.api.3", 3);
   EXPECT_FALSE(has_outdated(world_.state()));
 }
@@ -82,7 +88,52 @@ TEST_F(UpdatesTest, AnUpdateWhoseFirstInstanceDoesNotComeUpEndsThere) {
   world_.deploy("web", web("busybox:1"));
   EXPECT_EQ(world_.row("web.api.1").node, NodeId{}) << "it ran nothing that could go on";
   run("web.api.1", 1);
-  EXPECT_THAT(next(), ElementsAre("web.api.2"));
+  EXPECT_THAT(next(), IsEmpty());
+  EXPECT_THAT(next(kLater + kSteady), ElementsAre("web.api.2"));
+}
+
+// By the leader's clock alone: one node lives in the past, another one in the future.
+TEST_F(UpdatesTest, WhatNodesCallNowNeitherHoldsUpAnUpdateNorHurriesIt) {
+  for (const core::WallMs node_time : {core::WallMs{1}, core::WallMs{4'000'000'000'000}}) {
+    run_all(web("busybox:1"));
+    world_.deploy("web", web("busybox:2"));
+    EXPECT_THAT(next(), ElementsAre("web.api.1"));
+    run("web.api.1", 1, node_time);
+    EXPECT_THAT(next(), IsEmpty()) << node_time;
+    EXPECT_THAT(next(kLater + kSteady), ElementsAre("web.api.2")) << node_time;
+    world_.apply(RemoveStack{.name = "web"});
+  }
+}
+
+TEST_F(UpdatesTest, AContainerThatKeepsEndingIsNeverSteady) {
+  run_all(web("busybox:1"));
+  world_.deploy("web", web("ends"));
+  EXPECT_THAT(next(), ElementsAre("web.api.1"));
+  run("web.api.1", 1);
+  for (int seconds = 0; seconds < 60; seconds += 3) {
+    report("web.api.1", RunState::running, 1'000 * (seconds + 1));
+    EXPECT_THAT(next(kLater + std::chrono::seconds(seconds)), IsEmpty());
+  }
+}
+
+// Its end may be told just when the next version comes.
+TEST_F(UpdatesTest, AJobThatEndsAsItWasBeforeIsRunOnceAsItIsNow) {
+  if (world_.state().cluster.format_level < 3) {
+    for (std::uint32_t node : {1u, 2u, 3u}) {
+      NodeFacts facts = tests::ContainerWorld::facts(node);
+      facts.newest_format = 3;
+      world_.apply(DescribeNode{.life = world_.life(node), .facts = facts});
+    }
+    world_.apply(SetFormatLevel{.level = 3});
+  }
+  run_all(web("busybox:1"));
+  world_.deploy("web", web("busybox:2"));
+  report("web.api.1", RunState::completed);
+  EXPECT_THAT(next(), ElementsAre("web.api.1"));
+  EXPECT_FALSE(is_completed(world_.row("web.api.1")));
+  world_.place("web.api.1", 1);
+  report("web.api.1", RunState::completed);
+  EXPECT_TRUE(is_completed(world_.row("web.api.1")));
 }
 
 TEST_F(UpdatesTest, AsManyAtOnceAsTheServiceSays) {
@@ -91,6 +142,17 @@ TEST_F(UpdatesTest, AsManyAtOnceAsTheServiceSays) {
   EXPECT_THAT(next(), ElementsAre("web.api.1", "web.api.2"));
   world_.deploy("web", web("busybox:3", 0));
   EXPECT_EQ(world_.row("web.api.3").node, NodeId{});
+}
+
+TEST_F(UpdatesTest, AConstraintThatNoNodeFulfilsTakesOneInstanceAndNotAll) {
+  world_.upgrade();
+  run_all(web("busybox:1"));
+  StackSpec nowhere = web("busybox:1");
+  nowhere.services.at("api").constraints = {{.key = "node.name", .value = "x"}};
+  world_.deploy("web", nowhere);
+  EXPECT_TRUE(world_.state().leaving.empty());
+  EXPECT_THAT(next(), ElementsAre("web.api.1"));
+  EXPECT_THAT(next(2 * kLater), IsEmpty());
 }
 
 TEST_F(UpdatesTest, WhatServesNobodyIsReplacedWhateverTheOthersDo) {

@@ -227,6 +227,21 @@ TEST(ContainerRunsTest, AnInstanceStaysWhereItsVolumesAre) {
   world.place("db.pg.1", 1);
 }
 
+// Q13: its data is where it was, whether or not somebody ever saw it run there.
+TEST(ContainerRunsTest, AVolumeThatIsTakenOutAndPutInAgainIsNotAnEmptyOne) {
+  ContainerWorld world;
+  world.upgrade();
+  ServiceSpec db = tests::service("pg");
+  db.mounts.emplace_back().source = "data";
+  world.deploy("db", tests::stack({db}));
+  world.place("db.pg.1", 2);
+  world.deploy("db", tests::stack({tests::service("pg")}));
+  world.place("db.pg.1", 1);
+  world.deploy("db", tests::stack({db}));
+  EXPECT_EQ(world.run(world.placing("db.pg.1", 1)).verdict, Verdict::changed_since);
+  world.place("db.pg.1", 2);
+}
+
 // Q43
 TEST(ContainerRunsTest, WhatHasCompletedIsNotRunAgainAfterAMoveOrADeployThatLeavesItAsItWas) {
   ContainerWorld world;

@@ -47,7 +47,9 @@ class Proposer {
       case 19: return backup();
       case 20: return access();
       case 21:
-        if (random_.chance(50)) return container::SetFormatLevel{.level = 2, .at_ms = time()};
+        if (random_.chance(50))
+          return container::SetFormatLevel{.level = static_cast<std::uint32_t>(2 + below(2)),
+                                           .at_ms = time()};
         return container::StopNode{.life = life(node()), .at_ms = time()};
       default: return place();
     }
@@ -95,8 +97,11 @@ class Proposer {
   container::NodeFacts facts() {
     container::NodeFacts facts = ContainerWorld::facts(1);
     if (random_.chance(10)) facts.drives.clear();
+    if (random_.chance(10)) facts.drives["shared"].id = "another";
+    if (random_.chance(10)) facts.drives["shared"].is_replicated = false;
+    if (random_.chance(10)) facts.fences = {"shared"};
     facts.has_guard = random_.chance(95);
-    facts.newest_format = random_.chance(90) ? 2 : 1;
+    facts.newest_format = random_.chance(95) ? 3 : 2;
     facts.labels["zone"] = random_.chance(50) ? "x" : "y";
     return facts;
   }

@@ -234,6 +234,22 @@ DeployStack deploy_of_level_2() {
           .inputs = inputs};
 }
 
+/// The same since the level after that.
+std::vector<Command> commands_of_level_3() {
+  ServiceSpec service = tests::service("api");
+  service.sealed_environment = "sealed";
+  NodeFacts facts = full_facts();
+  facts.fences = {"shared"};
+  return {DeployStack{.name = "web",
+                      .spec = tests::stack({service}),
+                      .source = "services: {}",
+                      .variables = {},
+                      .at_ms = 12,
+                      .kept_environments = {"api"},
+                      .seen = Index{80}},
+          DescribeNode{.life = kLife, .facts = facts}};
+}
+
 /// Each behind its length, four bytes, lowest first.
 std::string file_of(const std::vector<std::string>& entries) {
   std::string file;
@@ -292,6 +308,12 @@ State state_of_level_2() {
   return world.state();
 }
 
+State state_of_level_3() {
+  tests::ContainerWorld world;
+  world.upgrade();
+  return world.state();
+}
+
 std::vector<std::string> snapshot_of(const State& state) {
   SnapshotWriter writer(std::make_shared<State>(state));
   while (!writer.step(1)) {
@@ -326,6 +348,7 @@ TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   commands.erase(commands.begin(), end_of_1);
   commands.emplace_back(deploy_of_level_2());
   expect_kept("container_commands_2.bin", commands);
+  expect_kept("container_commands_3.bin", commands_of_level_3());
 }
 
 void expect_kept(const std::string& file, const State& state) {
@@ -340,6 +363,7 @@ void expect_kept(const std::string& file, const State& state) {
 TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
   expect_kept("container_snapshot_1.bin", some_state());
   expect_kept("container_snapshot_2.bin", state_of_level_2());
+  expect_kept("container_snapshot_3.bin", state_of_level_3());
 }
 
 TEST(ContainerLogTest, EveryFlippedBitAndEveryMissingPartOfASnapshotIsNoticed) {

@@ -210,8 +210,24 @@ TEST_F(GroupTest, AStaticMemberWithOtherWishesMakesARebalance) {
   group.assign({}, now);
   JoinRequest again = first;
   again.fresh_id = "a2";
-  again.protocols = {{"range", "something else"}};
+  again.wants_others = true;
   EXPECT_TRUE(join(again).is_waiting);
+}
+
+// What clients say of themselves names the partitions that they have: none, in a new process.
+TEST_F(GroupTest, AStaticMembersNewProcessNeedNotSayWhatTheOldOneHad) {
+  JoinRequest first = request("", "a1");
+  first.instance = "one";
+  (void)join(first);
+  group.tick(now);
+  group.assign({{"a1", "part"}}, now);
+  JoinRequest again = first;
+  again.fresh_id = "a2";
+  again.protocols = {{"range", "it had nothing"}};
+  EXPECT_TRUE(join(again).is_replaced);
+  again.fresh_id = "a3";
+  again.protocols = {{"sticky", ""}, {"range", ""}};
+  EXPECT_TRUE(join(again).is_waiting) << "the group would choose another protocol";
 }
 
 TEST_F(GroupTest, OffsetsAreCommittedByTheGenerationThatIsOrByWhoIsAlone) {

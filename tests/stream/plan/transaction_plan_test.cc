@@ -24,6 +24,10 @@ class TransactionPlanTest : public ApplyTest {
                                    .commits = commits})
                     .holds());
   }
+  std::vector<EndTransaction> late_at(TransactionClock& clock, core::Time now) {
+    std::uint64_t from = kFirstProducer;
+    return clock.look(state, kLife, now, from, 100);
+  }
   std::string batch(std::int16_t epoch, std::int16_t attributes = kTransactionalBit) {
     // A marker's header says all that is looked at.
     std::string bytes = frame_marker({static_cast<std::int64_t>(producer), epoch, true}, 0).bytes;
@@ -72,25 +76,47 @@ TEST_F(TransactionPlanTest, EachOwnerWritesTheMarkersOfItsOwnStreams) {
 TEST_F(TransactionPlanTest, ATransactionEndsAfterItsTimeByTheClockOfWhoCounts) {
   using std::chrono::seconds;
   TransactionClock clock;
-  EXPECT_TRUE(clock.look(state, kLife, seconds(100)).empty());
+  EXPECT_TRUE(late_at(clock, seconds(100)).empty());
   join({t0});
-  EXPECT_TRUE(clock.look(state, kLife, seconds(101)).empty());
-  EXPECT_TRUE(clock.look(state, kLife, seconds(110)).empty());
-  const auto late = clock.look(state, kLife, seconds(111));
+  EXPECT_TRUE(late_at(clock, seconds(101)).empty());
+  EXPECT_TRUE(late_at(clock, seconds(110)).empty());
+  const auto late = late_at(clock, seconds(111));
   ASSERT_EQ(late.size(), 1u);
   EXPECT_EQ(late.front(),
             (EndTransaction{.life = kLife, .producer = producer, .number = 1, .fences = true}));
   end(true);
   EXPECT_TRUE(run(MarkStreams{.life = kLife, .marked = {{producer, 1, t0}}}).holds());
   join({t0});
-  EXPECT_TRUE(clock.look(state, kLife, seconds(112)).empty()) << "it is another one";
+  EXPECT_TRUE(late_at(clock, seconds(112)).empty()) << "it is another one";
+}
+
+TEST_F(TransactionPlanTest, ProducersAreLookedAtAFewAtATime) {
+  using std::chrono::seconds;
+  join({t0});
+  const std::uint64_t second =
+      run(BeginProducer{.life = kLife, .name = "q", .timeout_ms = 10'000}).value;
+  EXPECT_TRUE(run(JoinTransaction{.life = kLife, .producer = second, .streams = {t1}}).holds());
+  run(BeginProducer{.life = kLife, .name = "r", .timeout_ms = 10'000});
+  TransactionClock clock;
+  std::uint64_t from = kFirstProducer;
+  EXPECT_TRUE(clock.look(state, kLife, seconds(100), from, 1).empty());
+  EXPECT_EQ(from, second);
+  EXPECT_TRUE(clock.look(state, kLife, seconds(105), from, 2).empty());
+  EXPECT_EQ(from, kNoMoreProducers);
+  from = kFirstProducer;
+  EXPECT_EQ(clock.look(state, kLife, seconds(110), from, 1).size(), 1u);
+  EXPECT_TRUE(clock.look(state, kLife, seconds(110), from, 1).empty()) << "it was seen later";
+  from = second;
+  EXPECT_EQ(clock.look(state, kLife, seconds(115), from, 1).size(), 1u);
+  EXPECT_TRUE(idle_producers(state, 0, kFirstProducer, 2).empty());
+  EXPECT_EQ(idle_producers(state, 0, second, 2).size(), 1u);
 }
 
 TEST_F(TransactionPlanTest, IdleProducersAreThoseWithoutATransaction) {
-  EXPECT_EQ(idle_producers(state, 0, 9), std::vector<std::uint64_t>{producer});
-  EXPECT_TRUE(idle_producers(state, -1, 9).empty());
+  EXPECT_EQ(idle_producers(state, 0, kFirstProducer, 9), std::vector<std::uint64_t>{producer});
+  EXPECT_TRUE(idle_producers(state, -1, kFirstProducer, 9).empty());
   join({t0});
-  EXPECT_TRUE(idle_producers(state, 0, 9).empty());
+  EXPECT_TRUE(idle_producers(state, 0, kFirstProducer, 9).empty());
 }
 
 }  // namespace

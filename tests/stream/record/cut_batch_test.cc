@@ -4,6 +4,7 @@
 
 #include "stream/record/record_batch.h"
 #include "stream/record/record_reader.h"
+#include "tests/stream/record/packed_batch.h"
 
 namespace stream {
 namespace {
@@ -30,11 +31,20 @@ TEST(CutBatchTest, WhatIsLeftIsAWholeBatchOfTheFirstRecords) {
   EXPECT_EQ(cut_batch(batch.bytes, 13)->size(), batch.bytes.size());
 }
 
-TEST(CutBatchTest, CompressedRecordsCannotBeCut) {
-  const std::vector<std::string_view> values{"a", "b"};
-  FramedBatch batch = frame_batch(values, 0);
-  batch.bytes[22] = 1;  // gzip, whatever the bytes are.
-  EXPECT_EQ(cut_batch(batch.bytes, 1).error().code, core::Errc::invalid);
+TEST(CutBatchTest, OfACompressedBatchTheFirstRecordsComeUnpacked) {
+  const std::vector<std::string_view> values{"a", "bb", "ccc"};
+  const FramedBatch batch = frame_batch(values, 77);
+  const auto cut = cut_batch(gzipped(batch.bytes), 2);
+  ASSERT_TRUE(cut) << cut.error().context;
+  EXPECT_EQ(*cut, *cut_batch(batch.bytes, 2));
+  EXPECT_TRUE(inspect_batch(*cut));
+}
+
+TEST(CutBatchTest, ARecordThatMakesNoSenseIsNotLeftOutInSilence) {
+  const std::vector<std::string_view> values{"a", "b", "c"};
+  std::string batch = frame_batch(values, 77).bytes;
+  batch[kBatchHeaderSize + 8] = 100;  // The length of the second record.
+  EXPECT_EQ(cut_batch(batch, 3).error().code, core::Errc::corrupt);
 }
 
 }  // namespace

@@ -3,30 +3,13 @@
 #include <gtest/gtest.h>
 #include <lz4frame.h>
 #include <snappy.h>
-#include <zlib.h>
 #include <zstd.h>
 
-#include "core/crc32c.h"
-#include "core/fixed.h"
 #include "stream/record/gather.h"
-#include "stream/record/record_batch.h"
+#include "tests/stream/record/packed_batch.h"
 
 namespace stream {
 namespace {
-
-std::string gzip(const std::string& text) {
-  z_stream stream{};
-  EXPECT_EQ(deflateInit2(&stream, 6, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY), Z_OK);
-  std::string out(text.size() + 1000, '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
-  stream.avail_in = static_cast<uInt>(text.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  EXPECT_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
-  out.resize(out.size() - stream.avail_out);
-  deflateEnd(&stream);
-  return out;
-}
 
 std::string raw_snappy(const std::string& text) {
   std::string out;
@@ -68,11 +51,7 @@ struct Codec {
 
 /// The batch as a producer with that codec would have sent it.
 std::string packed(const std::string& batch, const Codec& codec) {
-  std::string out = batch.substr(0, kBatchHeaderSize) + codec.pack(batch.substr(kBatchHeaderSize));
-  core::store_be(out.data() + 8, static_cast<std::int32_t>(out.size() - 12));
-  core::store_be(out.data() + 21, static_cast<std::int16_t>(codec.number));
-  core::store_be(out.data() + 17, core::crc32c(std::string_view(out).substr(21)));
-  return out;
+  return with_records(batch, codec.number, codec.pack(batch.substr(kBatchHeaderSize)));
 }
 
 class UnpackBatchTest : public testing::TestWithParam<Codec> {
@@ -107,6 +86,18 @@ TEST_P(UnpackBatchTest, ReadersGetTheValues) {
   std::string gathered;
   for (const core::Bytes& part : gather.finish()) gathered += part.view();
   EXPECT_EQ(gathered, text);
+}
+
+TEST(PackedInPiecesTest, WhatAClientWroteInSeveralGoesIsOneBatch) {
+  const std::vector<std::string_view> values{"a", "b", "c"};
+  const std::string plain = frame_batch(values, 77).bytes;
+  const std::string records = plain.substr(kBatchHeaderSize);
+  for (const Codec& codec : {Codec{"gzip", 1, gzip}, Codec{"zstd", 4, zstd}}) {
+    const std::string pieces = codec.pack(records.substr(0, 5)) + codec.pack(records.substr(5));
+    const auto back = unpack_batch(with_records(plain, codec.number, pieces));
+    ASSERT_TRUE(back) << codec.name << ": " << back.error().context;
+    EXPECT_EQ(*back, plain);
+  }
 }
 
 TEST_P(UnpackBatchTest, DamageIsAnError) {

@@ -42,7 +42,10 @@ export async function fetchFrom(path: string, question: Question = {}): Promise<
       signal: question.signal ? AbortSignal.any([patience, question.signal]) : patience,
     })
     if (answer.status === 401) noteTokenWanted()
-    return answer
+    // To its end: what broke off after this would be nobody's to catch, and who asks again and again would stop.
+    const body = await answer.arrayBuffer()
+    const { status, statusText, headers: said } = answer
+    return new Response(body.byteLength > 0 ? body : null, { status, statusText, headers: said })
   } catch (error) {
     if (question.signal?.aborted) throw error
     throw new AskError(0, isRead ? "the node does not answer" :

@@ -58,7 +58,7 @@ export interface Group {
   name: string
   state: string
   members: number
-  positions: { topic: string, partition: number, committed: number, end: number | null, lag: number | null }[]
+  positions: { topic: string, partition: number, committed: number, end: number, lag: number }[]
 }
 
 export interface StreamItem {

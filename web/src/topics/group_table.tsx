@@ -19,7 +19,7 @@ export function GroupTable({ node, search }: { node: number, search: string }) {
         { title: "state", show: row => <Badge tone={row.members > 0 ? "good" : "plain"}>{row.state}</Badge> },
         { title: "members", kind: "number", show: row => row.members },
         { title: "topic", show: row => row.topic ?? "none" },
-        { title: "lag", kind: "number", show: row => row.lag?.toLocaleString("en") ?? "the topic is gone" },
+        { title: "lag", kind: "number", show: row => row.lag?.toLocaleString("en") },
         { title: "most behind", kind: "number", show: ({ worst }) => worst && `${worst.lag.toLocaleString("en")} in partition ${worst.partition}` },
       ]} />
     {!data.is_all && <p class="more">There are more positions than are shown here: <code>clouduler group describe</code> has those of any group.</p>}

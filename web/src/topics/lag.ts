@@ -5,8 +5,8 @@ export interface TopicLag {
   group: string
   state: string
   members: number
-  topic: string | null // None: it has no position anywhere.
-  lag: number | null // None: the topic is gone.
+  topic: string | null // None: it has no position anywhere...
+  lag: number | undefined // ...and then no lag.
   /** The partition that is furthest behind, if it is not the only one that is. */
   worst: { partition: number, lag: number } | undefined
 }
@@ -14,11 +14,10 @@ export interface TopicLag {
 /** A row for each topic that a group reads. */
 export function lagsOf({ name, state, members, positions }: Group): TopicLag[] {
   const group = { group: name, state, members }
-  if (positions.length === 0) return [{ ...group, topic: null, lag: null, worst: undefined }]
+  if (positions.length === 0) return [{ ...group, topic: null, lag: undefined, worst: undefined }]
   return [...new Set(positions.map(one => one.topic))].map(topic => {
-    const known = positions.filter(one => one.topic === topic).flatMap(({ partition, lag }) => lag === null ? [] : [{ partition, lag }])
+    const known = positions.filter(one => one.topic === topic)
     const behind = known.filter(one => one.lag > 0).sort((a, b) => b.lag - a.lag)
-    return { ...group, topic, lag: known.length === 0 ? null : known.reduce((sum, one) => sum + one.lag, 0),
-      worst: behind.length > 1 ? behind[0] : undefined }
+    return { ...group, topic, lag: known.reduce((sum, one) => sum + one.lag, 0), worst: behind.length > 1 ? behind[0] : undefined }
   })
 }

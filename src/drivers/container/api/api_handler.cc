@@ -96,7 +96,7 @@ ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
       logic_(std::move(logic)),
       options_(std::move(options)),
       secrets_(options_.sealing_key),
-      changes_(service, timers, options_.new_token),
+      changes_(service, timers, secrets_, options_.new_token),
       backup_(service, timers, secrets_, options_.seal_keys) {}
 
 ports::Task<void> ContainerApi::handle(ports::HttpExchange& exchange) {

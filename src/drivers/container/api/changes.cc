@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "container/secret/environment.h"
 #include "container/state/check_stack.h"
 #include "container/state/files.h"
 #include "container/state/format.h"
@@ -88,10 +89,18 @@ core::Result<core::NodeId> ContainerChanges::node_called(const std::string& name
   return *id;
 }
 
+void ContainerChanges::seal(container::DeployStack& command) const {
+  const container::StatePtr view = service_.view();
+  if (view->cluster.format_level < container::kFormatOfSealedEnvironments) return;
+  const auto before = view->stacks.find(command.name);
+  seal_environments(secrets_, before == view->stacks.end() ? nullptr : &before->second, command);
+}
+
 ContainerChanges::Answer ContainerChanges::deploy(container::DeployStack command,
                                                   std::vector<std::string> warnings) {
   command.at_ms = timers_.wall_now();
   const std::string name = command.name;
+  seal(command);
   if (const container::StatePtr view = service_.view(); view->cluster.format_level >= kPinsFormat) {
     const auto before = view->stacks.find(name);
     container::StackSpec had;
@@ -287,7 +296,8 @@ ContainerChanges::Answer ContainerChanges::remove_file(container::FileKey file) 
 ContainerChanges::Answer ContainerChanges::compare(container::Command command,
                                                    std::vector<std::string> warnings) {
   const container::StatePtr view = service_.view();
-  const auto* const stack = std::get_if<container::DeployStack>(&command);
+  auto* const stack = std::get_if<container::DeployStack>(&command);
+  if (stack != nullptr) seal(*stack);
   co_return ApiJson{
       {"name", stack != nullptr ? stack->name : std::get<container::PutFile>(command).file.name},
       {"change", stack != nullptr ? change_of(*view, *stack)

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "container/secret/secret_box.h"
 #include "container/state/command.h"
 #include "drivers/container/api/view_json.h"
 #include "drivers/container/service.h"
@@ -27,8 +28,9 @@ class ContainerChanges {
 
   /// `new_token` draws a secret of which nobody else knows anything.
   ContainerChanges(ContainerService& service, const ports::Timers& timers,
+                   const container::SecretBox& secrets,
                    std::function<core::Result<NewToken>()> new_token)
-      : service_(service), timers_(timers), new_token_(std::move(new_token)) {}
+      : service_(service), timers_(timers), secrets_(secrets), new_token_(std::move(new_token)) {}
 
   Answer deploy(container::DeployStack command, std::vector<std::string> warnings);
   Answer remove_stack(std::string name);
@@ -52,10 +54,12 @@ class ContainerChanges {
  private:
   /// The number that the log handed out. `what` begins the error if it refuses.
   ports::Task<core::Result<std::uint64_t>> propose(container::Command command, std::string what);
+  void seal(container::DeployStack& command) const;
   core::Result<core::NodeId> node_called(const std::string& name) const;
 
   ContainerService& service_;
   const ports::Timers& timers_;
+  const container::SecretBox& secrets_;
   std::function<core::Result<NewToken>()> new_token_;
 };
 

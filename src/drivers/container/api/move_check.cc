@@ -48,7 +48,8 @@ core::Result<void> check_move(const container::State& state, const container::In
                               *drive, node.name));
     }
     const auto home = state.homes.find(key);
-    if (home == state.homes.end() || home->second == to || leaves_volumes) continue;
+    const bool has_data = home != state.homes.end() && container::is_tied(service);
+    if (!has_data || home->second == to || leaves_volumes) continue;
     return fail(
         Errc::conflict,
         fmt::format("the data of {} is in volumes of node {}, which do not move with it; to "

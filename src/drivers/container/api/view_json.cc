@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "container/state/drives.h"
 #include "container/state/format.h"
 #include "container/state/generation.h"
 #include "container/state/timing_warnings.h"
@@ -68,6 +69,13 @@ std::string problem_of(const ApiMoment& moment, core::NodeId id, const NodeRow& 
   if (row.epoch == core::Epoch{}) return "its daemon has never started";
   if (!row.facts.has_engine) return "its Docker does not answer";
   if (row.facts.has_stuck_run) return "a container there did not stop when it was killed";
+  const std::string* const drive = find_missing_fence(*moment.view, id);
+  if (row.role == container::NodeRole::voter && drive != nullptr) {
+    return fmt::format(
+        "it has no fence_command for the drive {}, as others have: while it leads, what "
+        "writes there does not go from a silent node to another one",
+        *drive);
+  }
   return "";
 }
 

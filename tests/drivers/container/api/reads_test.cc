@@ -49,6 +49,17 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
   EXPECT_EQ(refusal(HttpMethod::get, "/v1/nodes/x"), "404 there is no node 'x'");
 }
 
+TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30
+  upgrade();
+  EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr);
+  container::NodeFacts facts = service.view()->nodes.at(core::NodeId{2}).facts;
+  facts.fences = {"shared"};
+  service.world.apply(container::DescribeNode{.life = service.world.life(2), .facts = facts});
+  EXPECT_THAT(get("/v1/nodes/a")["problem"].get<std::string>(),
+              HasSubstr("no fence_command for the drive shared"));
+  EXPECT_EQ(get("/v1/nodes/b")["problem"], nullptr);
+}
+
 TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
   service.world.deploy("shop", tests::stack({tests::service("db"), tests::service("web")}));
   run("shop.web.1", 2);

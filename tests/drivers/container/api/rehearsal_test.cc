@@ -14,7 +14,7 @@ TEST_F(ContainerApiTest, TheDeathOfANodeIsRehearsedAndChangesNothing) {
             R"({"node":"b","quorum":true,"noticed_in":"30s","instances":[)"
             R"({"id":"shop.tied.1","to":null,"in":null,)"
             R"("why":"no node fits: 2 to which its data does not belong, 1 unreachable"},)"
-            R"({"id":"shop.web.1","to":"a","in":"30s","why":null}]})");
+            R"({"id":"shop.web.1","to":"c","in":"30s","why":null}]})");
   EXPECT_EQ(service.view()->applied, before);
   EXPECT_EQ(get("/v1/nodes/c/rehearsal")["instances"].size(), 0u);
   EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"), "404 there is no node 'x'");

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "container/secret/environment.h"
 #include "container/secret/secret_box.h"
 #include "core/codec.h"
 #include "tests/drivers/container/api/api_fixture.h"
@@ -54,6 +55,38 @@ TEST_F(ContainerApiTest, OnlyASecretThatChangedMakesANewVersion) {
   const std::uint64_t first = version("correct horse");
   EXPECT_EQ(version("correct horse"), first);
   EXPECT_GT(version("battery staple"), first);
+}
+
+std::string with_password(const std::string& image) {
+  return ApiJson{{"compose", "services: {db: {image: " + image + ", env_file: a.env}}"},
+                 {"files", {{"a.env", {{"base64", "UEFTU1dPUkQ9aHVudGVyMg=="}}}}}}
+      .dump();
+}
+
+TEST_F(ContainerApiTest, TheLogHasAnEnvironmentOnlySealed) {
+  upgrade();
+  ASSERT_EQ(call(HttpMethod::put, "/v1/stacks/shop", with_password("busybox")).status, 200u);
+  const container::StackRow row = service.view()->stacks.at("shop");
+  EXPECT_THAT(core::encoded(row), Not(HasSubstr("hunter2")));
+  const auto environment =
+      environment_of(container::SecretBox(kSealingKey), "shop", row.spec.services.at("db"));
+  ASSERT_TRUE(environment) << environment.error().context;
+  EXPECT_EQ(environment->at("PASSWORD"), "hunter2");
+  const auto again = json_of(call(HttpMethod::put, "/v1/stacks/shop", with_password("busybox")));
+  EXPECT_EQ(again["version"], core::raw(row.version)) << "nothing has changed";
+}
+
+TEST_F(ContainerApiTest, SealingAnEnvironmentIsNoReasonForNewContainers) {
+  ASSERT_EQ(call(HttpMethod::put, "/v1/stacks/shop", with_password("busybox")).status, 200u);
+  run("shop.db.1", 1);
+  const container::Run before = service.world.run_of("shop.db.1");
+  upgrade();
+  ASSERT_EQ(call(HttpMethod::put, "/v1/stacks/shop", with_password("busybox")).status, 200u);
+  EXPECT_THAT(core::encoded(service.view()->stacks.at("shop")), Not(HasSubstr("hunter2")));
+  EXPECT_EQ(service.world.run_of("shop.db.1"), before);
+  EXPECT_TRUE(service.view()->leaving.empty());
+  ASSERT_EQ(call(HttpMethod::put, "/v1/stacks/shop", with_password("alpine")).status, 200u);
+  EXPECT_FALSE(service.view()->leaving.empty());
 }
 
 }  // namespace

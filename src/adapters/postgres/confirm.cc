@@ -1,0 +1,29 @@
+#include "adapters/postgres/confirm.h"
+
+#include <fmt/format.h>
+
+#include "adapters/postgres/blockers.h"
+
+namespace adapters {
+
+/// A commit of its own, which is waited for: it covers all that was committed before, so also what
+/// is visible to it.
+SqlResult<bool> confirm(SqlSession& session, LogEnd end) {
+  const std::string log = session.place().table("log");
+  const std::string mark = fmt::format("/* clouduler confirms {} */", log);
+  // One that waits for a standby does so for ever, also when nobody waits for it any more.
+  const auto ended = session.run(
+      "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep' "
+      "AND starts_with(query, $1) AND state_change < clock_timestamp() - interval '3 seconds'",
+      {sql_text(mark)});
+  if (!ended) return tl::unexpected(ended.error());
+  const auto rows = session.run(
+      fmt::format("{} SELECT pg_logical_emit_message(true, 'clouduler', '')::text FROM {} "
+                  "WHERE idx = $1 AND checksum = $2 AND {}",
+                  mark, log, safely_written()),
+      {sql_number(core::raw(end.last)), sql_number(end.checksum)});
+  if (!rows) return tl::unexpected(rows.error());
+  return rows->size() == 1 && !session.was_warned();
+}
+
+}  // namespace adapters

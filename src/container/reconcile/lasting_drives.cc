@@ -1,0 +1,17 @@
+#include "container/reconcile/lasting_drives.h"
+
+namespace container {
+
+void LastingDrives::look(const std::map<std::string, Drive>& usable, core::Time now) {
+  for (const auto& [name, drive] : usable) rows_[name] = {.drive = drive, .seen = now};
+}
+
+std::map<std::string, Drive> LastingDrives::within(core::Time patience, core::Time now) const {
+  std::map<std::string, Drive> drives;
+  for (const auto& [name, row] : rows_) {
+    if (now - row.seen <= patience) drives.emplace(name, row.drive);
+  }
+  return drives;
+}
+
+}  // namespace container

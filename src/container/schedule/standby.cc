@@ -1,0 +1,34 @@
+#include "container/schedule/standby.h"
+
+#include "container/spec/parts.h"
+#include "container/state/constraints.h"
+#include "core/crc32c.h"
+#include "core/random.h"
+
+namespace container {
+
+std::optional<core::NodeId> standby_of(const State& state, const InstanceKey& instance,
+                                       core::NodeId home) {
+  const ServiceSpec* spec = find_spec(state, instance);
+  if (spec == nullptr || spec->is_global || instance.slot != 1 || is_tied(*spec)) {
+    return std::nullopt;
+  }
+  // Those that run beside it have the same one.
+  const std::string first =
+      group_of(state.stacks.at(instance.stack).spec, instance.service).front();
+  const std::uint64_t service = core::crc32c(instance.stack + "." + first);
+  std::optional<core::NodeId> best;
+  std::uint64_t most = 0;
+  for (const auto& [id, node] : state.nodes) {
+    const std::uint64_t rank = core::Random((service << 32) + core::raw(id)).next();
+    if (id == home || (best && rank <= most)) continue;
+    const bool fits = takes_work(node) && satisfies(id, node, spec->constraints) &&
+                      find_missing_drive(node, *spec) == nullptr;
+    if (!fits) continue;
+    best = id;
+    most = rank;
+  }
+  return best;
+}
+
+}  // namespace container

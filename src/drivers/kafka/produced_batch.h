@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "kafka/errors.h"
+#include "stream/record/record_batch.h"
+
+namespace drivers {
+
+/// A batch that a producer sent, judged on the connection's thread.
+struct ProducedBatch {
+  std::string topic;
+  std::int32_t partition = 0;
+  kafka::ErrorCode error = kafka::ErrorCode::none;  // It is no good...
+  std::string message;                              // ...because.
+  std::string bytes;                                // As sent, but for its place.
+  stream::BatchHeader header{};
+};
+
+/// What a producer sent for one partition, looked at: one whole batch of records, as the protocol
+/// wants it of a client. Nothing is taken that a reader could not read.
+ProducedBatch check_produced(std::string topic, std::int32_t partition, std::string_view records,
+                             std::int16_t version, std::size_t max_batch);
+
+}  // namespace drivers
