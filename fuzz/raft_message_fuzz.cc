@@ -1,5 +1,5 @@
-// What other members send. The input is taken as each kind of message: what is read is what would be
-// written, and what the library is given keeps the rules that it relies on.
+// What other members send. The input is taken as each kind of message: what is read is what would
+// be written, and what the library is given keeps the rules that it relies on.
 
 #include <cstdint>
 #include <string_view>

@@ -9,9 +9,9 @@
 namespace sim {
 
 using core::Errc;
+using core::fail;
 using core::NodeId;
 using core::Result;
-using core::fail;
 using ports::Task;
 using std::chrono::milliseconds;
 
@@ -183,8 +183,8 @@ void SimGroup::commit(NodeId self, Seat& seat) {
   }
   for (const auto& [node, member] : members_) {
     Seat& other = seats_[node];
-    const bool has_it = member.is_voter && is_awake(other) && hear_each_other(self, node) &&
-                        takes(other);
+    const bool has_it =
+        member.is_voter && is_awake(other) && hear_each_other(self, node) && takes(other);
     if (has_it) other.stored = log_.last();
   }
   seat.stored = seat.committed = log_.last();

@@ -29,8 +29,8 @@ struct ConsensusFaults {
 
 /// A group that keeps one command log by majority, as its members see it: terms, elections over the
 /// same links as sim::Peers, leaders that do not know yet that they were replaced, members that lag
-/// behind. How a real one agrees is raft's affair; here an entry is in the log if, at that moment, a
-/// majority of voters hears the leader, is heard by it, and knows of no later term.
+/// behind. How a real one agrees is raft's affair; here an entry is in the log if, at that moment,
+/// a majority of voters hears the leader, is heard by it, and knows of no later term.
 ///
 /// Kept by the world: it outlives the processes.
 class SimGroup {
@@ -74,14 +74,14 @@ class SimGroup {
     std::optional<core::NodeId> leader;
     bool is_leader = false;
     bool is_settled = false;
-    core::Time led{0};          // When it last heard from a leader.
-    core::Time heard{0};        // The same, or when it last asked for votes.
-    core::Time fed_from{0};     // Gets no entries before.
-    core::Time sure{0};         // A leader, of its majority.
-    core::Time patience{0};     // Without a leader, before it asks for votes.
+    core::Time led{0};       // When it last heard from a leader.
+    core::Time heard{0};     // The same, or when it last asked for votes.
+    core::Time fed_from{0};  // Gets no entries before.
+    core::Time sure{0};      // A leader, of its majority.
+    core::Time patience{0};  // Without a leader, before it asks for votes.
     core::Time alive{0};
     core::Index stored{};
-    core::Index committed{};    // That it knows of.
+    core::Index committed{};  // That it knows of.
     std::vector<ports::Member> members;
     std::deque<Pending> pending;  // A leader's.
     std::optional<ports::LogSnapshot> snapshot;

@@ -69,10 +69,9 @@ void ContainerRun::take_over(ContainerHost& host) {
   }
   if (!check_emergency(*view, host.id(), witnesses)) return;
   host.kill_daemon();
-  container::State state =
-      begin_generation(*view, {.survivor = host.id(),
-                               .learners_follow = chance_.chance(70),
-                               .at_ms = timers_.wall_now()});
+  container::State state = begin_generation(
+      *view,
+      {.survivor = host.id(), .learners_follow = chance_.chance(70), .at_ms = timers_.wall_now()});
   const std::uint64_t number = state.cluster.generation;
   note(fmt::format("{}: an operator has it take the cluster over, into generation {}",
                    name_of(host), number));
@@ -110,16 +109,15 @@ void ContainerRun::meet(ContainerHost& host, ContainerHost& later) {
   }
   const std::string token = fmt::format("again {}", world_.now().count());
   const core::WallMs at_ms = timers_.wall_now();
-  world_.spawn(later.id(),
-               let_in(*later.daemon(),
-                      container::AddNode{.token_hash = token,
-                                         .name = row->second.name,
-                                         .address = row->second.facts.address,
-                                         .key = row->second.key,
-                                         .at_ms = at_ms},
-                      container::IssueToken{.hash = token,
-                                            .role = container::NodeRole::voter,
-                                            .expires_ms = at_ms + 60'000}));
+  world_.spawn(later.id(), let_in(*later.daemon(),
+                                  container::AddNode{.token_hash = token,
+                                                     .name = row->second.name,
+                                                     .address = row->second.facts.address,
+                                                     .key = row->second.key,
+                                                     .at_ms = at_ms},
+                                  container::IssueToken{.hash = token,
+                                                        .role = container::NodeRole::voter,
+                                                        .expires_ms = at_ms + 60'000}));
   world_.at(soon, [this, id = host.id()] { on_their_way_.erase(id); });
 }
 

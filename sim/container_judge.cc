@@ -55,8 +55,8 @@ std::string find_two_writers(const ContainerHosts& hosts, core::Time now) {
             [](const Writing& a, const Writing& b) { return a.began < b.began; });
   for (std::size_t i = 0; i < all.size(); ++i) {
     for (std::size_t j = i + 1; j < all.size() && all[j].began < all[i].ended; ++j) {
-      const bool overlap = all[i].path.starts_with(all[j].path) ||
-                           all[j].path.starts_with(all[i].path);
+      const bool overlap =
+          all[i].path.starts_with(all[j].path) || all[j].path.starts_with(all[i].path);
       if (!overlap) continue;
       return fmt::format("{} writes from {} to {} us, and {} from {} us on", all[i].who,
                          all[i].began.count(), all[i].ended.count(), all[j].who,

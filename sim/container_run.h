@@ -22,23 +22,23 @@ struct ContainerRunOptions {
   std::size_t voters = 3;
   std::size_t without_guard = 0;  // So many of the nodes have none.
   core::Time length = std::chrono::seconds(60);
-  core::Time most_calm = std::chrono::seconds(4);        // Between two mishaps.
+  core::Time most_calm = std::chrono::seconds(4);            // Between two mishaps.
   core::Time most_between_wishes = std::chrono::seconds(8);  // Of operators.
   container::FailoverSettings settings;
   ConsensusFaults log;
   bool leaders_give_up = true;
-  core::Time most_catch_up{0};  // Of a member that was away.
+  core::Time most_catch_up{0};      // Of a member that was away.
   std::uint64_t lost_messages = 0;  // Percent, on all links.
   std::uint64_t lost_engine_answers = 0;
   bool has_emergencies = false;  // Operators who have a node that is cut off take the cluster over.
-  bool prints = false;  // Every line, to stderr.
+  bool prints = false;           // Every line, to stderr.
 
   static ContainerRunOptions draw(std::uint64_t seed);
 };
 
-/// A cluster of container nodes and everything that can go wrong with one machine or with all. First
-/// things break, while operators deploy, move and drain; then all is healed, and everything that can
-/// run has to. What machines ran is judged from outside (container_judge.h).
+/// A cluster of container nodes and everything that can go wrong with one machine or with all.
+/// First things break, while operators deploy, move and drain; then all is healed, and everything
+/// that can run has to. What machines ran is judged from outside (container_judge.h).
 class ContainerRun {
  public:
   ContainerRun(std::uint64_t seed, const ContainerRunOptions& options);

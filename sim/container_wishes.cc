@@ -100,11 +100,8 @@ void ContainerRun::wish() {
     note("an operator deploys");
     count("deploy");
     const std::string name = fmt::format("stack{}", chance_.below(2));
-    propose(container::DeployStack{.name = name,
-                                   .spec = draw_stack(name),
-                                   .source = {},
-                                   .variables = {},
-                                   .at_ms = at_ms});
+    propose(container::DeployStack{
+        .name = name, .spec = draw_stack(name), .source = {}, .variables = {}, .at_ms = at_ms});
   } else if (kind < 36) {
     note("an operator removes a stack");
     propose(container::RemoveStack{.name = "stack1", .at_ms = at_ms});

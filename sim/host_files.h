@@ -59,7 +59,8 @@ class SimHostFiles final : public ports::HostFiles {
     co_return found->second.path + "/" + path;
   }
 
-  ports::Task<core::Result<std::string>> keep(std::string content, bool /*is_executable*/) override {
+  ports::Task<core::Result<std::string>> keep(std::string content,
+                                              bool /*is_executable*/) override {
     co_await world_.pass(std::chrono::milliseconds(1));
     co_return "/files/" + std::to_string(std::hash<std::string>()(content));
   }

@@ -11,9 +11,9 @@ namespace sim {
 
 /// What goes wrong between one node and a store.
 struct LinkFaults {
-  bool is_cut = false;   // Requests are refused; answers that were on their way are lost.
-  bool is_hung = false;  // Requests wait until it is not.
-  core::Time delay{0};   // Each way.
+  bool is_cut = false;         // Requests are refused; answers that were on their way are lost.
+  bool is_hung = false;        // Requests wait until it is not.
+  core::Time delay{0};         // Each way.
   std::string out_of_reach{};  // Names with this in them are refused; empty: none.
 };
 

@@ -146,8 +146,8 @@ void StreamRun::mishap() {
   }
 }
 
-/// Somebody sets the node's clock, by more than a clock may differ to be believed, and sets it right
-/// again.
+/// Somebody sets the node's clock, by more than a clock may differ to be believed, and sets it
+/// right again.
 void StreamRun::step_clock(core::Time end) {
   const core::WallMs step = kLeastStep + static_cast<core::WallMs>(chance_.below(kMostStep));
   history_.note(fmt::format("the node's clock steps by {} ms", step));

@@ -85,7 +85,8 @@ core::Result<std::uint64_t> parse_bytes(std::string_view text) {
   const auto unit_at =
       std::find_if(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c) == 0; }) -
       text.begin();
-  const auto value = core::parse_number<std::uint64_t>(text.substr(0, static_cast<std::size_t>(unit_at)));
+  const auto value =
+      core::parse_number<std::uint64_t>(text.substr(0, static_cast<std::size_t>(unit_at)));
   const std::string unit = lower(text.substr(static_cast<std::size_t>(unit_at)));
   if (!value) return fail(Errc::invalid, rule);
   if (unit.empty() || unit == "b") return *value;

@@ -28,7 +28,7 @@ struct NodeRow {
   core::WallMs told_ms = 0;    // What time it was when the node, in whatever life, said so last.
   core::Index used{};          // As its last heartbeat said...
   std::uint64_t stuck_ms = 0;  // ...both.
-  bool left = false;  // It fenced itself and left nothing behind that the log does not know.
+  bool left = false;    // It fenced itself and left nothing behind that the log does not know.
   std::string kafka{};  // As RegisterNode says.
   bool operator==(const NodeRow&) const = default;
 };

@@ -14,7 +14,6 @@ enum class Base64 : std::uint8_t { standard, url };
 void append_base64(std::string_view bytes, std::string& out, Base64 alphabet = Base64::standard);
 
 /// Of padded text. None: it is not that.
-std::optional<std::string> decode_base64(std::string_view text,
-                                         Base64 alphabet = Base64::standard);
+std::optional<std::string> decode_base64(std::string_view text, Base64 alphabet = Base64::standard);
 
 }  // namespace core

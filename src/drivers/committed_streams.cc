@@ -98,10 +98,9 @@ ports::Task<core::Result<stream::StreamFacts>> CommittedStreams::facts(std::stri
 ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::ReadRequest request) {
   auto reply = co_await engine_.read(request);
   const stream::ViewPtr view = engine_.context().view();
-  const bool is_plain = !reply || reply->status != stream::ReadStatus::ok ||
-                        view->next_producer == 1 ||
-                        (!stream::is_in_transaction(*view, reply->facts.id) &&
-                         !has_transactional(reply->slices));
+  const bool is_plain =
+      !reply || reply->status != stream::ReadStatus::ok || view->next_producer == 1 ||
+      (!stream::is_in_transaction(*view, reply->facts.id) && !has_transactional(reply->slices));
   if (is_plain) co_return reply;
   // In this order: whatever is decided has its markers in what is read then.
   CO_TRY(const core::Offset decided, co_await engine_.decided_end(request.name));

@@ -10,8 +10,8 @@
 namespace drivers {
 
 /// Has the streams of this node say how Kafka's transactions ended, and tells the command log that
-/// they do. Looks at the view and does what is missing (rule P24), so it does not matter who decided
-/// a transaction, nor where a stream was then.
+/// they do. Looks at the view and does what is missing (rule P24), so it does not matter who
+/// decided a transaction, nor where a stream was then.
 class MarkerKeeper {
  public:
   /// Returns once what it says is durable. It may be called again for what it did before.

@@ -23,7 +23,7 @@ class OutcomeReader {
     std::string name;
     std::vector<core::Bytes> records;  // Whole batches.
     core::Offset next = 0;             // Behind them.
-    core::Offset tail = 0;  // Before it is the marker of every transaction that has one.
+    core::Offset tail = 0;             // Before it is the marker of every transaction that has one.
   };
   ports::Task<core::Result<std::vector<stream::AbortedRecords>>> aborted_in(Run run);
 

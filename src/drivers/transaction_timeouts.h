@@ -8,8 +8,8 @@
 
 namespace drivers {
 
-/// Ends transactions of Kafka's producers that take longer than they may, and forgets producers that
-/// are not heard of any more. One node does it for all: two would say the same.
+/// Ends transactions of Kafka's producers that take longer than they may, and forgets producers
+/// that are not heard of any more. One node does it for all: two would say the same.
 class TransactionTimeouts {
  public:
   explicit TransactionTimeouts(EngineContext& context) : context_(context) {}

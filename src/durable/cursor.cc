@@ -1,6 +1,5 @@
 #include "durable/cursor.h"
 
-
 #include "core/number.h"
 
 namespace durable {

@@ -12,7 +12,7 @@ namespace kafka {
 struct ProducerIdRequest {
   std::optional<std::string> transactional_id;
   std::int32_t timeout_ms = 0;  // Of its transactions.
-  std::int64_t id = -1;  // From version 3 on: what the producer had.
+  std::int64_t id = -1;         // From version 3 on: what the producer had.
   std::int16_t epoch = -1;
 };
 core::Result<ProducerIdRequest> read_producer_id(std::string_view body,

@@ -80,7 +80,8 @@ core::Result<ListTransactionsRequest> read_list_transactions(std::string_view bo
   Reader in(body, header.flexible);
   ListTransactionsRequest request;
   const std::size_t states = in.array("states");
-  for (std::size_t i = 0; i < states && in.ok(); ++i) request.states.emplace_back(in.string("state"));
+  for (std::size_t i = 0; i < states && in.ok(); ++i)
+    request.states.emplace_back(in.string("state"));
   const std::size_t producers = in.array("producer ids");
   for (std::size_t i = 0; i < producers && in.ok(); ++i) {
     request.producers.push_back(in.i64("producer id"));

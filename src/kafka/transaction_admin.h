@@ -54,9 +54,9 @@ struct DescribedTransaction {
 void write_describe_transactions(Writer& out, const std::vector<DescribedTransaction>& all);
 
 struct ListTransactionsRequest {
-  std::vector<std::string> states;  // None: all.
+  std::vector<std::string> states;      // None: all.
   std::vector<std::int64_t> producers;  // Likewise.
-  std::int64_t longer_than_ms = -1;  // Negative: however long.
+  std::int64_t longer_than_ms = -1;     // Negative: however long.
 };
 core::Result<ListTransactionsRequest> read_list_transactions(std::string_view body,
                                                              const RequestHeader& header);

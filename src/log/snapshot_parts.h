@@ -21,7 +21,8 @@ inline constexpr std::size_t kSnapshotPartBytes = 4u << 20;
 
 class SnapshotParts {
  public:
-  SnapshotParts(std::uint8_t version, std::size_t part_bytes) : version_(version), most_(part_bytes) {}
+  SnapshotParts(std::uint8_t version, std::size_t part_bytes)
+      : version_(version), most_(part_bytes) {}
 
   template <class Head>
   void put_head(const Head& head) {
@@ -59,7 +60,8 @@ core::Result<std::string_view> head_in(std::uint8_t version, const std::vector<s
 
 /// Reads all parts but the head. `read` takes the rows of one, all of them, or fails `in`.
 /// corrupt: the line says which part, and why.
-core::Result<void> read_rows(std::uint8_t version, const std::vector<std::string>& parts,
-                             const std::function<bool(core::CborReader& in, std::uint8_t kind)>& read);
+core::Result<void> read_rows(
+    std::uint8_t version, const std::vector<std::string>& parts,
+    const std::function<bool(core::CborReader& in, std::uint8_t kind)>& read);
 
 }  // namespace cmdlog

@@ -33,8 +33,9 @@ class FrameHandler {
   /// without its port; it lives until this is answered.
   virtual Task<FrameReply> handle(core::Bytes frame, const std::string& from) = 0;
 
-  /// Whether the request may be under way together with others of its kind that came right before it
-  /// on the same connection; they are begun in order. All others have the connection to themselves.
+  /// Whether the request may be under way together with others of its kind that came right before
+  /// it on the same connection; they are begun in order. All others have the connection to
+  /// themselves.
   virtual bool may_overlap(const core::Bytes& frame) const = 0;
 };
 

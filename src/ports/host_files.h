@@ -34,8 +34,8 @@ class HostFiles {
   /// mounted is not among them.
   virtual std::map<std::string, HostDrive> drives() const = 0;
 
-  /// Makes sure that there is a folder (or a file) at `path` on the drive; returns its absolute path.
-  /// unavailable: the drive cannot be used now. unknown: it hangs.
+  /// Makes sure that there is a folder (or a file) at `path` on the drive; returns its absolute
+  /// path. unavailable: the drive cannot be used now. unknown: it hangs.
   virtual Task<core::Result<std::string>> prepare(std::string drive, std::string path) = 0;
 
   /// Keeps a file of that content, which containers only read; returns its absolute path.

@@ -14,24 +14,24 @@ namespace ports {
 
 /// What a message is about, and who hears it. Sent as it is: numbers stay.
 enum class PeerTopic : std::uint8_t {
-  raft = 1,       // Of the library that keeps the log.
-  proposal = 2,   // Entries for the leader to append.
-  beat = 3,       // Between the leader and each node: evidence of a quorum.
-  probe = 4,      // Whether a node's loops work, and what it runs.
-  snapshot = 5,   // Long raft messages, which must not hold up the others.
-  node = 6,       // What only that node can tell: an instance's logs.
+  raft = 1,      // Of the library that keeps the log.
+  proposal = 2,  // Entries for the leader to append.
+  beat = 3,      // Between the leader and each node: evidence of a quorum.
+  probe = 4,     // Whether a node's loops work, and what it runs.
+  snapshot = 5,  // Long raft messages, which must not hold up the others.
+  node = 6,      // What only that node can tell: an instance's logs.
 };
 
-/// The other nodes of a container cluster: messages of bounded size over connections that both sides
-/// have proved their identity on. Nothing is stored, and whatever waits for a connection for long is
-/// dropped: it is old by then (rule Q41).
+/// The other nodes of a container cluster: messages of bounded size over connections that both
+/// sides have proved their identity on. Nothing is stored, and whatever waits for a connection for
+/// long is dropped: it is old by then (rule Q41).
 ///
 /// Called from one thread. adapters/peers (mutual TLS) and sim/peers.h implement it.
 class Peers {
  public:
   using Reader = std::function<void(core::NodeId from, std::string message)>;
-  using Answerer = std::function<Task<core::Result<std::string>>(core::NodeId from,
-                                                                 std::string question)>;
+  using Answerer =
+      std::function<Task<core::Result<std::string>>(core::NodeId from, std::string question)>;
 
   Peers() = default;
   Peers(const Peers&) = delete;
@@ -42,12 +42,13 @@ class Peers {
   /// out is cut off at once. Replaces what was known.
   virtual void set_members(std::map<core::NodeId, std::string> addresses) = 0;
 
-  /// The highest number that was ever given to a node, as far as this one knows; at first it lets in
-  /// no strangers. Whoever has a higher one joined while this node was away, and is heard and
+  /// The highest number that was ever given to a node, as far as this one knows; at first it lets
+  /// in no strangers. Whoever has a higher one joined while this node was away, and is heard and
   /// answered: it may be the leader, and the only one who can tell.
   virtual void set_newest(core::NodeId newest) = 0;
 
-  /// Sends and forgets. May be lost or doubled; of one topic and one pair of nodes, never reordered.
+  /// Sends and forgets. May be lost or doubled; of one topic and one pair of nodes, never
+  /// reordered.
   virtual void post(core::NodeId to, PeerTopic topic, std::string message) = 0;
 
   /// Asks and waits for the answer, at most for `timeout`.

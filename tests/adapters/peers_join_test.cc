@@ -310,7 +310,8 @@ TEST_F(PeersAfterEmergencyTest, ALearnerGetsAPlaceInTheNextGeneration) {
 TEST_F(PeersAfterEmergencyTest, WhoWasLeftBehindIsRefusedUntilItJoinsAgain) {
   begin_second();
   ASSERT_TRUE(place.run_until([&] { return left_behind.second == kNext; }));
-  const auto refused = place.run(second->ask(third->identity().node, ports::PeerTopic::probe, "", 5s));
+  const auto refused =
+      place.run(second->ask(third->identity().node, ports::PeerTopic::probe, "", 5s));
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().context.find("has to join again"), std::string::npos)
       << refused.error().context;

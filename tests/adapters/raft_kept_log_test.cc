@@ -1,11 +1,10 @@
-#include "adapters/raft/kept_log.h"
-
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <string>
 #include <vector>
 
+#include "adapters/raft/kept_log.h"
 #include "tests/support/raft_group.h"
 
 namespace adapters {

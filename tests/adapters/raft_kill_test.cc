@@ -26,9 +26,9 @@ void small_and_quick(RaftOptions& options) {
   options.segment_bytes = std::size_t{64} << 10;
 }
 
-/// All members in one process that does not end by itself: they append, and again and again a leader
-/// is cut off with entries that the others do not have, so that these are truncated later. Writes the
-/// number of each entry that was acknowledged.
+/// All members in one process that does not end by itself: they append, and again and again a
+/// leader is cut off with entries that the others do not have, so that these are truncated later.
+/// Writes the number of each entry that was acknowledged.
 [[noreturn]] void run_members(const std::string& root, int first, int acknowledged_to) {
   RaftGroup group(small_and_quick, root);
   if (std::filesystem::exists(root + "/3")) {

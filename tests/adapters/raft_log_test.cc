@@ -88,9 +88,8 @@ TEST(RaftLogTest, ACutLeaderAcknowledgesNothing) {
   const int next = group.leader(old);
   ASSERT_TRUE(group.append_at(next, "b"));
   group.net().set_isolated(NodeId{static_cast<std::uint32_t>(old)}, false);
-  ASSERT_TRUE(group.wait_for([&] {
-    return group.at(old).standing().committed == group.at(next).standing().committed;
-  }));
+  ASSERT_TRUE(group.wait_for(
+      [&] { return group.at(old).standing().committed == group.at(next).standing().committed; }));
   for (int member = 1; member <= 3; ++member) EXPECT_EQ(group.log_of(member), (Payloads{"a", "b"}));
 }
 

@@ -12,8 +12,7 @@ std::string encoded(std::string_view bytes, Base64 alphabet = Base64::standard) 
 }
 
 TEST(Base64Test, AgreesWithThePublishedVectors) {  // RFC 4648, section 10.
-  const std::string_view texts[] = {"",         "Zg==",     "Zm8=",        "Zm9v",
-                                    "Zm9vYg==", "Zm9vYmE=", "Zm9vYmFy"};
+  const std::string_view texts[] = {"", "Zg==", "Zm8=", "Zm9v", "Zm9vYg==", "Zm9vYmE=", "Zm9vYmFy"};
   for (std::size_t length = 0; length < std::size(texts); ++length) {
     const std::string_view bytes = std::string_view("foobar").substr(0, length);
     EXPECT_EQ(encoded(bytes), texts[length]);

@@ -95,12 +95,12 @@ stream::AppendReply reply(stream::AppendStatus status) {
 TEST(AppendTest, EachOutcomeHasItsStatus) {
   using stream::AppendStatus;
   const std::pair<AppendStatus, unsigned> all[] = {
-      {AppendStatus::appended, 204},    {AppendStatus::duplicate, 204},
-      {AppendStatus::closed, 204},      {AppendStatus::not_found, 404},
-      {AppendStatus::deleted, 410},     {AppendStatus::already_closed, 409},
-      {AppendStatus::wrong_type, 409},  {AppendStatus::stale_epoch, 403},
-      {AppendStatus::gap, 409},         {AppendStatus::bad_epoch_start, 400},
-      {AppendStatus::stale_seq, 409},   {AppendStatus::wrong_offset, 409},
+      {AppendStatus::appended, 204},     {AppendStatus::duplicate, 204},
+      {AppendStatus::closed, 204},       {AppendStatus::not_found, 404},
+      {AppendStatus::deleted, 410},      {AppendStatus::already_closed, 409},
+      {AppendStatus::wrong_type, 409},   {AppendStatus::stale_epoch, 403},
+      {AppendStatus::gap, 409},          {AppendStatus::bad_epoch_start, 400},
+      {AppendStatus::stale_seq, 409},    {AppendStatus::wrong_offset, 409},
       {AppendStatus::invalid_body, 400}, {AppendStatus::producer_lost, 428}};
   for (const auto& [status, code] : all) {
     EXPECT_EQ(answer_append({}, reply(status)).status, code);

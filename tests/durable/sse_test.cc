@@ -66,7 +66,8 @@ TEST(SseTest, RecordsWithoutAValueLeaveNoCommaInJson) {
   EXPECT_NE(data_event("application/json", slices)->find("data:[1]\n"), std::string::npos);
   BodyPieces pieces("application/json");
   std::string body;
-  for (const auto& some : {slices, std::vector{without_values(2)}, slices_of("application/json", "[2]")}) {
+  for (const auto& some :
+       {slices, std::vector{without_values(2)}, slices_of("application/json", "[2]")}) {
     const std::vector<core::Bytes> parts = pieces.next(some, false).value();
     for (const core::Bytes& part : parts) body += part.view();
   }

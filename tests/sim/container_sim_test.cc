@@ -54,10 +54,12 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
   }
   if (count < kEnoughToReachAll) return;
   for (const char* what :
-       {"daemon killed", "daemon paused", "engine hangs", "engine gone", "guard killed",
-        "power cut", "suspend", "clock step", "drive gone", "cut off", "one way cut", "link cut",
-        "slow link", "election", "deploy", "move", "drain", "settings", "node-unreachable",
-        "node-reachable", "run-given-up", "instance-placed", "emergency", "followed",
+       {"daemon killed",  "daemon paused",   "engine hangs",     "engine gone",
+        "guard killed",   "power cut",       "suspend",          "clock step",
+        "drive gone",     "cut off",         "one way cut",      "link cut",
+        "slow link",      "election",        "deploy",           "move",
+        "drain",          "settings",        "node-unreachable", "node-reachable",
+        "run-given-up",   "instance-placed", "emergency",        "followed",
         "drive-reclaimed"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }

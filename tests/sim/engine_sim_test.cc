@@ -30,8 +30,9 @@ std::uint64_t setting(const char* name, std::uint64_t otherwise) {
 using Reached = std::map<std::string, std::uint64_t>;
 
 /// What a hundred runs must have come by.
-const std::vector<std::string> kAll{"clock step",     "bit rot in an object", "bit rot in a log",
-                                    "told of damage", "producers lost",       "a lost producer went on"};
+const std::vector<std::string> kAll{"clock step",       "bit rot in an object",
+                                    "bit rot in a log", "told of damage",
+                                    "producers lost",   "a lost producer went on"};
 
 void run_seed(std::uint64_t seed, Reached& reached) {
   RunOptions options = RunOptions::draw(seed);

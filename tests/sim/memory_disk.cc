@@ -64,8 +64,8 @@ void MemoryDisk::connect() {
                   raft_io_append_cb done) {
     std::vector<RaftEntry> taken;
     for (unsigned i = 0; i < count; ++i) {
-      taken.push_back({entries[i].term, static_cast<std::uint8_t>(entries[i].type),
-                       bytes_of(entries[i].buf)});
+      taken.push_back(
+          {entries[i].term, static_cast<std::uint8_t>(entries[i].type), bytes_of(entries[i].buf)});
     }
     MemoryDisk& self = of(io);
     const std::uint64_t first = std::exchange(self.next_, self.next_ + count);

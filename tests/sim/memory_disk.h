@@ -12,8 +12,8 @@
 
 namespace tests {
 
-/// The disk of a simulated raft member. What it was told to write is durable, and said to be so, only
-/// when `finish_one` is called; what a crash finds unwritten may be there or not.
+/// The disk of a simulated raft member. What it was told to write is durable, and said to be so,
+/// only when `finish_one` is called; what a crash finds unwritten may be there or not.
 class MemoryDisk {
  public:
   /// `now_ms` is the simulation's clock; `busy` is called when there is something to finish.

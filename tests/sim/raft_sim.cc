@@ -260,9 +260,9 @@ void RaftSim::check(int member) {
     const std::size_t at_index = core::raw(entry.index) - 1;
     if (at_index == agreed_.size()) agreed_.push_back(entry.payload);
     if (agreed_.at(at_index) != entry.payload && breach_.empty()) {
-      breach_ = fmt::format("entry {} is \"{}\" for member {}, and was \"{}\" for another",
-                            at_index + 1, entry.payload.substr(0, 20), member,
-                            agreed_[at_index].substr(0, 20));
+      breach_ =
+          fmt::format("entry {} is \"{}\" for member {}, and was \"{}\" for another", at_index + 1,
+                      entry.payload.substr(0, 20), member, agreed_[at_index].substr(0, 20));
     }
   }
   checked.checked = core::raw(checked.log->last());

@@ -16,8 +16,8 @@
 
 namespace tests {
 
-/// A raft group in virtual time, with the library that ships: members that crash, disks that are slow
-/// or fail, messages that are late, lost or doubled. The same seed gives the same run.
+/// A raft group in virtual time, with the library that ships: members that crash, disks that are
+/// slow or fail, messages that are late, lost or doubled. The same seed gives the same run.
 ///
 /// Watches all the while that members agree on every entry, and that what was acknowledged stays.
 class RaftSim {

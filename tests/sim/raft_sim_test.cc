@@ -120,7 +120,8 @@ TEST(RaftSimTest, NothingAcknowledgedIsLostWhateverFails) {
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) check_seed(seed);
 }
 
-// Rule Q46, figure 8 of the Raft paper: an entry of an older term may be on most disks and still go.
+// Rule Q46, figure 8 of the Raft paper: an entry of an older term may be on most disks and still
+// go.
 TEST(RaftSimTest, AnEntryOfAnOlderTermIsNotCountedByItself) {
   RaftSim sim(1, 3, 3);
   ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.committed(1) == 0; }));
@@ -179,7 +180,8 @@ TEST(RaftSimTest, AVoterThatIsAloneNeverLeadsTwiceInOneTerm) {
 // when the new one has as many.
 TEST(RaftSimTest, WhatAnOldLeaderLeftIsNotCountedForTheNewOne) {
   RaftSim sim(1, 3, 3);
-  ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.standing(sim.leader()).is_settled; }));
+  ASSERT_TRUE(
+      sim.run_until([&] { return sim.leader() != 0 && sim.standing(sim.leader()).is_settled; }));
   sim.run_for(200);
   const int old = sim.leader();
   const int others[] = {old % 3 + 1, (old + 1) % 3 + 1};
@@ -201,7 +203,8 @@ TEST(RaftSimTest, WhatAnOldLeaderLeftIsNotCountedForTheNewOne) {
 // Rule Q47: the process ends once the change is off its disk, and the next start knows the members.
 TEST(RaftSimTest, AChangeOfMembersThatWasNeverAgreedOnIsTakenBack) {
   RaftSim sim(1, 3, 4);
-  ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.standing(sim.leader()).is_settled; }));
+  ASSERT_TRUE(
+      sim.run_until([&] { return sim.leader() != 0 && sim.standing(sim.leader()).is_settled; }));
   sim.run_for(200);
   const int old = sim.leader();
   sim.isolate(old, true);

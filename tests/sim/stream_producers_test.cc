@@ -55,9 +55,8 @@ TEST_F(StreamProducersTest, ProducersThatWereLostAreKnownAgainOnceTheirObjectIsB
   ASSERT_TRUE(append(first));
   ASSERT_TRUE(wait_until_stored());
   const std::vector<std::string> names = store.names();
-  const std::string& object = *std::find_if(names.begin(), names.end(), [](const auto& name) {
-    return name.starts_with("data/");
-  });
+  const std::string& object = *std::find_if(
+      names.begin(), names.end(), [](const auto& name) { return name.starts_with("data/"); });
   const std::size_t in_index = store.find(object)->size() - stream::kObjectFooterSize - 1;
   store.flip(object, in_index);
   for (int i = 0; i < 2; ++i) {  // What is stored meanwhile lacks them.

@@ -142,8 +142,7 @@ class TransactionRun : public StreamNodeWorld {
 
   ports::Task<void> consume(std::string topic) {
     for (;;) {
-      const auto answer =
-          co_await front_->service.fetch(fetch_of(topic, positions_[topic], true));
+      const auto answer = co_await front_->service.fetch(fetch_of(topic, positions_[topic], true));
       const auto& partition = answer.topics.at(0).partitions.at(0);
       if (partition.error == ErrorCode::none) {
         for (const std::string& value : committed_in(partition, positions_[topic])) {

@@ -66,8 +66,8 @@ bool copy(const std::string& from, const std::string& to) {
   return wait_for(spawn_as_it_is({"cp", "-a", from, to}, "/dev/null")) == 0;
 }
 
-/// What initdb makes. That takes a second, and each test is a process of its own: the first one leaves
-/// a copy beside its program.
+/// What initdb makes. That takes a second, and each test is a process of its own: the first one
+/// leaves a copy beside its program.
 void make_data(const std::string& data) {
   namespace fs = std::filesystem;
   const std::string kept = fs::read_symlink("/proc/self/exe").parent_path() / "postgres-data";

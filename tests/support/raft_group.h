@@ -23,7 +23,8 @@ class RaftGroup {
 
   /// `change` may set what it likes in each member's options. With a `root` it goes on with what an
   /// earlier group left there, if any.
-  explicit RaftGroup(Change change = [](adapters::RaftOptions&) {}, std::string root = "");
+  explicit RaftGroup(
+      Change change = [](adapters::RaftOptions&) {}, std::string root = "");
 
   RealPlace& place() { return place_; }
   sim::PeerNet& net() { return net_; }

@@ -1,5 +1,4 @@
 #include "tests/support/s3_server.h"
-#include "tests/support/source_dir.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -17,13 +16,14 @@
 #include <filesystem>
 #include <stdexcept>
 
+#include "tests/support/source_dir.h"
+
 namespace tests {
 namespace {
 
 std::string program() {
   const char* given = std::getenv("CLOUDULER_VERSITYGW");
-  const std::string path =
-      given != nullptr ? given : source_dir() + "/build/tools/versitygw-1.8.0";
+  const std::string path = given != nullptr ? given : source_dir() + "/build/tools/versitygw-1.8.0";
   if (::access(path.c_str(), X_OK) == 0) return path;
   throw std::runtime_error("there is no S3 server " + path +
                            " to test with: run `./dev tools`, or name one in CLOUDULER_VERSITYGW");

@@ -30,7 +30,7 @@ using core::Errc;
 using core::fail;
 
 constexpr std::size_t kThreads = 2;  // Replay of one log beside reads of another.
-constexpr int kMostLooks = 5;  // At a log whose owner removes what it needs no more.
+constexpr int kMostLooks = 5;        // At a log whose owner removes what it needs no more.
 constexpr const char* kSealed = "/sealed";
 constexpr const char* kRemoving = ".removing";  // Behind the name of a directory.
 

@@ -15,8 +15,9 @@ namespace {
 
 namespace asio = ports::asio;
 
-// A stream that moves is looked for so long, with a pause before each hop but the first that doubles.
-// Who kept the request for longer, as an owner does a long poll, was found: the search begins anew.
+// A stream that moves is looked for so long, with a pause before each hop but the first that
+// doubles. Who kept the request for longer, as an owner does a long poll, was found: the search
+// begins anew.
 constexpr std::chrono::seconds kPatience(5);
 constexpr std::chrono::milliseconds kFirstPause(8);
 constexpr std::chrono::milliseconds kLongestPause(64);

@@ -43,8 +43,8 @@ core::Result<NodeIdentity> found_identity(const std::string& data_dir,
 /// invalid: with the file and the rule that it breaks.
 core::Result<NodeIdentity> load_identity(const std::string& data_dir);
 
-/// For the same node, generation and authority as before, or for none. Durable on return; a crash in
-/// between leaves the old one or the new one.
+/// For the same node, generation and authority as before, or for none. Durable on return; a crash
+/// in between leaves the old one or the new one.
 core::Result<void> store_identity(const std::string& data_dir, const NodeIdentity& identity);
 
 /// The same for one that differs in more than its certificate: of another generation, or of another

@@ -13,8 +13,8 @@
 
 namespace adapters {
 
-// What the peer port asks of the daemon, which knows the cluster's state, and tells it. All are called
-// on the logic thread.
+// What the peer port asks of the daemon, which knows the cluster's state, and tells it. All are
+// called on the logic thread.
 
 /// Somebody with a token wants to be a node. The fields are those of container::AddNode.
 struct Applicant {

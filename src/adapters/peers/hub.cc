@@ -121,8 +121,8 @@ core::Result<void> PeerHub::check(const PeerHello& hello,
     return core::fail(Errc::invalid,
                       fmt::format("{} shows the certificate of {}", name, name_of(subject.node)));
   }
-  const bool is_of_this = hello.generation == identity.generation &&
-                          subject.generation == identity.generation;
+  const bool is_of_this =
+      hello.generation == identity.generation && subject.generation == identity.generation;
   if (!is_of_this && !may_follow(hello, subject)) {
     return core::fail(
         Errc::fenced,

@@ -37,7 +37,7 @@ struct PeerHub {
   /// Where members say that they are by now, which the state may not know yet: who cannot be
   /// reached cannot follow it, and so not tell it either.
   std::map<core::NodeId, std::string> moved;
-  core::NodeId newest = ports::kNewestNode;     // As Peers::set_newest says.
+  core::NodeId newest = ports::kNewestNode;  // As Peers::set_newest says.
   std::map<ports::PeerTopic, ports::Peers::Reader> readers;
   std::map<ports::PeerTopic, ports::Peers::Answerer> answerers;
   bool is_stopped = false;

@@ -22,8 +22,8 @@ ports::Task<core::Result<NodeIdentity>> join_cluster(ports::Timers& timers, std:
                                                      std::string address);
 
 /// The same for a node that an emergency left behind: it keeps its key, and gets its number back if
-/// the cluster still knows it. Writes nothing. conflict: the cluster has it for a member as it is, or
-/// is another one.
+/// the cluster still knows it. Writes nothing. conflict: the cluster has it for a member as it is,
+/// or is another one.
 ports::Task<core::Result<NodeIdentity>> rejoin_cluster(ports::Timers& timers, NodeIdentity present,
                                                        JoinToken token, std::string name,
                                                        std::string address);

@@ -171,13 +171,12 @@ ports::Task<void> TlsPeers::Node::accept_all() {
   }
 }
 
-/// One line a second at most, and the same one only once in ten minutes: who knocks may do so often,
-/// and for days.
+/// One line a second at most, and the same one only once in ten minutes: who knocks may do so
+/// often, and for days.
 void TlsPeers::Node::refuse(const std::string& address, const core::Error& error) {
   const core::Time now = hub->timers.now();
-  std::erase_if(refusals_, [now](const auto& told) {
-    return now >= told.second + std::chrono::minutes(10);
-  });
+  std::erase_if(refusals_,
+                [now](const auto& told) { return now >= told.second + std::chrono::minutes(10); });
   const auto is_recent = [now](const auto& told) {
     return now < told.second + std::chrono::seconds(1);
   };

@@ -14,8 +14,8 @@ namespace adapters {
 /// Asks another node a question for a process that is not this node's daemon, which must not run
 /// meanwhile. Empty if the node is there and has no answer.
 ///
-/// unavailable, unknown: nobody is there. All else is a node that will not talk to this one; fenced:
-/// it is of a later generation of the cluster.
+/// unavailable, unknown: nobody is there. All else is a node that will not talk to this one;
+/// fenced: it is of a later generation of the cluster.
 ports::Task<core::Result<std::string>> visit(ports::Timers& timers, NodeIdentity self,
                                              std::string address, ports::PeerTopic topic);
 

@@ -38,7 +38,8 @@ core::Index AppliedLog::apply(std::vector<std::string> batch) {
   for (std::string& payload : batch) {
     const std::uint64_t before = entries_.empty() ? base_checksum_ : entries_.back().checksum;
     const std::uint64_t checksum = core::extend_crc64(before, payload);
-    entries_.push_back({core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
+    entries_.push_back(
+        {core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
   }
   drop_truncated();
   return first;
@@ -56,8 +57,8 @@ core::Result<std::vector<ports::LogEntry>> AppliedLog::read(core::Index after,
     return core::fail(Errc::not_found, fmt::format("entry {} was truncated; the first is {}",
                                                    core::raw(after) + 1, truncated_ + 1));
   }
-  const std::uint64_t skipped = std::min<std::uint64_t>(core::raw(after) - truncated_,
-                                                        entries_.size());
+  const std::uint64_t skipped =
+      std::min<std::uint64_t>(core::raw(after) - truncated_, entries_.size());
   const auto begin = entries_.begin() + static_cast<std::ptrdiff_t>(skipped);
   const std::size_t count = std::min<std::size_t>(limit, entries_.size() - skipped);
   return std::vector<ports::LogEntry>(begin, begin + static_cast<std::ptrdiff_t>(count));
@@ -123,7 +124,8 @@ core::Result<void> AppliedLog::restore(std::string_view bytes) {
   std::uint64_t checksum = base_checksum_;
   for (std::string& payload : stored.payloads) {
     checksum = core::extend_crc64(checksum, payload);
-    entries_.push_back({core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
+    entries_.push_back(
+        {core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
   }
   const bool is_newer =
       stored.snapshot && (!snapshot_ || snapshot_->index < stored.snapshot->index);

@@ -44,7 +44,7 @@ class AppliedLog {
   void drop_truncated();
 
   mutable std::mutex mutex_;
-  std::uint64_t truncated_ = 0;  // How many entries were dropped from the front.
+  std::uint64_t truncated_ = 0;      // How many entries were dropped from the front.
   std::uint64_t base_checksum_ = 0;  // The running one at the last of those.
   std::deque<ports::LogEntry> entries_;
   std::optional<ports::LogSnapshot> snapshot_;

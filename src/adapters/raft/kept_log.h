@@ -11,8 +11,8 @@
 
 namespace adapters {
 
-// For a cluster that lost the majority of its voters (rule Q48): what one member has, and a new group
-// that goes on from there. Of directories that no process uses; both block.
+// For a cluster that lost the majority of its voters (rule Q48): what one member has, and a new
+// group that goes on from there. Of directories that no process uses; both block.
 
 /// All that a member has of the command log.
 struct KeptLog {

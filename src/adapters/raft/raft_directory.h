@@ -10,15 +10,16 @@
 
 namespace adapters {
 
-// A member's directory, docs/raft.md: the library's files, and beside them ours: `member` says whose
-// it is, `state` is the command log's newest snapshot, `change` what a crash may leave half done,
-// `reserve` space to start with, `lock` who uses it.
+// A member's directory, docs/raft.md: the library's files, and beside them ours: `member` says
+// whose it is, `state` is the command log's newest snapshot, `change` what a crash may leave half
+// done, `reserve` space to start with, `lock` who uses it.
 
 /// Makes it, whole or not at all; `fill` puts in what is there from the start. conflict: it exists.
 core::Result<void> make_raft_directory(
     const RaftOptions& options, const std::function<core::Result<void>(const std::string&)>& fill);
 
-/// not_found: there is none. conflict: it belongs to somebody else. corrupt: its `member` is damaged.
+/// not_found: there is none. conflict: it belongs to somebody else. corrupt: its `member` is
+/// damaged.
 core::Result<void> check_raft_directory(const RaftOptions& options);
 
 /// What it promised is forgotten (rule Q31): `check_not_retired` refuses it from now on and says

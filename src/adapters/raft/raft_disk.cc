@@ -98,7 +98,9 @@ RaftDisk::RaftDisk(uv_loop_t& loop, const std::string& directory, std::size_t se
   no_transport_.listen = [](raft_uv_transport*, raft_uv_accept_cb) { return 0; };
   no_transport_.connect = [](raft_uv_transport*, raft_uv_connect*, raft_id, const char*,
                              raft_uv_connect_cb) { return RAFT_NOCONNECTION; };
-  no_transport_.close = [](raft_uv_transport* self, raft_uv_transport_close_cb done) { done(self); };
+  no_transport_.close = [](raft_uv_transport* self, raft_uv_transport_close_cb done) {
+    done(self);
+  };
   const int status = raft_uv_init(&io_, &loop, directory.c_str(), &no_transport_);
   CHECK(status == 0);  // Only for a path that is too long, which `open` refuses.
   raft_uv_set_segment_size(&io_, segment_bytes);
@@ -140,7 +142,8 @@ core::Result<void> RaftDisk::bootstrap_from(const std::string& directory, core::
       *static_cast<std::optional<int>*>(ended->data) = status;
     };
     constexpr unsigned kKeepsLog = 1;  // 0 would replace it.
-    if (const int status = io.snapshot_put(&io, kKeepsLog, &request, &snapshot, done); status != 0) {
+    if (const int status = io.snapshot_put(&io, kKeepsLog, &request, &snapshot, done);
+        status != 0) {
       return status;
     }
     while (!stored) uv_run(&loop, UV_RUN_ONCE);

@@ -32,9 +32,9 @@ class RaftDisk {
   static core::Result<void> bootstrap_from(const std::string& directory, core::NodeId node,
                                            const std::string& address, std::string content);
 
-  /// Hands out what is stored: the snapshot's content, if there is one, then all commands behind it,
-  /// also those of which only the others knew whether they are committed. Returns the newest entry's
-  /// term. An error of either ends it.
+  /// Hands out what is stored: the snapshot's content, if there is one, then all commands behind
+  /// it, also those of which only the others knew whether they are committed. Returns the newest
+  /// entry's term. An error of either ends it.
   using Take = std::function<core::Result<void>(std::string_view)>;
   static core::Result<std::uint64_t> read(const std::string& directory, core::NodeId node,
                                           const Take& snapshot, const Take& command);

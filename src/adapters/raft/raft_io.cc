@@ -173,8 +173,8 @@ void RaftIo::greet() {
   }
 }
 
-/// The library lets a voter that is alone lead without a new term. What it had sent to others before
-/// a crash, and not yet written, would then share index and term with something else.
+/// The library lets a voter that is alone lead without a new term. What it had sent to others
+/// before a crash, and not yet written, would then share index and term with something else.
 void RaftIo::take_own_term() {
   raft& r = member();
   const raft_term term = r.current_term + 1;

@@ -24,8 +24,8 @@ struct RaftWorld {
   std::function<void(core::NodeId to, SnapshotHead head, std::string bytes,
                      std::function<void(bool)> done)>
       send_snapshot;
-  /// Around what a crash must not leave half done: all entries from `index` on go, or all that there
-  /// are make way for the snapshot as of it.
+  /// Around what a crash must not leave half done: all entries from `index` on go, or all that
+  /// there are make way for the snapshot as of it.
   std::function<core::Result<void>(std::uint64_t index)> begin_truncation;
   std::function<core::Result<void>(std::uint64_t index)> begin_installation;
   std::function<core::Result<void>()> end_change;
@@ -35,9 +35,10 @@ struct RaftWorld {
   std::function<void(const std::string& why)> on_fatal;
 };
 
-/// The library's `raft_io`: storage is handed on to `disk`, messages are ours. It stands between the
-/// library and the world, and closes what release 0.15 gets wrong (rules Q46 and Q47); docs/raft.md
-/// lists each fault with its history. The library's own state is public, and read here.
+/// The library's `raft_io`: storage is handed on to `disk`, messages are ours. It stands between
+/// the library and the world, and closes what release 0.15 gets wrong (rules Q46 and Q47);
+/// docs/raft.md lists each fault with its history. The library's own state is public, and read
+/// here.
 class RaftIo {
  public:
   /// `after` is called after everything that may have changed the library's state, and may call it.

@@ -50,8 +50,8 @@ void RaftIo::send(raft_io_send* request, const raft_message& message) {
 }
 
 AppendEntries RaftIo::entries_of(NodeId to, const raft_append_entries& append) {
-  AppendEntries made{append.term, append.prev_log_index, append.prev_log_term, append.leader_commit,
-                     {}};
+  AppendEntries made{
+      append.term, append.prev_log_index, append.prev_log_term, append.leader_commit, {}};
   std::size_t bytes = 0;
   const bool votes = has_vote(core::raw(to));
   for (unsigned i = 0; i < append.n_entries && bytes < kEntryBytes; ++i) {
@@ -72,8 +72,8 @@ AppendEntries RaftIo::entries_of(NodeId to, const raft_append_entries& append) {
   return made;
 }
 
-/// The library says how long its log is. What lies in it beyond what the leader spoke of may be left
-/// from another leader, and would be counted as this one's.
+/// The library says how long its log is. What lies in it beyond what the leader spoke of may be
+/// left from another leader, and would be counted as this one's.
 AppendResult RaftIo::result_of(const raft_append_entries_result& result) {
   AppendResult made{result.term, result.rejected, result.last_log_index};
   if (made.rejected != 0) return made;
@@ -115,8 +115,8 @@ void RaftIo::send_snapshot(raft_io_send* request, NodeId to, const raft_install_
                        });
 }
 
-/// The library tells with the next heartbeat, and whoever waits for an entry at another member would
-/// wait that long.
+/// The library tells with the next heartbeat, and whoever waits for an entry at another member
+/// would wait that long.
 void RaftIo::tell_committed() {
   if (!leads()) return told_.clear();
   const raft& r = member();

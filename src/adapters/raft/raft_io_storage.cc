@@ -47,8 +47,8 @@ void RaftIo::connect_storage() {
   };
 }
 
-/// After an error of the disk it is not known what is on it, and the library would go on. A full disk
-/// is such an error, too.
+/// After an error of the disk it is not known what is on it, and the library would go on. A full
+/// disk is such an error, too.
 int RaftIo::checked(int status, const char* what) {
   if (status != 0) {
     die(fmt::format("cannot {}: {} ({})", what, disk_.errmsg, raft_strerror(status)));
@@ -62,11 +62,11 @@ int RaftIo::append(raft_io_append* request, const raft_entry* entries, unsigned 
   append.theirs = request;
   append.io = this;
   append.request.data = &append;
-  const int status = disk_.append(&disk_, &append.request, entries, count,
-                                  [](raft_io_append* ended, int result) {
-                                    auto& own = *static_cast<Append*>(ended->data);
-                                    own.io->appended(own, result);
-                                  });
+  const int status =
+      disk_.append(&disk_, &append.request, entries, count, [](raft_io_append* ended, int result) {
+        auto& own = *static_cast<Append*>(ended->data);
+        own.io->appended(own, result);
+      });
   checked(status, "write to the log");
   return 0;
 }

@@ -25,7 +25,8 @@ constexpr std::size_t kLongestBatch = std::size_t{32} << 20;
 constexpr std::size_t kLongestPath = 800;
 
 void end_process(const std::string& why) {
-  std::fprintf(stderr, "fatal: the cluster's log: %s. This process stops; start it again\n", why.c_str());
+  std::fprintf(stderr, "fatal: the cluster's log: %s. This process stops; start it again\n",
+               why.c_str());
   std::fflush(stderr);
   std::abort();
 }
@@ -90,9 +91,10 @@ Task<core::Result<Index>> RaftLog::append(std::vector<std::string> batch, ports:
   if (!first) co_return first;
   const Index last{core::raw(*first) + count - 1};
   if (co_await parts_->reach(last)) co_return first;
-  co_return core::fail(Errc::unknown, fmt::format("appended as entry {}, which has not reached this "
-                                                  "node yet",
-                                                  core::raw(*first)));
+  co_return core::fail(Errc::unknown,
+                       fmt::format("appended as entry {}, which has not reached this "
+                                   "node yet",
+                                   core::raw(*first)));
 }
 
 Task<core::Result<std::vector<ports::LogEntry>>> RaftLog::read(Index after, std::size_t limit) {

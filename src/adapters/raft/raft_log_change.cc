@@ -83,9 +83,10 @@ core::Result<void> LogChange::end() {
     TRY(const std::vector<Segment> segments, closed_segments(directory_));
     for (const Segment& segment : segments) {
       if (segment.last < index) continue;
-      return core::fail(Errc::corrupt, fmt::format("{}/{} is still there, though all entries from {} "
-                                                   "on had to go",
-                                                   directory_, segment.name, index));
+      return core::fail(Errc::corrupt,
+                        fmt::format("{}/{} is still there, though all entries from {} "
+                                    "on had to go",
+                                    directory_, segment.name, index));
     }
   }
   return forget();

@@ -29,7 +29,8 @@ core::Error RaftMember::error_of(int status) {
     case RAFT_CANTCHANGE: return {Errc::conflict, "another change of members is under way"};
     case RAFT_DUPLICATEADDRESS: return {Errc::conflict, "another member has this address"};
     case RAFT_NOCONNECTION: return {Errc::conflict, "the member does not keep up with the log"};
-    default: return {Errc::unknown, fmt::format("the raft library says: {}", raft_strerror(status))};
+    default:
+      return {Errc::unknown, fmt::format("the raft library says: {}", raft_strerror(status))};
   }
 }
 
@@ -125,8 +126,8 @@ int RaftMember::apply(const raft_buffer& entry) {
 /// The library asks after each entry beyond the threshold.
 int RaftMember::take_snapshot(raft_buffer** buffers, unsigned* count) {
   // Rule Q47: it would keep a configuration that may yet be taken back.
-  const bool is_agreed = raft_.configuration_uncommitted_index == 0 &&
-                         raft_.configuration_index <= raft_.last_applied;
+  const bool is_agreed =
+      raft_.configuration_uncommitted_index == 0 && raft_.configuration_index <= raft_.last_applied;
   // Writing all that there is pays when as much has come since.
   const bool pays = bytes_since_snapshot_ >= last_snapshot_bytes_;
   if (!is_agreed || !pays || io_.is_changing()) return RAFT_BUSY;
@@ -189,8 +190,8 @@ void RaftMember::propose(std::string batch, Answer<core::Index> answer) {
   io_.settle();
 }
 
-/// One lot at a time: the library commits only what is the last entry at that moment, so that steady
-/// proposals would put off every one of them.
+/// One lot at a time: the library commits only what is the last entry at that moment, so that
+/// steady proposals would put off every one of them.
 void RaftMember::submit() {
   if (!is_settled() || !in_flight_.empty() || queue_.empty()) return;
   std::vector<raft_buffer> buffers;
@@ -205,8 +206,8 @@ void RaftMember::submit() {
     queue_.pop_front();
   }
   queued_bytes_ -= bytes;
-  const int status = raft_apply(&raft_, &lot_, buffers.data(),
-                                static_cast<unsigned>(buffers.size()), nullptr);
+  const int status =
+      raft_apply(&raft_, &lot_, buffers.data(), static_cast<unsigned>(buffers.size()), nullptr);
   if (status != 0) io_.die(fmt::format("cannot append to the log: {}", raft_strerror(status)));
   next_in_flight_ = lot_.index;
 }

@@ -29,7 +29,7 @@ class RaftMember {
  public:
   template <class T>
   using Answer = std::function<void(core::Result<T>)>;  // Called once, later or at once, and must
-                                                         // not call the member.
+                                                        // not call the member.
 
   /// `changed` is called after everything that may have changed `standing` or the log.
   RaftMember(raft_io& disk, AppliedLog& log, const MemberSettings& settings, RaftWorld world,
@@ -95,13 +95,13 @@ class RaftMember {
 
   std::uint64_t led_term_ = 0;      // The newest in which it leads or led.
   std::uint64_t settled_term_ = 0;  // The newest of whose barrier it knows that it was applied.
-  struct raft_barrier barrier_{};
+  struct raft_barrier barrier_ {};
 
   std::deque<Proposal> queue_;
   std::size_t queued_bytes_ = 0;
-  std::deque<Proposal> in_flight_;      // Handed to the library together, without their batches.
+  std::deque<Proposal> in_flight_;    // Handed to the library together, without their batches.
   std::uint64_t next_in_flight_ = 0;  // Where the first of them lies in raft's log.
-  struct raft_apply lot_{};
+  struct raft_apply lot_ {};
 
   raft_change change_{};
   bool is_changing_ = false;    // The library is at it.

@@ -30,8 +30,8 @@ ports::Standing RaftMember::standing() const {
   }
   for (unsigned i = 0; i < raft_.configuration.n; ++i) {
     const raft_server& server = raft_.configuration.servers[i];
-    standing.members.push_back({NodeId{static_cast<std::uint32_t>(server.id)}, server.address,
-                                server.role == RAFT_VOTER});
+    standing.members.push_back(
+        {NodeId{static_cast<std::uint32_t>(server.id)}, server.address, server.role == RAFT_VOTER});
   }
   std::sort(standing.members.begin(), standing.members.end(),
             [](const auto& one, const auto& other) { return one.node < other.node; });
@@ -68,7 +68,8 @@ void RaftMember::change(Change what, NodeId node, const std::string& address, An
   if (node == settings_.self) {
     // Its log would be the only one to say that it is out, and from then on it neither runs for the
     // lead nor votes: two voters would be stuck if it crashed now.
-    answer(core::fail(Errc::unavailable, "this node led the log until now; the next leader can do it"));
+    answer(core::fail(Errc::unavailable,
+                      "this node led the log until now; the next leader can do it"));
     return io_.resign();
   }
   change_answer_ = std::move(answer);
@@ -96,7 +97,8 @@ void RaftMember::give_log_to_new() {
     const raft_server& server = raft_.configuration.servers[i];
     if (server.role != RAFT_SPARE) continue;
     const NodeId node{static_cast<std::uint32_t>(server.id)};
-    if (const int status = begin_change(Change::take_vote, node, ""); status != 0) end_change(status);
+    if (const int status = begin_change(Change::take_vote, node, ""); status != 0)
+      end_change(status);
     return;
   }
 }
@@ -113,7 +115,8 @@ bool RaftMember::is_so(Change what, NodeId node) const {
 }
 
 core::Result<void> RaftMember::may_change(Change what, NodeId node) const {
-  if (is_changing_ || change_answer_) return core::fail(Errc::conflict, "another change of members is under way");
+  if (is_changing_ || change_answer_)
+    return core::fail(Errc::conflict, "another change of members is under way");
   const raft_server* member = find(node);
   if (what == Change::add) return {};
   if (member == nullptr) {
@@ -122,17 +125,18 @@ core::Result<void> RaftMember::may_change(Change what, NodeId node) const {
   if (what == Change::give_vote) {
     for (const auto& [other, behind] : progress()) {
       if (other != node || behind <= kMostBehind) continue;
-      return core::fail(Errc::conflict,
-                        fmt::format("node {} lacks {} entries of the log, and may lack {} at most to "
-                                    "get a vote",
-                                    core::raw(node), behind, kMostBehind));
+      return core::fail(
+          Errc::conflict,
+          fmt::format("node {} lacks {} entries of the log, and may lack {} at most to "
+                      "get a vote",
+                      core::raw(node), behind, kMostBehind));
     }
     return {};
   }
   const raft_configuration& all = raft_.configuration;
-  const auto voters = std::count_if(all.servers, all.servers + all.n, [](const raft_server& server) {
-    return server.role == RAFT_VOTER;
-  });
+  const auto voters =
+      std::count_if(all.servers, all.servers + all.n,
+                    [](const raft_server& server) { return server.role == RAFT_VOTER; });
   if (member->role == RAFT_VOTER && voters == 1) {
     return core::fail(Errc::conflict, fmt::format("node {} is the only one that votes: without it "
                                                   "nothing could be agreed on",

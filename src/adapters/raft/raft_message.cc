@@ -23,8 +23,9 @@ std::string with_version(const T& value) {
 template <class T>
 core::Result<T> without_version(std::string_view bytes, const char* what) {
   if (bytes.empty() || bytes.front() != kVersion) {
-    return core::fail(Errc::invalid, fmt::format("{} of version {}, this program knows version {}",
-                                                 what, bytes.empty() ? 0 : bytes.front(), kVersion));
+    return core::fail(Errc::invalid,
+                      fmt::format("{} of version {}, this program knows version {}", what,
+                                  bytes.empty() ? 0 : bytes.front(), kVersion));
   }
   auto value = core::decoded<T>(bytes.substr(1));
   if (!value) value.error().context = fmt::format("{}: {}", what, value.error().context);
@@ -50,13 +51,13 @@ bool is_configuration(std::string_view bytes) {
 core::Result<void> check(const AppendEntries& append) {
   std::uint64_t term = append.previous_term;
   for (const RaftEntry& entry : append.entries) {
-    const bool is_known = entry.kind >= 1 && entry.kind <= kConfiguration &&
-                          !entry.data.empty() && entry.data.size() % kAlignment == 0;
+    const bool is_known = entry.kind >= 1 && entry.kind <= kConfiguration && !entry.data.empty() &&
+                          entry.data.size() % kAlignment == 0;
     if (!is_known || entry.term < term || entry.term > append.term) {
-      return core::fail(Errc::corrupt, fmt::format("an entry of kind {}, term {} and {} bytes in a "
-                                                   "message of term {}",
-                                                   entry.kind, entry.term, entry.data.size(),
-                                                   append.term));
+      return core::fail(Errc::corrupt,
+                        fmt::format("an entry of kind {}, term {} and {} bytes in a "
+                                    "message of term {}",
+                                    entry.kind, entry.term, entry.data.size(), append.term));
     }
     if (entry.kind == kConfiguration && !is_configuration(entry.data)) {
       return core::fail(Errc::corrupt, "a configuration that makes no sense");
@@ -95,13 +96,12 @@ core::Result<SnapshotPiece> decode_snapshot_piece(std::string_view bytes) {
     is_whole = is_whole && server.id > 0 && server.role <= 2;
   }
   const bool fits = head.size > 0 && head.size <= kLongestSnapshot && !piece.bytes.empty() &&
-                    piece.position <= head.size &&
-                    piece.bytes.size() <= head.size - piece.position;
+                    piece.position <= head.size && piece.bytes.size() <= head.size - piece.position;
   if (!is_whole || !fits) {
-    return core::fail(Errc::corrupt, fmt::format("{} bytes at {} of a snapshot of {} bytes as of "
-                                                 "entry {} make no sense",
-                                                 piece.bytes.size(), piece.position, head.size,
-                                                 head.last_index));
+    return core::fail(Errc::corrupt,
+                      fmt::format("{} bytes at {} of a snapshot of {} bytes as of "
+                                  "entry {} make no sense",
+                                  piece.bytes.size(), piece.position, head.size, head.last_index));
   }
   return piece;
 }

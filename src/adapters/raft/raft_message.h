@@ -10,8 +10,8 @@
 
 namespace adapters {
 
-// What members of a raft group tell each other, docs/raft.md. The sender is known from the connection,
-// so no message names it. Fields are only ever appended.
+// What members of a raft group tell each other, docs/raft.md. The sender is known from the
+// connection, so no message names it. Fields are only ever appended.
 
 /// One entry of raft's own log; kinds as the library numbers them.
 struct RaftEntry {
@@ -113,8 +113,8 @@ std::string encode_snapshot_piece(const SnapshotPiece& piece);
 core::Result<RaftMessage> decode_raft_message(std::string_view bytes);
 core::Result<SnapshotPiece> decode_snapshot_piece(std::string_view bytes);
 
-/// A command of raft's log: a batch of the command log, which is there as a whole or not at all. Its
-/// length is a multiple of 8, as the library demands without saying so.
+/// A command of raft's log: a batch of the command log, which is there as a whole or not at all.
+/// Its length is a multiple of 8, as the library demands without saying so.
 std::string encode_batch(const std::vector<std::string>& payloads);
 core::Result<std::vector<std::string>> decode_batch(std::string_view bytes);
 

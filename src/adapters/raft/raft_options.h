@@ -17,8 +17,8 @@ struct RaftOptions {
   core::NodeId self{};
 
   /// Called on the log's own thread when this member cannot go on (its disk failed, say), before
-  /// anything can come of it. Has to end the process: nothing happens in the log after it. Empty: it
-  /// is said on standard error, and the process aborts.
+  /// anything can come of it. Has to end the process: nothing happens in the log after it. Empty:
+  /// it is said on standard error, and the process aborts.
   std::function<void(const std::string& why)> on_fatal;
 
   /// A follower that hears of no leader for one to two of these begins an election, and a leader

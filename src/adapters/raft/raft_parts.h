@@ -15,8 +15,8 @@
 
 namespace adapters {
 
-/// What RaftLog is made of: the half that lives on the logic thread, between the member's thread and
-/// the other nodes.
+/// What RaftLog is made of: the half that lives on the logic thread, between the member's thread
+/// and the other nodes.
 struct RaftLog::Parts {
   Parts(ports::asio::any_io_executor executor, ports::Peers& peers, ports::Timers& timers,
         RaftOptions options, DirectoryLock lock);

@@ -22,7 +22,8 @@ class RaftThread {
  public:
   using Job = std::function<void(RaftMember&)>;
 
-  /// `world` lacks what concerns the disk; `changed` is as RaftMember's. Both are called on the thread.
+  /// `world` lacks what concerns the disk; `changed` is as RaftMember's. Both are called on the
+  /// thread.
   RaftThread(const RaftOptions& options, AppliedLog& log, RaftWorld world,
              std::function<void()> changed);
   RaftThread(const RaftThread&) = delete;

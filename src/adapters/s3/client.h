@@ -39,7 +39,8 @@ struct Options {
                          .give_up_after = std::chrono::seconds(10)};
   int most_tries = 8;
   /// A small read that has no answer by then is asked for once more, beside the first: of some
-  /// hundred requests a store answers one after a second, and a takeover waits for each of thousands.
+  /// hundred requests a store answers one after a second, and a takeover waits for each of
+  /// thousands.
   core::Time slow_read = std::chrono::milliseconds(300);
   std::uint64_t small_read_bytes = 1 << 20;
   std::uint64_t most_in_one = 64 << 20;  // Larger objects are sent in parts...

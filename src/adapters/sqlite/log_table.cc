@@ -277,8 +277,7 @@ core::Result<core::Index> LogTable::append(const std::vector<std::string>& batch
   // Nobody else writes: what another connection does not see is not there.
   const bool is_nothing = database_ || connect() ? last_ == before : false;
   if (first.error().code == Errc::unknown && is_nothing) first.error().code = Errc::unavailable;
-  const bool may_pass =
-      first.error().code == Errc::unavailable || first.error().code == Errc::full;
+  const bool may_pass = first.error().code == Errc::unavailable || first.error().code == Errc::full;
   if (space != ports::LogSpace::memory || !may_pass) return first;
   const core::Index held = next(last());
   held_.insert(held_.end(), batch.begin(), batch.end());

@@ -31,8 +31,8 @@ std::string DeployProgress::look(const ApiJson& stack) {
     const std::string now = describe_instance(instance);
     if (said_[id] != now) news += fmt::format("{}: {}\n", id, now);
     said_[id] = now;
-    const bool is_up = (state == "running" || state == "completed") &&
-                       !instance.value("outdated", false);
+    const bool is_up =
+        (state == "running" || state == "completed") && !instance.value("outdated", false);
     if (!is_up) open_[id] = now;
     has_failed = has_failed || state == "failed";
   }

@@ -73,15 +73,14 @@ core::Result<adapters::NodeIdentity> join_again(const NodeConfig& config,
                                                 const adapters::NodeIdentity& present,
                                                 const adapters::JoinToken& token) {
   TRY(auto joined, run_to_end([&](ports::Timers& timers) {
-        return adapters::rejoin_cluster(timers, present, token, config.name,
-                                        config.address.text());
+        return adapters::rejoin_cluster(timers, present, token, config.name, config.address.text());
       }));
   TRY_VOID(enter_generation(config, joined, adapters::RaftLog::prepare_to_join));
   return joined;
 }
 
-/// The log is made whole or not at all. One that an earlier try made stays as it is: a daemon may have
-/// used it since.
+/// The log is made whole or not at all. One that an earlier try made stays as it is: a daemon may
+/// have used it since.
 core::Result<bool> has_log(const adapters::RaftOptions& options) {
   TRY(const bool is_there, adapters::exists(options.directory));
   if (is_there) TRY_VOID(adapters::check_raft_directory(options));

@@ -28,8 +28,8 @@ container::FoundCluster founding_command(const NodeConfig& config,
 core::Result<adapters::NodeIdentity> join_cluster(const NodeConfig& config,
                                                   const std::string& token);
 
-/// Makes this node one of a later generation of its cluster: first the log, by `make_log`, then all of
-/// the identity at once. Its daemon must not use the log any more.
+/// Makes this node one of a later generation of its cluster: first the log, by `make_log`, then all
+/// of the identity at once. Its daemon must not use the log any more.
 core::Result<void> enter_generation(
     const NodeConfig& config, const adapters::NodeIdentity& identity,
     const std::function<core::Result<void>(const adapters::RaftOptions&)>& make_log);

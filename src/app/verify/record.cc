@@ -105,7 +105,8 @@ Seen decode_message(const std::string& run, const nlohmann::json& message) {
                        message["i"].get<std::uint32_t>()},
                       message["n"].get<std::uint32_t>()};
   const auto& filling = message["pad"].get_ref<const std::string&>();
-  const auto hash = core::parse_number<std::uint64_t>(message["h"].get_ref<const std::string&>(), 16);
+  const auto hash =
+      core::parse_number<std::uint64_t>(message["h"].get_ref<const std::string&>(), 16);
   if (message["run"] != run || !hash || hash_of_record(run, fields, filling) != *hash) {
     return damaged(text());
   }

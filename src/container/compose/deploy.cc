@@ -166,8 +166,7 @@ constexpr Key<ServiceDraft> kDeployKeys[] = {
        to.deploy_restart = RestartPolicy{.when = RestartWhen::always};
        read_map(at, kRestartKeys, *to.deploy_restart);
      }},
-    {"update_config",
-     [](const Place& at, ServiceDraft& to) { read_map(at, kUpdateKeys, to); }},
+    {"update_config", [](const Place& at, ServiceDraft& to) { read_map(at, kUpdateKeys, to); }},
     {"rollback_config", nullptr, Severity::warning,
      "nothing rolls back by itself: deploy what was there before"},
     {"endpoint_mode", nullptr, Severity::warning, "a name leads to the instances themselves"},

@@ -30,7 +30,7 @@ struct Beat {
   /// Since a majority of voters was sure that this node leads; none: it is not, or the leader does
   /// not know yet what was committed before it (rules Q01, Q03).
   std::optional<std::uint64_t> majority_age_us;
-  core::Index committed{};  // Read after `echo` came.
+  core::Index committed{};      // Read after `echo` came.
   std::vector<ProbeNews> news;  // Now and then.
   bool operator==(const Beat&) const = default;
 };

@@ -11,7 +11,8 @@ namespace container {
 
 /// What a node may do with containers.
 enum class FenceState : std::uint8_t {
-  holding,  // Since its start: what runs goes on until the deadline, and nothing else is done (Q25).
+  holding,  // Since its start: what runs goes on until the deadline, and nothing else is done
+            // (Q25).
   open,
   closed,  // Everything stops, nothing starts.
 };
@@ -28,8 +29,8 @@ struct FenceFacts {
   bool operator==(const FenceFacts&) const = default;
 };
 
-/// A node gives up on itself: C06, C10 to C12. A deadline moves on with each proof of a quorum; once
-/// it has passed everything stops, until the node knows what became of its work meanwhile.
+/// A node gives up on itself: C06, C10 to C12. A deadline moves on with each proof of a quorum;
+/// once it has passed everything stops, until the node knows what became of its work meanwhile.
 ///
 /// Times are of a clock that goes on while the machine is suspended (rule Q06).
 class Fence {

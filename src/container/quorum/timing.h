@@ -7,14 +7,17 @@
 
 namespace container {
 
-// Every time that a node's fence and the leader's patience hang on, in one table (rule Q05). What an
-// operator sets is in FailoverSettings. docs/container-failover.md draws the line that they make:
+// Every time that a node's fence and the leader's patience hang on, in one table (rule Q05). What
+// an operator sets is in FailoverSettings. docs/container-failover.md draws the line that they
+// make:
 //
 //   node     counter leaves ... deadline = it + fence timeout ... look ... grace ... kill
-//   leader       it arrives = E ...................................................... others may write
+//   leader       it arrives = E ...................................................... others may
+//   write
 //
 // The leader's side has to be the longer one, whatever is late. It begins later (a counter arrives
-// after it left, and what was not received is not echoed), and has `kRecent` and the drift to spare.
+// after it left, and what was not received is not echoed), and has `kRecent` and the drift to
+// spare.
 
 /// A quorum is one that was sure within this time: C09, C10.
 constexpr core::Time kRecent = std::chrono::milliseconds(1500);
@@ -42,15 +45,15 @@ constexpr core::Time kStalePass = std::chrono::seconds(10);
 /// seconds, and gives one that does not answer three.
 constexpr core::Time kMarkSeen = std::chrono::seconds(10);
 
-/// How long a run may go on after the leader last received a counter of its node, at most: rule Q26.
-/// `fence_timeout` is the longest that the node may keep to, `grace` the run's.
+/// How long a run may go on after the leader last received a counter of its node, at most: rule
+/// Q26. `fence_timeout` is the longest that the node may keep to, `grace` the run's.
 constexpr core::Time longest_afterlife(core::Time fence_timeout, core::Time grace) {
   const core::Time most = kRecent + fence_timeout + kWatchInterval + grace + kGuardKill;
   return most + most / kDriftPart;
 }
 
-/// From when the leader counts for a node that it has not heard of: it began to lead at `began`, and
-/// what an earlier leader echoed was no fresher than this.
+/// From when the leader counts for a node that it has not heard of: it began to lead at `began`,
+/// and what an earlier leader echoed was no fresher than this.
 constexpr core::Time first_contact(core::Time began) {
   return began + kRecent;
 }

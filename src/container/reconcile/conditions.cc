@@ -66,9 +66,10 @@ std::string find_obstacle(const State& state, const Run& run,
            "daemon cannot (Q07)";
   }
   if (const std::string* drive = find_contested_drive(state, row->second.claims)) {
-    return fmt::format("somebody of the cluster's earlier generation may still write to the drive "
-                       "{}: it waits for that to end",
-                       *drive);
+    return fmt::format(
+        "somebody of the cluster's earlier generation may still write to the drive "
+        "{}: it waits for that to end",
+        *drive);
   }
   return waits_for_others ? find_dependency(state, run.instance, *spec) : std::string();
 }

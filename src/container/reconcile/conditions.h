@@ -12,8 +12,8 @@ namespace container {
 
 /// Why a run cannot begin on a node at this moment, in a sentence; empty: it can.
 ///
-/// `waits_for_others`: depends_on counts, judged from the cluster's state wherever the other instance
-/// runs (rule Q14). Only for the first start of a run, as in compose.
+/// `waits_for_others`: depends_on counts, judged from the cluster's state wherever the other
+/// instance runs (rule Q14). Only for the first start of a run, as in compose.
 std::string find_obstacle(const State& state, const Run& run,
                           const std::map<std::string, Drive>& drives, bool has_guard,
                           bool waits_for_others);

@@ -30,7 +30,7 @@ struct Found {
   /// The guard has killed it and nothing of it is left: whatever the engine says, it never runs
   /// again.
   bool is_dead = false;
-  Words networks;  // Of its stack.
+  Words networks;              // Of its stack.
   core::Time ran_for{};        // At least.
   std::uint32_t restarts = 0;  // RunLabels::restarts.
   /// It was killed just now, and not by this node. The engine may be going down as well: whether it

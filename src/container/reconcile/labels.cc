@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-
 #include "core/number.h"
 
 namespace container {

@@ -160,8 +160,8 @@ class Planner {
   void begin(const Run& run, const InstanceRow& row) {
     if (is_over(row)) return;
     const Tries::Row& tried = tries_.of(run);
-    const std::string obstacle = find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard,
-                                               !tried.has_started);
+    const std::string obstacle =
+        find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, !tried.has_started);
     if (!obstacle.empty()) {
       return report(run, row, {.state = RunState::waiting, .container = {}, .why = obstacle});
     }

@@ -38,8 +38,8 @@ struct StartContainer {
   bool operator==(const StartContainer&) const = default;
 };
 
-/// And remove it once it has stopped: what a fence stopped is made anew, so that nobody takes its end
-/// for one of its own.
+/// And remove it once it has stopped: what a fence stopped is made anew, so that nobody takes its
+/// end for one of its own.
 struct StopContainer {
   Run run;
   std::string id;
@@ -90,8 +90,8 @@ struct ReconcileFacts {
   core::WallMs at_ms = 0;
 };
 
-/// Makes the engine have exactly the runs that the view gives to this node. Everything of an instance
-/// is over before its next run begins.
+/// Makes the engine have exactly the runs that the view gives to this node. Everything of an
+/// instance is over before its next run begins.
 ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries);
 
 /// The time that a run of the instance has to stop (C15).

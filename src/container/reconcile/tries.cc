@@ -10,8 +10,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// The back-off of a policy that names no delay, and of what this node fails at: a pull, a port that is
-// taken (rule Q15).
+// The back-off of a policy that names no delay, and of what this node fails at: a pull, a port that
+// is taken (rule Q15).
 constexpr core::Time kFirstDelay = milliseconds(200);
 constexpr core::Time kLongestDelay = seconds(60);
 constexpr core::Time kWindow = seconds(10);

@@ -15,21 +15,21 @@
 
 namespace container {
 
-/// What a node remembers of its runs from pass to pass, for restart policies and their back-off. Dies
-/// with the process: whatever has to outlive it is in the log.
+/// What a node remembers of its runs from pass to pass, for restart policies and their back-off.
+/// Dies with the process: whatever has to outlive it is in the log.
 class Tries {
  public:
   struct Row {
     bool has_image = false;
-    bool has_started = false;     // Once, by this process or one before.
-    std::string start;            // Of the newest container that was seen.
-    std::string broken;           // A start whose container lacks what it was made with.
+    bool has_started = false;  // Once, by this process or one before.
+    std::string start;         // Of the newest container that was seen.
+    std::string broken;        // A start whose container lacks what it was made with.
     std::optional<core::Time> up_since;
     std::optional<core::Time> ended;  // When that was first seen.
-    std::uint32_t restarts = 0;   // In a row, none of which was up for the policy's window.
-    std::uint32_t failures = 0;   // Of this node to start it at all, in a row.
-    core::Time not_before{};      // Of the next try.
-    std::string why;              // What the last failure was.
+    std::uint32_t restarts = 0;       // In a row, none of which was up for the policy's window.
+    std::uint32_t failures = 0;       // Of this node to start it at all, in a row.
+    core::Time not_before{};          // Of the next try.
+    std::string why;                  // What the last failure was.
     bool operator==(const Row&) const = default;
   };
 

@@ -66,9 +66,10 @@ std::string names_of(const Board& board, const std::vector<Member>& members,
 std::string explain_writer(const State& state, const ServiceSpec& spec, const Seat& seat) {
   const std::vector<Claim> claims = claims_of(spec, seat.row->facts.drives);
   if (const std::string* drive = find_contested_drive(state, claims)) {
-    return fmt::format("waits until nobody of the cluster's earlier generation can write to the "
-                       "drive {} any more",
-                       *drive);
+    return fmt::format(
+        "waits until nobody of the cluster's earlier generation can write to the "
+        "drive {} any more",
+        *drive);
   }
   const auto writer = find_writer(state.writers, claims);
   if (!writer) return "";

@@ -133,9 +133,8 @@ void add_placement(Lines& lines, const ServiceSpec& service) {
     lines.add("instances", fmt::format("{}", service.replicas));
   }
   if (service.updates_at_once != 1) {
-    lines.add("updated at once", service.updates_at_once == 0
-                                     ? "all"
-                                     : fmt::format("{}", service.updates_at_once));
+    lines.add("updated at once",
+              service.updates_at_once == 0 ? "all" : fmt::format("{}", service.updates_at_once));
   }
   for (const Constraint& one : service.constraints) {
     lines.add("constraint",
@@ -259,8 +258,9 @@ std::string text_of(const StackSpec& stack) {
                 : fmt::format("config {}, the cluster's {}\n", key, config.external);
   }
   for (const auto& [key, secret] : stack.secrets) {
-    text += secret.external.empty() ? fmt::format("secret {}\n", key)
-                                    : fmt::format("secret {}, the cluster's {}\n", key, secret.external);
+    text += secret.external.empty()
+                ? fmt::format("secret {}\n", key)
+                : fmt::format("secret {}, the cluster's {}\n", key, secret.external);
   }
   return text;
 }

@@ -131,8 +131,9 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
   TRY_VOID(check_services(spec));
   if (const FileUse* missing = find_missing_file(state, spec)) {
     const FileKey file = kept_file(spec, *missing);
-    return refuse("there is no {}, which the stack calls external: make it with clouduler {} create",
-                  text_of(file), file.is_secret ? "secret" : "config");
+    return refuse(
+        "there is no {}, which the stack calls external: make it with clouduler {} create",
+        text_of(file), file.is_secret ? "secret" : "config");
   }
   return check_writers(state, stack, spec);
 }

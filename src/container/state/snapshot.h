@@ -18,8 +18,7 @@ inline constexpr std::uint8_t kSnapshotVersion = 1;
 /// Encodes a state a piece at a time, so that a large one does not hold up the thread it runs on.
 class SnapshotWriter {
  public:
-  explicit SnapshotWriter(StatePtr state,
-                          std::size_t part_bytes = cmdlog::kSnapshotPartBytes);
+  explicit SnapshotWriter(StatePtr state, std::size_t part_bytes = cmdlog::kSnapshotPartBytes);
 
   /// Encodes about `rows` more rows. True when all are done.
   bool step(std::size_t rows);

@@ -167,7 +167,7 @@ struct State {
   std::map<std::string, AccessRow> access;  // By name.
   /// Which storage is meant by the name of a replicated drive: the id that lies on it (rule Q42).
   std::map<std::string, std::string> drive_ids;
-  std::vector<EventRow> events;             // Oldest first.
+  std::vector<EventRow> events;  // Oldest first.
   std::vector<FailoverRow> failovers;
   /// All claims of runs that may be running, placed or leaving. Follows from them.
   std::set<Writer> writers;

@@ -56,8 +56,8 @@ ports::Task<void> Pulse::run() {
   for (;;) {
     beat();
     knock();
-    co_await (woken_.wait() || ports_.timers.sleep_until(ports_.timers.now() +
-                                                         container::kBeatInterval));
+    co_await (woken_.wait() ||
+              ports_.timers.sleep_until(ports_.timers.now() + container::kBeatInterval));
   }
 }
 
@@ -127,8 +127,8 @@ void Pulse::on_message(core::NodeId from, const std::string& text) {
   if (const auto* answer = std::get_if<BeatAnswer>(&*message)) on_answer(from, *answer);
 }
 
-/// C10: only from the leader that this node follows, in the same term. Who has voted for another one
-/// does not answer the old one any more, which thus loses its majority.
+/// C10: only from the leader that this node follows, in the same term. Who has voted for another
+/// one does not answer the old one any more, which thus loses its majority.
 void Pulse::on_beat(core::NodeId from, const Beat& beat) {
   const ports::Standing standing = ports_.consensus.standing();
   if (standing.leader != from || standing.term != beat.term || !speaks(standing)) return;

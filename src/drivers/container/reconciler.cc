@@ -113,9 +113,10 @@ core::Time Reconciler::turn() {
 void Reconciler::look_at_marks() {
   for (const auto& [name, drive] : ports_.files.drives()) {
     if (!drive.is_replicated || drive.generation <= generation_ || !is_over_.empty()) continue;
-    is_over_ = fmt::format("the drive {} belongs to the cluster's generation {}, and this node is of "
-                           "generation {}: it has to join again",
-                           name, drive.generation, generation_);
+    is_over_ = fmt::format(
+        "the drive {} belongs to the cluster's generation {}, and this node is of "
+        "generation {}: it has to join again",
+        name, drive.generation, generation_);
   }
 }
 

@@ -26,8 +26,8 @@ namespace drivers {
 ///     see          quorum ─> fence ├─> turn ──> renew the guard, plan ──> steps, side by side
 ///     view ────────────────────────┘                             └─────> reports, confirmations
 ///
-/// A turn never waits for anything, so that nothing that hangs holds up the fence. It alone renews the
-/// guard's deadline: if it stands still, the guard does its work (rule Q23).
+/// A turn never waits for anything, so that nothing that hangs holds up the fence. It alone renews
+/// the guard's deadline: if it stands still, the guard does its work (rule Q23).
 class Reconciler {
  public:
   using View = std::function<container::StatePtr()>;

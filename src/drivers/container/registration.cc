@@ -63,9 +63,9 @@ Task<Result<void>> Registration::begin_life() {
       .node = options_.node, .token = ports_.random.next() | 1, .facts = options_.facts()};
   CO_TRY(const cmdlog::Outcome outcome, co_await proposer_.propose_until_known(std::move(start)));
   if (!outcome.holds()) {
-    co_return core::fail(Errc::fenced, fmt::format("node {} cannot start: the cluster says {}",
-                                                   core::raw(options_.node),
-                                                   cmdlog::name_of(outcome.verdict)));
+    co_return core::fail(Errc::fenced,
+                         fmt::format("node {} cannot start: the cluster says {}",
+                                     core::raw(options_.node), cmdlog::name_of(outcome.verdict)));
   }
   life_ = core::Life{.node = options_.node, .epoch = core::Epoch{outcome.value}};
   co_return Result<void>();
@@ -76,10 +76,10 @@ Task<Result<void>> Registration::keep_up_to_date() {
   const auto row = view->nodes.find(options_.node);
   if (row == view->nodes.end()) co_return Result<void>();  // Removed: the fence knows what to do.
   if (row->second.epoch > life_->epoch) {
-    co_return core::fail(Errc::fenced, fmt::format("node {} was started again, at epoch {}: another "
-                                                   "process uses its number",
-                                                   core::raw(options_.node),
-                                                   core::raw(row->second.epoch)));
+    co_return core::fail(Errc::fenced,
+                         fmt::format("node {} was started again, at epoch {}: another "
+                                     "process uses its number",
+                                     core::raw(options_.node), core::raw(row->second.epoch)));
   }
   // What does not come to be in the log is said again with the next look.
   container::NodeFacts facts = options_.facts();

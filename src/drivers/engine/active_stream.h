@@ -42,13 +42,13 @@ struct ActiveStream {
   core::StreamId id;
   /// The row's when this was made, or when this life opened or adopted the stream since.
   core::Epoch known{};
-  core::Epoch epoch{};         // At which this life opened it; 0: not opened for writing yet.
-  core::Offset assigned = 0;   // End of what was handed to the write-ahead log.
-  core::Offset durable = 0;    // End of what is acknowledged and readable: the tail.
-  core::Offset uploaded = 0;   // End of what data objects hold, as committed.
+  core::Epoch epoch{};            // At which this life opened it; 0: not opened for writing yet.
+  core::Offset assigned = 0;      // End of what was handed to the write-ahead log.
+  core::Offset durable = 0;       // End of what is acknowledged and readable: the tail.
+  core::Offset uploaded = 0;      // End of what data objects hold, as committed.
   std::uint64_t dirty_bytes = 0;  // Of batches that are nowhere else.
-  bool has_producers = false;  // `producers` is complete; before, what the logs say of them.
-  bool end_committed = false;  // The log knows that the stream has ended.
+  bool has_producers = false;     // `producers` is complete; before, what the logs say of them.
+  bool end_committed = false;     // The log knows that the stream has ended.
   std::optional<stream::StreamEnd> assigned_end;     // It ends there once all is durable.
   std::optional<stream::StreamEnd> ended;            // It has ended.
   stream::ProducerTable producers;                   // After everything assigned.
@@ -60,7 +60,7 @@ struct ActiveStream {
   std::uint64_t submitted = 0;            // Entries ever handed to the write-ahead log...
   std::uint64_t failures = 0;             // ...and how often some of them failed.
   std::string damage;  // Why some records cannot be told, and no more are taken. Empty: fine.
-  bool is_set_aside = false;  // See ActiveStreams::set_aside.
+  bool is_set_aside = false;     // See ActiveStreams::set_aside.
   std::uint8_t passed_over = 0;  // Uploads that went by while its few new records waited.
 
   /// Entries that are in the log but not in data objects or, for an end, not in the command log.

@@ -309,9 +309,9 @@ ports::Task<core::Result<ActiveStream*>> Engine::writable(core::StreamId id) {
     const bool was_forgotten =
         opened.error().code == core::Errc::not_found && is != nullptr && !is->deleted;
     // Or it became another's before the log could open it here: its new owner is asked.
-    const bool has_moved = opened.error().code == core::Errc::unavailable && is != nullptr &&
-                           (is->epoch != row->epoch || is->owner != row->owner ||
-                            is->transfer != row->transfer);
+    const bool has_moved =
+        opened.error().code == core::Errc::unavailable && is != nullptr &&
+        (is->epoch != row->epoch || is->owner != row->owner || is->transfer != row->transfer);
     if (!was_forgotten && !has_moved) co_return tl::unexpected<core::Error>(opened.error());
   }
 }

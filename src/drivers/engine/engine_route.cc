@@ -7,8 +7,8 @@ namespace drivers {
 
 namespace {
 
-/// Whether somebody had it deleted and the log's answer was lost. It may happen at any time yet, and
-/// other nodes then say that it is gone: this one has to know as much before it says anything.
+/// Whether somebody had it deleted and the log's answer was lost. It may happen at any time yet,
+/// and other nodes then say that it is gone: this one has to know as much before it says anything.
 bool may_be_deleted(const EngineContext& context, core::StreamId id) {
   const auto doubt = context.in_doubt.find(id);
   return doubt != context.in_doubt.end() && !doubt->second.is_expiry;

@@ -15,8 +15,7 @@ constexpr std::uint64_t kComparedAtOnce = 4u << 20;
 
 ports::Task<core::Result<core::ObjectId>> ObjectWriter::reserve() {
   CO_TRY_VOID(co_await check_store());
-  const stream::Command command =
-      stream::ReserveObjects{context_.life, 1, context_.now_ms()};
+  const stream::Command command = stream::ReserveObjects{context_.life, 1, context_.now_ms()};
   context_.reservations->ask();
   const auto outcome = co_await context_.ports.proposer.propose(command);
   const bool is_reserved = outcome && outcome->holds();
@@ -24,8 +23,8 @@ ports::Task<core::Result<core::ObjectId>> ObjectWriter::reserve() {
   context_.reservations->settle();
   if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
   if (is_reserved) co_return core::ObjectId{outcome->value};
-  core::Error error{core::Errc::fenced, std::string("no object id was reserved: ") +
-                                            cmdlog::name_of(outcome->verdict)};
+  core::Error error{core::Errc::fenced,
+                    std::string("no object id was reserved: ") + cmdlog::name_of(outcome->verdict)};
   context_.on_fatal(error);
   co_return tl::unexpected<core::Error>(std::move(error));
 }

@@ -7,7 +7,8 @@
 #include "drivers/engine/producer_load.h"
 #include "drivers/engine/uploader.h"
 
-// What goes into the next object, and how it gets there: in slices, for others use the logic thread.
+// What goes into the next object, and how it gets there: in slices, for others use the logic
+// thread.
 
 namespace drivers {
 namespace {

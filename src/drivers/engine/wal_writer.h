@@ -63,8 +63,8 @@ class WalWriter {
   /// enough.
   ports::Task<core::Result<void>> append(stream::WalEntry entry);
 
-  /// Writes a record without entries, of its own. Success proves that the log had not been taken over when this
-  /// was called.
+  /// Writes a record without entries, of its own. Success proves that the log had not been taken
+  /// over when this was called.
   ports::Task<core::Result<void>> prove();
 
   /// Bytes of batches that are neither durable nor failed.

@@ -151,7 +151,7 @@ class GroupCoordinator {
     std::size_t in_flight = 0;
     std::size_t pending_in_flight = 0;  // Of those, positions of transactions.
     bool is_rewriting = false;
-    std::uint64_t records = 0;  // Since it was begun or written anew.
+    std::uint64_t records = 0;              // Since it was begun or written anew.
     std::optional<std::uint64_t> removals;  // So many streams were gone when leftovers were sought.
     core::Time leftovers_look{};            // Not before then again.
     std::map<std::string, std::shared_ptr<Entry>> entries;
@@ -212,7 +212,8 @@ class GroupCoordinator {
   kafka::OffsetCommitAnswer answer_to(const kafka::OffsetCommitRequest& request,
                                       kafka::ErrorCode error,
                                       std::vector<stream::StoredOffset>& offsets) const;
-  /// What it is a position in; `row` is null if that is gone, also if its topic was made again since.
+  /// What it is a position in; `row` is null if that is gone, also if its topic was made again
+  /// since.
   static stream::Partition partition_of(const stream::View& view,
                                         const stream::StoredOffset& offset);
   static void fail_all(kafka::OffsetCommitAnswer& answer, kafka::ErrorCode error);

@@ -49,7 +49,7 @@ core::Offset search_from(const stream::StreamRow& row, core::WallMs time) {
 }  // namespace
 
 ports::Task<core::Result<Found>> KafkaService::offset_at(std::string name, std::int64_t timestamp,
-                                                              bool is_committed) {
+                                                         bool is_committed) {
   Found found;
   CO_TRY(const stream::StreamFacts facts, co_await engine_.facts(name));
   const stream::ViewPtr now = view();
@@ -111,8 +111,8 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
       } else if (wanted.timestamp < kafka::kEarliestLocal) {
         one.error = ErrorCode::unsupported_version;
       } else {
-        auto found = co_await offset_at(partition.row->name, wanted.timestamp,
-                                         request.is_committed);
+        auto found =
+            co_await offset_at(partition.row->name, wanted.timestamp, request.is_committed);
         if (found) {
           one = *found;
         } else {

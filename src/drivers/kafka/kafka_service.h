@@ -139,8 +139,8 @@ class KafkaService {
   OutcomeReader outcomes_;
   const KafkaOptions options_;
   durable::JsonSplitter splitter_;
-  std::uint64_t next_producer_ = 0;  // Of a reserved run.
-  std::uint64_t last_producer_ = 0;  // Its end.
+  std::uint64_t next_producer_ = 0;                        // Of a reserved run.
+  std::uint64_t last_producer_ = 0;                        // Its end.
   std::set<std::pair<std::string, std::int64_t>> damage_;  // Places that the log has named.
   bool is_ending_ = false;
   ports::Signal ending_;

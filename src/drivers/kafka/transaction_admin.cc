@@ -32,9 +32,10 @@ bool is_state(const std::string& name) {
 std::pair<std::string, std::int32_t> place_of(const stream::View& view, core::StreamId id) {
   const std::string& name = view.find(id)->name;
   const std::size_t slash = name.rfind('/');
-  const auto index = slash == std::string::npos
-                         ? std::nullopt
-                         : core::parse_number<std::int32_t>(std::string_view(name).substr(slash + 1));
+  const auto index =
+      slash == std::string::npos
+          ? std::nullopt
+          : core::parse_number<std::int32_t>(std::string_view(name).substr(slash + 1));
   return index ? std::pair(name.substr(0, slash), *index) : std::pair(name, 0);
 }
 

@@ -58,9 +58,9 @@ TransactionVerdict judge_joining(const stream::View& view,
   const ErrorCode error = check_producer(row, id, producer);
   if (error != ErrorCode::none) return refuse(error);
   if (row->is_ending()) return {.action = TransactionAction::wait};
-  const bool is_known = row->state == TransactionState::ongoing &&
-                        std::includes(row->streams.begin(), row->streams.end(), streams.begin(),
-                                      streams.end());
+  const bool is_known =
+      row->state == TransactionState::ongoing &&
+      std::includes(row->streams.begin(), row->streams.end(), streams.begin(), streams.end());
   return {.action = is_known ? TransactionAction::answer : TransactionAction::propose};
 }
 

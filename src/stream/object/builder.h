@@ -65,7 +65,7 @@ class ObjectBuilder {
   std::uint64_t start_ = 0;
   std::size_t first_part_ = 0;
 
-  std::string index_;              // Encoded rows.
+  std::string index_;  // Encoded rows.
   core::StreamId last_stream_{};
   core::WallMs last_timestamp_ = 0;  // Of the last block in index_.
   std::uint64_t position_ = 0;

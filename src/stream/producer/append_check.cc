@@ -112,7 +112,8 @@ AppendDecision check_append(const AppendFacts& facts, const AppendRequest& reque
     reply.expected_sequence = check.expected_sequence;
     if (check.verdict != ClaimVerdict::accept) return answer(reply, status_of(check.verdict));
   }
-  // Behind the look at repeats: what is stored is acknowledged again, however its transaction ended.
+  // Behind the look at repeats: what is stored is acknowledged again, however its transaction
+  // ended.
   if (facts.standing == Standing::fenced) return answer(reply, AppendStatus::stale_epoch);
   if (facts.standing == Standing::outsider) return answer(reply, AppendStatus::not_in_transaction);
   if (request.expected_offset && *request.expected_offset != facts.tail) {

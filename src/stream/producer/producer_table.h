@@ -23,7 +23,7 @@ inline constexpr core::Offset kNoTransaction = ~core::Offset{0};
 struct ProducerState {
   std::uint64_t epoch = 0;
   std::uint64_t sequence = 0;
-  core::WallMs at_ms = 0;  // When it was appended.
+  core::WallMs at_ms = 0;                   // When it was appended.
   core::Offset open_from = kNoTransaction;  // The first record of its transaction without a marker.
   /// A marker came since this table was begun: what an earlier one says of a transaction is over.
   /// Not stored.

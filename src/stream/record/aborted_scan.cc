@@ -24,15 +24,15 @@ core::Result<void> for_each_of_transactions(std::string_view batches, Use use) {
 }  // namespace
 
 core::Result<void> AbortedScan::take(std::string_view batches, core::Offset until) {
-  return for_each_of_transactions(
-      batches, [this, until](const BatchHeader& header, std::string_view batch) {
-        if (header.base >= until) return;
-        if (const auto marker = read_marker(batch)) {
-          end(marker->producer, marker->commits);
-        } else {
-          open_.try_emplace(header.producer, header.base);
-        }
-      });
+  return for_each_of_transactions(batches,
+                                  [this, until](const BatchHeader& header, std::string_view batch) {
+                                    if (header.base >= until) return;
+                                    if (const auto marker = read_marker(batch)) {
+                                      end(marker->producer, marker->commits);
+                                    } else {
+                                      open_.try_emplace(header.producer, header.base);
+                                    }
+                                  });
 }
 
 void AbortedScan::end(std::int64_t producer, bool commits) {

@@ -59,7 +59,8 @@ std::optional<Marker> read_marker(std::string_view batch) {
   if ((attributes_of(batch) & kControlBit) == 0) return std::nullopt;
   auto reader = RecordReader::open(batch);
   Record record;
-  if (!reader || !reader->next(record) || !record.key || record.key->size() < std::size_t{kKeySize}) {
+  if (!reader || !reader->next(record) || !record.key ||
+      record.key->size() < std::size_t{kKeySize}) {
     return std::nullopt;
   }
   const auto kind = core::load_be<std::int16_t>(record.key->data() + 2);

@@ -90,8 +90,8 @@ Outcome apply_one(View& state, const EndTransaction& command) {
   if (verdict != Verdict::applied) return {.verdict = verdict};
   if (row->number != command.number) return {.verdict = Verdict::changed_since};
   if (row->state != TransactionState::ongoing) {
-    const bool committed = row->state == TransactionState::committing ||
-                           row->state == TransactionState::committed;
+    const bool committed =
+        row->state == TransactionState::committing || row->state == TransactionState::committed;
     const bool is_repeat = row->state != TransactionState::none && committed == command.commits;
     return {.verdict = is_repeat ? Verdict::redundant : Verdict::changed_since};
   }

@@ -186,8 +186,8 @@ class ViewCheck {
       expect(id > 0 && id < view_.next_producer, "producer {} was never handed out", id);
       const std::uint64_t* named = view_.producers.find(row.name);
       expect(named != nullptr && *named == id, "producer {} does not have its name", id);
-      expect(row.state <= TransactionState::aborted, "the transaction of producer {} is in no state",
-             id);
+      expect(row.state <= TransactionState::aborted,
+             "the transaction of producer {} is in no state", id);
       expect(row.is_ending() == view_.endings.contains(id),
              "what the transaction of producer {} lacks is not noted", id);
       const auto not_before = std::greater_equal<core::StreamId>();
@@ -201,15 +201,16 @@ class ViewCheck {
                "stream {} has no part in the transaction of producer {}", core::raw(stream), id);
       }
       const bool is_open = row.state == TransactionState::ongoing || row.is_ending();
-      expect(is_open || row.streams.empty(), "the transaction of producer {} is over and has streams",
-             id);
+      expect(is_open || row.streams.empty(),
+             "the transaction of producer {} is over and has streams", id);
       expect(!row.is_ending() || !row.streams.empty(),
              "the transaction of producer {} lacks nothing and is not over", id);
       participations += row.streams.size();
       endings += row.is_ending() ? 1 : 0;
     }
-    expect(view_.producers.size() == view_.transactions.size(), "there are {} names for {} producers",
-           view_.producers.size(), view_.transactions.size());
+    expect(view_.producers.size() == view_.transactions.size(),
+           "there are {} names for {} producers", view_.producers.size(),
+           view_.transactions.size());
     expect(view_.participations.size() == participations, "{} participations are noted for {}",
            view_.participations.size(), participations);
     expect(view_.endings.size() == endings, "{} transactions are noted as ending, {} are",

@@ -310,9 +310,9 @@ struct DateStreams {
 
 /// A producer that has a name begins, and whoever had that name is fenced. outcome.value: its id.
 /// Its epoch is the one after `epoch`, or 0 if it has another id than `producer`.
-/// changed_since: `producer` and `epoch` are not, or no longer, what there is of that name (0: there
-/// was none), or its transaction is not over. invalid: no name, or one of more than kMaxNameBytes.
-/// Since kTransactionsFormat, as the next ones.
+/// changed_since: `producer` and `epoch` are not, or no longer, what there is of that name (0:
+/// there was none), or its transaction is not over. invalid: no name, or one of more than
+/// kMaxNameBytes. Since kTransactionsFormat, as the next ones.
 struct BeginProducer {
   core::Life life;
   std::string name;
@@ -363,8 +363,8 @@ struct MarkStreams {
   bool operator==(const MarkStreams&) const = default;
 };
 
-/// Producers with a name that were not heard of since `used_ms`, and have no transaction. Others are
-/// passed over.
+/// Producers with a name that were not heard of since `used_ms`, and have no transaction. Others
+/// are passed over.
 struct ForgetProducers {
   core::Life life;
   std::vector<std::uint64_t> producers;

@@ -10,8 +10,8 @@ namespace stream {
 /// The stream is not among them yet.
 void join_transaction(View& state, std::uint64_t producer, core::StreamId stream);
 
-/// The stream's part is over: it has its marker, or is deleted. With the last one a transaction that
-/// is decided is over. False: it had none.
+/// The stream's part is over: it has its marker, or is deleted. With the last one a transaction
+/// that is decided is over. False: it had none.
 bool leave_transaction(View& state, std::uint64_t producer, core::StreamId stream);
 
 /// The same for all transactions that it has a part in.

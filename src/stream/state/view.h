@@ -121,10 +121,10 @@ struct View {
   core::Table<std::uint64_t, TransactionRow> transactions;  // By the ids of producers.
   // These follow from the rows, and are not in snapshots:
   core::Table<Inheritance, Nothing> inheritances;
-  core::Table<core::StreamId, Nothing> transfers;  // Pending ones.
-  core::Table<core::StreamId, Nothing> topics;     // First streams of topics that have settings.
-  std::map<core::Life, Owned> owned;               // Of lives that own something.
-  core::Table<std::string, std::uint64_t> producers;   // Those that have a name, by it.
+  core::Table<core::StreamId, Nothing> transfers;     // Pending ones.
+  core::Table<core::StreamId, Nothing> topics;        // First streams of topics that have settings.
+  std::map<core::Life, Owned> owned;                  // Of lives that own something.
+  core::Table<std::string, std::uint64_t> producers;  // Those that have a name, by it.
   core::Table<Participation, Nothing> participations;  // Of transactions that are not over.
   core::Table<std::uint64_t, Nothing> endings;  // Producers whose transaction is decided, not over.
   core::StreamId next_stream{1};

@@ -72,7 +72,12 @@ TEST(LeaderEvidenceTest, TheCounterOfAFlaggedNodeIsNotEchoed) {
 // Q02, Q03: as of when the counter left, less what the majority is old.
 TEST(FollowerEvidenceTest, OnlyAWholeRoundTripProvesAQuorum) {
   FollowerEvidence evidence(1000);
-  Beat beat{.term = kTerm, .number = 1, .echo = 0, .majority_age_us = 100'000, .committed = {}, .news = {}};
+  Beat beat{.term = kTerm,
+            .number = 1,
+            .echo = 0,
+            .majority_age_us = 100'000,
+            .committed = {},
+            .news = {}};
   EXPECT_EQ(evidence.on_beat(beat), std::nullopt);
   const std::uint64_t counter = evidence.begin_answer(seconds(20));
   EXPECT_EQ(evidence.on_beat(beat), std::nullopt);
@@ -86,8 +91,12 @@ TEST(FollowerEvidenceTest, OnlyAWholeRoundTripProvesAQuorum) {
 TEST(FollowerEvidenceTest, ALeaderWithoutAMajorityProvesNothing) {
   FollowerEvidence evidence(1000);
   const std::uint64_t counter = evidence.begin_answer(seconds(20));
-  const Beat beat{
-      .term = kTerm, .number = 1, .echo = counter, .majority_age_us = {}, .committed = {}, .news = {}};
+  const Beat beat{.term = kTerm,
+                  .number = 1,
+                  .echo = counter,
+                  .majority_age_us = {},
+                  .committed = {},
+                  .news = {}};
   EXPECT_EQ(evidence.on_beat(beat), std::nullopt);
 }
 
@@ -97,8 +106,12 @@ TEST(FollowerEvidenceTest, ACounterOfAnEarlierProcessIsNotItsOwn) {
   const std::uint64_t counter = before.begin_answer(seconds(20));
   FollowerEvidence after(900'000);
   (void)after.begin_answer(seconds(21));
-  const Beat beat{
-      .term = kTerm, .number = 1, .echo = counter, .majority_age_us = 0, .committed = {}, .news = {}};
+  const Beat beat{.term = kTerm,
+                  .number = 1,
+                  .echo = counter,
+                  .majority_age_us = 0,
+                  .committed = {},
+                  .news = {}};
   EXPECT_EQ(after.on_beat(beat), std::nullopt);
 }
 

@@ -25,7 +25,8 @@ TEST(RunLabelsTest, AStartsNameTellsWhoseItIs) {
 }
 
 TEST(RunLabelsTest, WhatMakesNoSenseIsOfNobody) {
-  Texts texts = to_labels({.cluster = {5, 6}, .run = {{"a", "b", 1}, 2}, .start = "", .networks = {}});
+  Texts texts =
+      to_labels({.cluster = {5, 6}, .run = {{"a", "b", 1}, 2}, .start = "", .networks = {}});
   texts["io.clouduler.epoch"] = "2x";
   texts.erase("io.clouduler.slot");
   EXPECT_EQ(from_labels(texts).run, (container::Run{{"a", "b", 0}, 0}));

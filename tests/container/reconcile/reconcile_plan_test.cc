@@ -88,11 +88,8 @@ TEST_F(ReconcilePlanTest, NothingIsDoneAboutWhatIsBeingDoneAlready) {
 TEST_F(ReconcilePlanTest, AFencedNodeStopsAllAndStartsNothing) {
   fence_ = FenceState::closed;
   EXPECT_TRUE(plan({}).steps.empty());
-  const std::vector<Step> stop{StopContainer{.run = {kWeb, 5},
-                                             .id = "c5",
-                                             .start = "s5",
-                                             .grace = milliseconds(700),
-                                             .networks = {}}};
+  const std::vector<Step> stop{StopContainer{
+      .run = {kWeb, 5}, .id = "c5", .start = "s5", .grace = milliseconds(700), .networks = {}}};
   EXPECT_EQ(plan({container(Found::State::running)}).steps, stop);
   EXPECT_TRUE(plan({container(Found::State::created)}).steps.empty());
 }
@@ -112,16 +109,16 @@ TEST_F(ReconcilePlanTest, AnEarlierRunIsStoppedBeforeTheNextOneBegins) {
 
 TEST_F(ReconcilePlanTest, WhatTheViewGivesToNobodyHereIsStoppedAndRemoved) {
   row().node = NodeId{3};
-  EXPECT_TRUE(std::holds_alternative<StopContainer>(
-      plan({container(Found::State::running)}).steps.at(0)));
-  EXPECT_TRUE(std::holds_alternative<RemoveContainer>(
-      plan({container(Found::State::ended)}).steps.at(0)));
+  EXPECT_TRUE(
+      std::holds_alternative<StopContainer>(plan({container(Found::State::running)}).steps.at(0)));
+  EXPECT_TRUE(
+      std::holds_alternative<RemoveContainer>(plan({container(Found::State::ended)}).steps.at(0)));
   state_.instances.clear();
   state_.stacks.clear();
   Found last = container(Found::State::ended);
   last.networks = {"shop_default"};
-  const std::vector<Step> remove{RemoveContainer{
-      .run = {kWeb, 5}, .id = "c5", .start = "s5", .networks = {"shop_default"}}};
+  const std::vector<Step> remove{
+      RemoveContainer{.run = {kWeb, 5}, .id = "c5", .start = "s5", .networks = {"shop_default"}}};
   EXPECT_EQ(plan({last}).steps, remove);
 }
 
@@ -283,7 +280,8 @@ TEST_F(ReconcilePlanTest, AContainerThatKeepsEndingFillsNoLog) {
 
 // Q42: nothing starts on an empty folder.
 TEST_F(ReconcilePlanTest, AMissingDriveMeansNoStart) {
-  Mount mount{.kind = MountKind::drive, .source = "fast", .path = "", .target = "/d", .content = {}};
+  Mount mount{
+      .kind = MountKind::drive, .source = "fast", .path = "", .target = "/d", .content = {}};
   web().mounts.push_back(mount);
   const ReconcilePlan waiting = plan({});
   EXPECT_TRUE(waiting.steps.empty());
@@ -312,8 +310,8 @@ TEST_F(ReconcilePlanTest, WithoutAGuardNothingWritesToAReplicatedDrive) {
   row().claims.push_back({.drive = "shared", .path = "data"});
   has_guard_ = false;
   EXPECT_TRUE(plan({}).steps.empty());
-  EXPECT_TRUE(std::holds_alternative<StopContainer>(
-      plan({container(Found::State::running)}).steps.at(0)));
+  EXPECT_TRUE(
+      std::holds_alternative<StopContainer>(plan({container(Found::State::running)}).steps.at(0)));
   has_guard_ = true;
   EXPECT_TRUE(plan({container(Found::State::running)}).steps.empty());
 }

@@ -236,8 +236,8 @@ TEST(ScheduleTest, AServiceThatJoinsTwoNetworksBringsThoseOfBothToOneNode) {
     for (std::string& name : networks) spec.networks.push_back({.network = name, .aliases = {}});
     return spec;
   };
-  StackSpec spec = tests::stack({in(tests::service("api"), {"front"}),
-                                 in(tests::writer("db", "data"), {"back"})});
+  StackSpec spec = tests::stack(
+      {in(tests::service("api"), {"front"}), in(tests::writer("db", "data"), {"back"})});
   spec.networks["front"] = spec.networks["back"] = {};
   world.deploy("web", spec);
   settle(world);

@@ -37,7 +37,8 @@ class UpdatesTest : public testing::Test {
     seen.state = state;
     seen.at_ms = at_ms;
     const auto node = static_cast<std::uint32_t>(core::raw(world_.row(id).node));
-    world_.apply(ReportInstances{.life = world_.life(node), .reports = {{world_.run_of(id), seen}}});
+    world_.apply(
+        ReportInstances{.life = world_.life(node), .reports = {{world_.run_of(id), seen}}});
   }
   void run_all(const StackSpec& spec) {
     world_.deploy("web", spec);

@@ -12,16 +12,14 @@ class TransactionPlanTest : public ApplyTest {
     producer = run(BeginProducer{.life = kLife, .name = "p", .timeout_ms = 10'000}).value;
   }
   void join(std::vector<StreamId> streams) {
-    EXPECT_TRUE(run(JoinTransaction{
-                        .life = kLife, .producer = producer, .streams = std::move(streams)})
-                    .holds());
+    EXPECT_TRUE(
+        run(JoinTransaction{.life = kLife, .producer = producer, .streams = std::move(streams)})
+            .holds());
   }
   void end(bool commits) {
     const std::uint64_t number = state.transactions.find(producer)->number;
-    EXPECT_TRUE(run(EndTransaction{.life = kLife,
-                                   .producer = producer,
-                                   .number = number,
-                                   .commits = commits})
+    EXPECT_TRUE(run(EndTransaction{
+                        .life = kLife, .producer = producer, .number = number, .commits = commits})
                     .holds());
   }
   std::vector<EndTransaction> late_at(TransactionClock& clock, core::Time now) {

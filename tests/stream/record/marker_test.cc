@@ -59,7 +59,8 @@ TEST(MarkerTest, IsReadBackAndNothingElseIsOne) {
 TEST(AbortedScanTest, ATransactionCountsByTheNextMarkerOfItsProducer) {
   AbortedScan scan;
   ASSERT_TRUE(scan.take(record_at(0, 1) + record_at(1, 2) + marker_at(2, 1, false), 9));
-  ASSERT_TRUE(scan.take(record_at(3, 1) + marker_at(4, 1, true) + record_at(5, 1) + record_at(9, 3), 9));
+  ASSERT_TRUE(
+      scan.take(record_at(3, 1) + marker_at(4, 1, true) + record_at(5, 1) + record_at(9, 3), 9));
   EXPECT_EQ(scan.open(), (std::map<std::int64_t, core::Offset>{{1, 5}, {2, 1}}));
   scan.end(2, true);
   // What nothing ended was never committed.

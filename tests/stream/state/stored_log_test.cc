@@ -238,7 +238,8 @@ View view_with_transactions() {
     view.applied = next(view.applied);
     return outcome.value;
   };
-  const std::uint64_t first = run(BeginProducer{.life = life, .name = "p", .timeout_ms = 9, .at_ms = 1});
+  const std::uint64_t first =
+      run(BeginProducer{.life = life, .name = "p", .timeout_ms = 9, .at_ms = 1});
   run(BeginProducer{.life = life, .name = "q", .timeout_ms = 9, .at_ms = 2});
   run(JoinTransaction{.life = life, .producer = first, .streams = {StreamId{4}}, .at_ms = 3});
   run(EndTransaction{.life = life, .producer = first, .number = 1, .commits = true, .at_ms = 4});

@@ -20,7 +20,8 @@ core::Result<container::PutFile> read_file_request(container::FileKey file, cons
                                            "'_', at most 63",
                                            file.name));
   }
-  const bool is_sound = asked.size() == 1 && asked.contains("base64") && asked["base64"].is_string();
+  const bool is_sound =
+      asked.size() == 1 && asked.contains("base64") && asked["base64"].is_string();
   auto text = is_sound ? core::decode_base64(asked["base64"].get<std::string>())
                        : std::optional<std::string>();
   if (!text) return fail(Errc::invalid, R"(the body must be {"base64": TEXT})");
