@@ -1,14 +1,18 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "core/check.h"
+#include "core/key_search.h"
 
 namespace core {
 
@@ -27,6 +31,7 @@ class Table {
   static constexpr std::size_t kLeaf = 16;  // Small: a write copies one leaf, pointer by pointer.
   static constexpr std::size_t kInner = 32;
   static constexpr std::size_t kMaxHeight = 24;
+  static constexpr std::size_t kSideBySide = 16;  // A core waits for no more cache lines at once.
 
   using Slot = std::conditional_t<kInPlace, V, std::shared_ptr<V>>;
 
@@ -112,9 +117,32 @@ class Table {
       const auto& inner = static_cast<const Inner&>(*node);
       node = inner.children[child_for(inner, key)].get();
     }
-    const auto& leaf = static_cast<const Leaf&>(*node);
-    const std::size_t at = lower_bound(leaf, key);
-    return at < leaf.count && leaf.keys[at] == key ? &value_in(leaf.slots[at]) : nullptr;
+    return find_in(static_cast<const Leaf&>(*node), key);
+  }
+
+  /// As find, for the key of each item. In a large table this is quicker than one by
+  /// one: the searches go down side by side, so that they wait for memory together.
+  template <class Item, class KeyOf = std::identity>
+  std::vector<const V*> find_all(const std::vector<Item>& items, KeyOf key_of = {}) const {
+    std::vector<const V*> rows(items.size());
+    for (std::size_t first = 0; root_ && first < items.size(); first += kSideBySide) {
+      const std::size_t count = std::min(kSideBySide, items.size() - first);
+      const auto key = [&](std::size_t i) { return std::invoke(key_of, items[first + i]); };
+      std::array<const Node*, kSideBySide> nodes;
+      nodes.fill(root_.get());
+      for (std::size_t level = height_; level > 0; --level) {
+        for (std::size_t i = 0; i < count; ++i) {
+          const auto& inner = static_cast<const Inner&>(*nodes[i]);
+          nodes[i] = inner.children[child_for(inner, key(i))].get();
+          if (level == 1) prefetch(static_cast<const Leaf*>(nodes[i]));
+        }
+      }
+      for (std::size_t i = 0; i < count; ++i) {
+        rows[first + i] = find_in(static_cast<const Leaf&>(*nodes[i]), key(i));
+        if (rows[first + i] != nullptr) prefetch(rows[first + i]);
+      }
+    }
+    return rows;
   }
 
   template <class Key = K>
@@ -230,30 +258,30 @@ class Table {
     }
   }
 
-  template <class N, class Key>
-  static std::size_t lower_bound(const N& node, const Key& key) {
-    std::size_t low = 0;
-    std::size_t length = node.count;
-    while (length > 0) {
-      const std::size_t half = length / 2;
-      const bool less = node.keys[low + half] < key;
-      low = less ? low + half + 1 : low;
-      length = less ? length - half - 1 : half;
-    }
-    return low;
+  template <class Key>
+  static std::size_t lower_bound(const Leaf& leaf, const Key& key) {
+    const std::size_t up_to = count_up_to(std::span(leaf.keys.data(), leaf.count), key);
+    return up_to > 0 && leaf.keys[up_to - 1] == key ? up_to - 1 : up_to;
   }
 
   template <class Key>
   static std::size_t child_for(const Inner& inner, const Key& key) {
-    std::size_t low = 1;
-    std::size_t length = inner.count - 1;
-    while (length > 0) {
-      const std::size_t half = length / 2;
-      const bool not_greater = !(key < inner.keys[low + half]);
-      low = not_greater ? low + half + 1 : low;
-      length = not_greater ? length - half - 1 : half;
+    return count_up_to(std::span(inner.keys.data() + 1, inner.count - 1), key);
+  }
+
+  /// Asks memory for all of it, and does not wait.
+  template <class T>
+  static void prefetch(const T* object) {
+    constexpr std::size_t kCacheLine = 64;
+    for (std::size_t at = 0; at < sizeof(T); at += kCacheLine) {
+      __builtin_prefetch(reinterpret_cast<const char*>(object) + at);
     }
-    return low - 1;
+  }
+
+  template <class Key>
+  static const V* find_in(const Leaf& leaf, const Key& key) {
+    const std::size_t at = lower_bound(leaf, key);
+    return at < leaf.count && leaf.keys[at] == key ? &value_in(leaf.slots[at]) : nullptr;
   }
 
   template <class ChooseChild, class ChooseRow>

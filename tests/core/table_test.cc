@@ -51,6 +51,28 @@ TEST(TableTest, ScansBeginAtOrAfterAKey) {
   EXPECT_TRUE(table.after(998) == table.end());
 }
 
+TEST(TableTest, IdsAreFoundOneByOneAndTogetherHoweverManyAreMissing) {
+  enum class Id : std::uint64_t {};
+  Random random(1);
+  std::vector<Id> ids;
+  for (std::uint64_t id = 0; id < 20'000; ++id) ids.push_back(Id{id});
+  ids.push_back(Id{~std::uint64_t{0}});
+  for (const unsigned missing_percent : {0u, 3u, 50u, 97u, 100u}) {
+    Table<Id, Id> table;
+    for (const Id id : ids) table.put(id, id);
+    std::vector<bool> is_there;
+    for (const Id id : ids) {
+      is_there.push_back(!random.chance(missing_percent));
+      ASSERT_TRUE(is_there.back() || table.erase(id));
+    }
+    const std::vector<const Id*> rows = table.find_all(ids);
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+      ASSERT_EQ(rows[i], table.find(ids[i]));
+      ASSERT_TRUE(is_there[i] ? rows[i] != nullptr && *rows[i] == ids[i] : rows[i] == nullptr);
+    }
+  }
+}
+
 TEST(TableTest, ACopyDoesNotSeeWhatHappensToTheOther) {
   Table<int, Row> table;
   for (int key = 0; key < 1000; ++key) table.put(key, Row{std::to_string(key)});

@@ -49,8 +49,8 @@ bool speaks_for_another(const CommitObject& command) {
 }
 
 /// redundant: the stream is gone, somebody else's, or has what this would bring.
-Verdict check_stream(const View& state, const CommitObject& command, const StreamCommit& commit) {
-  const StreamRow* row = state.find(commit.stream);
+Verdict check_stream(const StreamRow* row, const CommitObject& command,
+                     const StreamCommit& commit) {
   if (row == nullptr) return Verdict::redundant;
   const bool is_owned =
       speaks_for_another(command) ? row->owner.node == command.of.node : row->owner == command.life;
@@ -88,8 +88,10 @@ Outcome apply_one(View& state, const CommitObject& command) {
   if (object != Verdict::applied) return {.verdict = object};
   std::vector<const StreamCommit*> changes;
   changes.reserve(command.streams.size());
-  for (const StreamCommit& commit : command.streams) {
-    const Verdict verdict = check_stream(state, command, commit);
+  const auto rows = state.streams.find_all(command.streams, &StreamCommit::stream);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const StreamCommit& commit = command.streams[i];
+    const Verdict verdict = check_stream(rows[i], command, commit);
     if (verdict == Verdict::changed_since) return {.verdict = verdict};
     if (verdict == Verdict::applied) changes.push_back(&commit);
   }

@@ -80,11 +80,16 @@ Outcome apply_one(View& state, const TouchStreams& command) {
     node.told_ms = command.told_ms;
     changes = true;
   }
-  for (std::size_t i = 0; i < command.streams.size(); ++i) {
-    const StreamRow* row = state.find(command.streams[i]);
-    if (row == nullptr || row->owner != command.life) continue;
-    if (row->touched_ms >= command.at_ms[i]) continue;
-    state.streams.mutate(command.streams[i]).touched_ms = command.at_ms[i];
+  const auto rows = state.streams.find_all(command.streams);
+  std::vector<std::size_t> newer;
+  newer.reserve(rows.size());
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const bool is_owned = rows[i] != nullptr && rows[i]->owner == command.life;
+    if (is_owned && rows[i]->touched_ms < command.at_ms[i]) newer.push_back(i);
+  }
+  for (const std::size_t i : newer) {
+    core::WallMs& touched_ms = state.streams.mutate(command.streams[i]).touched_ms;
+    touched_ms = std::max(touched_ms, command.at_ms[i]);  // A stream may be named twice.
     changes = true;
   }
   return {.verdict = changes ? Verdict::applied : Verdict::redundant};

@@ -45,6 +45,7 @@ std::optional<core::Epoch> epoch_at(const StreamRow& row, core::Offset offset) {
 }
 
 void drop_epochs(StreamRow& row) {
+  if (row.epochs.size() < 2) return;  // As with most streams: no need to fetch it from memory.
   const auto needed =
       std::partition_point(row.epochs.begin(), row.epochs.end(),
                            [&row](const EpochStart& one) { return one.start <= row.kept; });
