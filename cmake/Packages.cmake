@@ -45,6 +45,11 @@ endif()
 add_compile_definitions(
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED
   FMT_SHARED SPDLOG_COMPILED_LIB SPDLOG_FMT_EXTERNAL)
+# Frames of coroutines and handlers come from plain `new`. Asio would keep two of them and ask
+# aligned_alloc for all others, which jemalloc has no quick way for; and a frame that Asio keeps is
+# one whose use after its end the address sanitizer cannot see.
+add_compile_definitions(BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING
+  BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC BOOST_ASIO_DISABLE_BOOST_ALIGN)
 
 function(compiled_once target header)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/compiled_once/${target}.cc
