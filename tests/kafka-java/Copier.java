@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
  * show that it works.
  */
 class Copier {
-  private static Properties with(String... pairs) {
+  static Properties with(String... pairs) {
     Properties all = new Properties();
     for (int at = 0; at < pairs.length; at += 2) {
       all.put(pairs[at], pairs[at + 1]);

@@ -16,14 +16,18 @@ HOME = ROOT / f"build/tools/kafka-java-{hashlib.sha256(b''.join(map(pathlib.Path
 NEWEST = [HOME / "classes", HOME / "lib/*"]
 
 
+def java_command(main, jars=NEWEST, heap="256m"):
+    assert HOME.exists(), "./dev tools brings Kafka's jars"
+    return ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, jars)),
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", main]
+
+
 class Program:
     """A Java program that says line by line what it does, in JSON unless it has something else to say."""
 
-    def __init__(self, log, main, *words, jars=NEWEST, heap="256m"):
-        assert HOME.exists(), "./dev tools brings Kafka's jars"
+    def __init__(self, log, main, *words, **options):
         self.log = pathlib.Path(log)
-        command = ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, jars)),
-                   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", main, *map(str, words)]
+        command = [*java_command(main, **options), *map(str, words)]
         with self.log.open("ab") as errors:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True,
                                             cwd=self.log.parent, preexec_fn=_end_with_parent)

@@ -1,5 +1,5 @@
 """Kafka's clients write and read, idempotently and in transactions, while a node of three fails in one of the ways there are. They
-must not notice: kafka_judge.py."""
+must not notice, and `clouduler verify --kafka` judges."""
 import itertools
 import os
 import pathlib
@@ -9,13 +9,16 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 from cluster import cluster  # noqa: F401
-from conftest import free_port, wait_for
+from conftest import wait_for
+from java_program import java_command
 from kafka_go import kafka_go
-from kafka_judge import Load, Record, difference, judge
 from kafka_test import make_topic
+from kafka_verify_test import check, kafka_cluster
+from kafka_witness import Witness, hear_out
 
 PARTITIONS = 6
-PROGRAMS = {"franz-go": lambda: [kafka_go("load")],
+PROGRAMS = {"java": lambda: java_command("Load"),
+            "franz-go": lambda: [kafka_go("load")],
             "librdkafka": lambda: [sys.executable, pathlib.Path(__file__).parent / "kafka_load.py"]}
 
 
@@ -66,42 +69,31 @@ def lose_postgres(cluster, victim, flow):  # noqa: F811
     cluster.server.start()
 
 
-# kafka_test.py has one for every run.
+# kafka_verify_test.py has one for every run.
 @pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
 @pytest.mark.parametrize("mishap", [kill, stand_still, transfer, stop, lose_postgres])
 @pytest.mark.parametrize("client", PROGRAMS)
-def test_clients_do_not_notice_that_a_node_fails(cluster, client, mishap):  # noqa: F811
-    ports = {id: free_port() for id in (1, 2, 3)}
-    for id in ports:
-        cluster.add(id, no_kafka=None, kafka_listen=f"127.0.0.1:{ports[id]}")
-    servers = ",".join(f"127.0.0.1:{port}" for port in ports.values())
+def test_clients_do_not_notice_that_a_node_fails(cluster, client, mishap, tmp_path):  # noqa: F811
+    servers = kafka_cluster(cluster)
     program, loads = PROGRAMS[client](), {}
     try:
         for topic, name in (("plain", []), ("whole", ["writer"])):
             make_topic(servers, topic, PARTITIONS)
-            loads[topic] = (Load(*program, "write", servers, topic, PARTITIONS, *name),
-                            Load(*program, "read", servers, topic, topic))
+            loads[topic] = (Witness(*program, "write", servers, topic, PARTITIONS, *name),
+                            Witness(*program, "read", servers, topic, topic))
         all_loads = list(itertools.chain(*loads.values()))
 
         def flow(topics=("plain", "whole")):
-            before = {topic: len(loads[topic][1].told["seen"]) for topic in topics}
-            wait_for("records to flow", lambda: any(load.process.poll() is not None for load in all_loads) or all(
-                len(loads[topic][1].told["seen"]) > before[topic] + 500 for topic in topics), 300)
+            before = {topic: len(loads[topic][1].told("seen")) for topic in topics}
+            wait_for("records to flow", lambda: not all(load.is_running() for load in all_loads) or all(
+                len(loads[topic][1].told("seen")) > before[topic] + 500 for topic in topics), 300)
         flow()
         mishap(cluster, coordinator(cluster, servers), flow)
         flow()
-        faults = {topic: judge(servers, topic, PARTITIONS, *loads[topic]) for topic in loads}
-        assert faults == {"plain": [], "whole": []}
+        for topic in loads:
+            (tmp_path / topic).write_text(hear_out(topic, *loads[topic]))
+            report = check(servers, tmp_path / topic)
+            assert report["good"] and report["records_acknowledged"] > 1000, report
     finally:
         for load in itertools.chain(*loads.values()):
             load.kill()
-
-
-def test_the_judge_finds_what_is_lost_doubled_reordered_or_aborted():
-    records = [Record(0, 2 * number, number, "-") for number in range(4)]
-    a, b, c, d = records
-    assert difference("x", records, [a, b, c, d]) == []
-    assert "1 lost" in difference("x", records, [a, b, d])[0]
-    assert "1 doubled" in difference("x", records, [a, b, b, c, d])[0]
-    assert "reordered" in difference("x", records, [a, c, b, d])[0]
-    assert "1 that nobody may see" in difference("x", records[:3], [a, b, c, d])[0]

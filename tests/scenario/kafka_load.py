@@ -1,4 +1,4 @@
-"""Load by librdkafka for tests of failover; kafka_judge.py says what it prints.
+"""Load by librdkafka for tests of failover; docs/verify.md says what it prints.
 
   write SERVERS TOPIC PARTITIONS [TRANSACTIONAL_ID]
   read SERVERS TOPIC GROUP"""
@@ -32,6 +32,7 @@ class Writer:
             number += 1
         if self.producer.flush(90) != 0:
             say("error records were not sent in 90 seconds")
+        say("done c")
 
     def send(self, transaction):
         """A record to each partition."""
@@ -39,9 +40,9 @@ class Writer:
             if error:
                 say(f"error record {number} of partition {message.partition()}: {error}")
             else:
-                say("acknowledged", message.partition(), number, transaction, message.offset())
+                say("acknowledged", message.partition(), -1 if message.offset() is None else message.offset(), message.value().decode())
         for partition, number in enumerate(self.next):
-            self.producer.produce(self.topic, f"{number} {transaction}", partition=partition,
+            self.producer.produce(self.topic, f"c {number} {transaction}", partition=partition,
                                   on_delivery=lambda error, message, number=number: heard(error, message, number))
             self.next[partition] += 1
         self.producer.poll(0)
@@ -54,10 +55,10 @@ class Writer:
         self.producer.flush(90)
         if number % 4 == 3:
             self.producer.abort_transaction(90)
-            say("aborted", number)
+            say("aborted c", number)
         else:
             self.producer.commit_transaction(90)
-            say("committed", number)
+            say("committed c", number)
 
 
 def look(consumer):
@@ -73,7 +74,7 @@ def look(consumer):
 def read(servers, topic, group):
     consumer = Consumer({"bootstrap.servers": servers, "group.id": group, "auto.offset.reset": "earliest",
                          "enable.auto.commit": False, "isolation.level": "read_committed"} | COMMON)
-    consumer.subscribe([topic], on_assign=lambda _, parts: say("assigned", len(parts)))
+    consumer.subscribe([topic], on_assign=lambda *_: say("assigned"))
     while not ended.is_set():
         messages = consumer.consume(1000, 0.1)
         for message in messages:

@@ -14,7 +14,6 @@
 namespace app {
 namespace {
 
-constexpr auto kAnswerWithin = std::chrono::seconds(60);  // Longer than any server waits.
 constexpr auto kPause = std::chrono::milliseconds(200);
 constexpr std::uint16_t kUsualPort = 9092;
 
@@ -47,6 +46,11 @@ core::Result<std::vector<HostPort>> parse_kafka_servers(std::string_view text) {
     if (comma == std::string_view::npos) return servers;
     text.remove_prefix(comma + 1);
   }
+}
+
+core::WallMs wall_now() {
+  const auto since = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
 }
 
 bool may_pass(const core::Error& error) {
@@ -89,7 +93,7 @@ ports::Task<core::Result<std::string>> KafkaClient::talk(HostPort to, kafka::Que
   CO_TRY(adapters::FrameClient * at, connection(to));
   const std::int32_t correlation = ++correlation_;
   std::string frame = kafka::frame_of(question, correlation);
-  CO_TRY(const std::string answer, co_await at->exchange(std::move(frame), kAnswerWithin));
+  CO_TRY(const std::string answer, co_await at->exchange(std::move(frame), servers_.answer_within));
   CO_TRY(const std::string_view body, kafka::open_answer(answer, correlation));
   co_return std::string(body);
 }
@@ -105,9 +109,10 @@ ports::Task<core::Result<std::string>> KafkaClient::ask_any(kafka::Question ques
     HostPort to = servers_.places[entry_];
     kafka::Question copy = question;
     auto answer = co_await talk(std::move(to), std::move(copy));
-    // What may have been done is not asked of another one.
-    if (answer || answer.error().code != core::Errc::unavailable || left == 1) co_return answer;
+    if (answer) co_return answer;
     entry_ = (entry_ + 1) % servers_.places.size();
+    // What may have been done is not asked of another one; the next question is.
+    if (answer.error().code != core::Errc::unavailable || left == 1) co_return answer;
   }
 }
 
@@ -162,10 +167,11 @@ core::Result<kafka::Broker> KafkaClient::leader_of(const kafka::MetadataAnswer& 
   return core::fail(core::Errc::not_found, fmt::format("there is no partition {}", partition));
 }
 
-ports::Task<core::Result<kafka::Broker>> KafkaClient::coordinator(std::string group) {
+ports::Task<core::Result<kafka::Broker>> KafkaClient::coordinator(std::string name,
+                                                                  kafka::Coordinated kind) {
   Patience patience;
   for (;;) {
-    CO_TRY(const std::string body, co_await ask_any(kafka::ask_coordinator(group)));
+    CO_TRY(const std::string body, co_await ask_any(kafka::ask_coordinator(name, kind)));
     CO_TRY(kafka::Coordinator found, kafka::hear_coordinator(body));
     if (found.error == kafka::ErrorCode::none) co_return std::move(found.node);
     if (!kafka::may_pass(found.error) || !co_await patience.wait()) {

@@ -9,6 +9,7 @@
 #include "adapters/frames/frame_client.h"
 #include "app/command.h"
 #include "app/quantity.h"
+#include "kafka/client/groups.h"
 #include "kafka/client/question.h"
 #include "kafka/metadata.h"
 
@@ -17,8 +18,9 @@ namespace app {
 /// Where a cluster is asked, whom a command believes there, and who it is.
 struct KafkaServers {
   std::vector<HostPort> places;
-  std::shared_ptr<adapters::TlsTrust> tls{};  // Null: in the clear.
-  std::string token{};                        // Empty: it says nothing of itself.
+  std::shared_ptr<adapters::TlsTrust> tls{};            // Null: in the clear.
+  std::string token{};                                  // Empty: it says nothing of itself.
+  core::Time answer_within = std::chrono::seconds(60);  // Longer than any server waits.
 };
 
 /// `HOST:PORT`, or several with commas in between.
@@ -49,8 +51,9 @@ class KafkaClient {
   static core::Result<kafka::Broker> leader_of(const kafka::MetadataAnswer& metadata,
                                                std::int32_t partition);
 
-  /// Who keeps the group; waits until somebody does.
-  ports::Task<core::Result<kafka::Broker>> coordinator(std::string group);
+  /// Who keeps the group, or the transactional id; waits until somebody does.
+  ports::Task<core::Result<kafka::Broker>> coordinator(
+      std::string name, kafka::Coordinated kind = kafka::Coordinated::group);
 
  private:
   ports::Task<core::Result<std::string>> talk(HostPort to, kafka::Question question);
@@ -62,6 +65,9 @@ class KafkaClient {
   std::map<std::string, std::unique_ptr<adapters::FrameClient>> connections_;  // By address.
   std::int32_t correlation_ = 0;
 };
+
+/// The time of records that are made now.
+core::WallMs wall_now();
 
 /// Whether something that failed may work a moment later.
 bool may_pass(const core::Error& error);

@@ -62,12 +62,16 @@ ports::Task<int> carry_out(ports::asio::any_io_executor executor, Change what) {
 
 }  // namespace
 
-std::vector<FlagSpec> with_kafka(std::vector<FlagSpec> own) {
-  std::vector<FlagSpec> flags{
+std::vector<FlagSpec> kafka_endpoint_flags() {
+  return {
       {"kafka-endpoint", "HOST:PORT", "127.0.0.1:9092",
        "Where a node speaks Kafka's protocol; or several, with commas: any that answers"},
       {"kafka-tls", "", "", "Speak TLS there, as nodes on other machines do"},
   };
+}
+
+std::vector<FlagSpec> with_kafka(std::vector<FlagSpec> own) {
+  std::vector<FlagSpec> flags = kafka_endpoint_flags();
   flags.insert(flags.end(), own.begin(), own.end());
   return with_connection(std::move(flags));
 }

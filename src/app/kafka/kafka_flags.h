@@ -10,6 +10,8 @@
 
 namespace app {
 
+/// Where Kafka's protocol is spoken, and how.
+std::vector<FlagSpec> kafka_endpoint_flags();
 /// Flags that every command has which speaks Kafka's protocol, before its own.
 std::vector<FlagSpec> with_kafka(std::vector<FlagSpec> own);
 FlagSpec json_flag();

@@ -28,11 +28,6 @@ struct ProduceWish {
   ProduceOptions options;
 };
 
-core::WallMs wall_now() {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
-}
-
 /// Sends one batch after the other, each until it is acknowledged or refused. Batches are numbered,
 /// so that one whose answer was lost can be sent again and is there once.
 class LineProducer {
@@ -58,9 +53,10 @@ class LineProducer {
       co_return core::fail(core::Errc::invalid,
                            fmt::format("it has partitions 0 to {}", options.partitions - 1));
     }
+    const kafka::Question question = kafka::ask_producer_id({});
     Patience patience;
     for (;;) {
-      CO_TRY(const std::string body, co_await client_.ask_any(kafka::ask_producer_id()));
+      CO_TRY(const std::string body, co_await client_.ask_any(question));
       CO_TRY(const auto answer, kafka::hear_producer_id(body));
       producer_ = {answer.id, answer.epoch, 0};
       if (answer.error == ErrorCode::none) co_return core::Result<void>{};

@@ -19,22 +19,35 @@ namespace app {
 namespace {
 
 using verify::Run;
+using verify::TopicRun;
 
 std::string new_run_name() {
   std::random_device device;
   return fmt::format("{:08x}{:08x}", device(), device());
 }
 
+core::Result<verify::JournalFile> journal_for(const verify::VerifyOptions& options) {
+  if (options.journal.empty()) return verify::JournalFile();
+  auto created = verify::JournalFile::create(options.journal);
+  if (!created) return core::fail(created.error().code, "--journal " + created.error().context);
+  return created;
+}
+
+/// What the file of --check says.
+template <class Told>
+core::Result<Told> read_checked(const std::string& path,
+                                core::Result<Told> (*parse)(std::string_view)) {
+  const auto text = verify::read_file(path);
+  if (!text) return core::fail(text.error().code, "--check " + text.error().context);
+  auto told = parse(*text);
+  if (told) return told;
+  return core::fail(core::Errc::invalid, fmt::format("--check {}: {}", path, told.error().context));
+}
+
 core::Result<std::unique_ptr<Run>> new_run(verify::VerifyOptions options) {
   const std::string name = new_run_name();
   auto run = std::make_unique<Run>(std::move(options), verify::Ledger(name));
-  if (!run->options.journal.empty()) {
-    auto created = verify::JournalFile::create(run->options.journal);
-    if (!created) {
-      return core::fail(created.error().code, "--journal " + created.error().context);
-    }
-    run->journal = std::move(*created);
-  }
+  TRY(run->journal, journal_for(run->options));
   run->note(verify::header_line(name));
   for (std::uint32_t i = 0; i < run->options.streams; ++i) {
     const verify::StreamFact fact{verify::kKinds[i % std::size(verify::kKinds)],
@@ -50,19 +63,25 @@ core::Result<std::unique_ptr<Run>> new_run(verify::VerifyOptions options) {
   return run;
 }
 
-core::Result<std::unique_ptr<Run>> run_of_journal(verify::VerifyOptions options) {
-  const std::string path = options.check;
-  const auto text = verify::read_file(path);
-  if (!text) return core::fail(text.error().code, "--check " + text.error().context);
-  auto ledger = verify::read_journal(*text);
-  if (!ledger) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("--check {}: {}", path, ledger.error().context));
-  }
-  return std::make_unique<Run>(std::move(options), std::move(*ledger));
+core::Result<std::unique_ptr<Run>> stream_run(verify::VerifyOptions options) {
+  if (options.check.empty()) return new_run(std::move(options));
+  TRY(verify::Ledger ledger, read_checked(options.check, verify::read_journal));
+  return std::make_unique<Run>(std::move(options), std::move(ledger));
 }
 
-ports::Task<int> run_verify(ports::asio::any_io_executor executor, Run& run) {
+core::Result<std::unique_ptr<TopicRun>> topic_run(const verify::VerifyOptions& options) {
+  auto run = std::make_unique<TopicRun>(TopicRun{.options = options});
+  if (options.check.empty()) {
+    TRY(run->journal, journal_for(options));
+    run->note(verify::first_line_of(options.prefix + "-" + new_run_name()));
+  } else {
+    TRY(run->testimony, read_checked(options.check, verify::read_testimony));
+  }
+  return run;
+}
+
+template <class AnyRun>
+ports::Task<int> run_verify(ports::asio::any_io_executor executor, AnyRun& run) {
   // The first Ctrl-C ends the writing; what was written is judged all the same.
   boost::asio::signal_set signals(executor, SIGINT, SIGTERM);
   signals.async_wait([&](const boost::system::error_code& error, int) {
@@ -71,7 +90,7 @@ ports::Task<int> run_verify(ports::asio::any_io_executor executor, Run& run) {
     signals.clear();
   });
   const auto judgement = co_await verify::verify(executor, run);
-  run.note(verify::end_line());
+  if constexpr (std::is_same_v<AnyRun, Run>) run.note(verify::end_line());
   const auto synced = run.journal.sync();
   signals.cancel();
   if (!judgement) co_return complain("verify", judgement.error().context, kFailed);
@@ -84,9 +103,11 @@ ports::Task<int> run_verify(ports::asio::any_io_executor executor, Run& run) {
 int verify_main(const Invocation& invocation) {
   const auto options = verify::parse_verify_options(invocation.flags);
   if (!options) return complain("verify", options.error());
-  auto run = options->check.empty() ? new_run(*options) : run_of_journal(*options);
-  if (!run) return complain("verify", run.error());
-  return run_client([&](auto executor) { return run_verify(executor, **run); });
+  const auto carry_out = [](const auto& run) {
+    if (!run) return complain("verify", run.error());
+    return run_client([&](auto executor) { return run_verify(executor, **run); });
+  };
+  return options->kafka ? carry_out(topic_run(*options)) : carry_out(stream_run(*options));
 }
 
 }  // namespace
@@ -103,6 +124,8 @@ CommandSpec verify_command() {
           "  clouduler verify --journal before.journal --duration 10\n"
           "  clouduler verify --check before.journal\n"
           "      append before a disaster, judge after it\n"
+          "  clouduler verify --kafka --kafka-endpoint a:9092,b:9092 --duration 60\n"
+          "      by Kafka's protocol, with transactions and the positions of a group\n"
           "Reports what is lost, duplicated, reordered, torn, phantom (there though nobody sent\n"
           "it), stale, failed, forgotten, reopened, untrimmed, undead or misforked, with the "
           "first\n"

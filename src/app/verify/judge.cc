@@ -27,6 +27,11 @@ const char* name_of(Fault fault) {
   return "lost";
 }
 
+void Judgement::add(Finding finding) {
+  ++counts[static_cast<std::size_t>(finding.fault)];
+  if (first.size() < kShownFindings) first.push_back(std::move(finding));
+}
+
 std::uint64_t Judgement::faults() const {
   std::uint64_t sum = 0;
   for (const std::uint64_t count : counts) sum += count;
@@ -55,9 +60,7 @@ Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings) {
   for (const Life& life : ledger.lives()) {
     judgement.life_calls += life.history.size();
     auto finding = judge_life(life.name + "/", life.history);
-    if (!finding) continue;
-    ++judgement.counts[static_cast<std::size_t>(finding->fault)];
-    if (judgement.first.size() < kShownFindings) judgement.first.push_back(std::move(*finding));
+    if (finding) judgement.add(std::move(*finding));
   }
   return judgement;
 }

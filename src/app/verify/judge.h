@@ -71,6 +71,7 @@ struct Judgement {
   std::uint64_t life_calls = 0;    // Of all keepers together.
   std::uint64_t records_read = 0;  // By all readers together.
 
+  void add(Finding finding);
   std::uint64_t faults() const;
   bool good() const { return faults() == 0; }
 };

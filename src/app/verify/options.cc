@@ -1,11 +1,18 @@
 #include "app/verify/options.h"
 
 #include "app/client_flags.h"
+#include "app/kafka/kafka_flags.h"
 
 namespace app::verify {
+namespace {
+
+// A node that stands still must not use up the patience that is meant for finding the next one.
+constexpr core::Time kAnswerWithin = std::chrono::seconds(10);
+
+}  // namespace
 
 std::vector<FlagSpec> verify_flags() {
-  return with_endpoint({
+  std::vector<FlagSpec> flags{
       {"duration", "SECONDS", "10", "How long to append"},
       {"requests", "N", "", "Stop after so many appends, all writers together"},
       {"rate", "N", "", "At most so many appends a second of each writer"},
@@ -20,13 +27,22 @@ std::vector<FlagSpec> verify_flags() {
       {"check", "FILE", "", "Append nothing: judge what this journal says against what is there"},
       {"keep", "", "", "Leave the streams there (as --journal does, and as a fault does)"},
       {"json", "", "", "Print the report as one JSON object"},
-  });
+      {"kafka", "", "", "By Kafka's protocol: a topic of --streams partitions, with transactions"},
+  };
+  for (FlagSpec& flag : kafka_endpoint_flags()) flags.push_back(std::move(flag));
+  return with_endpoint(std::move(flags));
 }
 
 core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   VerifyOptions options;
   TRY(options.endpoints, endpoints_of(flags, "endpoint"));
   options.endpoints.passes_over_503 = false;  // A judge hears all that it is told.
+  TRY(const bool is_kafka, flags.on("kafka"));
+  if (is_kafka) {
+    if (flags.is_set("lives")) return flags.refuse("lives", "makes no sense with --kafka");
+    TRY(options.kafka, kafka_servers(flags));
+    options.kafka->answer_within = kAnswerWithin;
+  }
   TRY(options.duration, flags.seconds("duration", core::Time(0)));
   if (flags.is_set("requests")) {
     TRY(options.requests, flags.count("requests", 1, 1'000'000'000));

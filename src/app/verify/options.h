@@ -1,13 +1,16 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "app/endpoints.h"
+#include "app/kafka/kafka_client.h"
 
 namespace app::verify {
 
 struct VerifyOptions {
   Endpoints endpoints;
+  std::optional<KafkaServers> kafka;  // None: it speaks HTTP.
   std::string prefix;
   std::uint32_t streams = 0;
   std::uint32_t writers = 0;

@@ -28,11 +28,8 @@ std::string answered(const SentRequest& sent) {
 }  // namespace
 
 void StreamJudge::report(Fault fault, const Reading& reading, std::string what) {
-  ++judgement_.counts[static_cast<std::size_t>(fault)];
-  if (judgement_.first.size() >= kShownFindings) return;
   const std::string reader = reading.how.empty() ? "the final read" : reading.how;
-  judgement_.first.push_back(
-      {fault, ledger_.streams()[stream_].name, fmt::format("{} ({})", what, reader)});
+  judgement_.add({fault, ledger_.streams()[stream_].name, fmt::format("{} ({})", what, reader)});
 }
 
 const SentRequest* StreamJudge::look_up(const Seen& seen, const Reading& reading) {

@@ -8,6 +8,7 @@ namespace kafka {
 namespace {
 
 constexpr std::int8_t kMagic = 2;
+constexpr std::int16_t kTransactional = 1 << 4;
 constexpr std::int32_t kBeforeChecksum = 9;  // Of what the length counts: epoch, magic, checksum.
 
 void put_signed(std::string& out, std::int64_t value) {
@@ -46,7 +47,8 @@ std::string frame_records(std::span<const KeyedValue> records, const ProducerPla
                           core::WallMs at_ms) {
   const auto count = static_cast<std::int32_t>(records.size());
   Writer checked(false);
-  checked.i16(0);  // Not compressed, the times are the producer's.
+  // Not compressed, the times are the producer's.
+  checked.i16(producer.is_in_transaction ? kTransactional : std::int16_t{0});
   checked.i32(count - 1);
   checked.i64(at_ms);
   checked.i64(at_ms);

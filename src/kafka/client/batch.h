@@ -20,6 +20,7 @@ struct ProducerPlace {
   std::int64_t id = -1;
   std::int16_t epoch = -1;
   std::int32_t sequence = -1;  // Of the first record, for each partition from 0 on.
+  bool is_in_transaction = false;
 };
 
 /// One batch of one or more records as a producer sends it, not compressed.

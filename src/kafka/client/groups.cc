@@ -87,11 +87,11 @@ OffsetFetchAnswer::Topic read_committed(Reader& in) {
 
 }  // namespace
 
-Question ask_coordinator(const std::string& group) {
+Question ask_coordinator(const std::string& name, Coordinated kind) {
   Writer out(true);
-  out.i8(0);  // Of a group.
+  out.i8(static_cast<std::int8_t>(kind));
   out.array(1);
-  out.string(group);
+  out.string(name);
   out.end_struct();
   return {ApiKey::find_coordinator, 4, out.take()};
 }

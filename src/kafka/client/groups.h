@@ -13,7 +13,8 @@ namespace kafka {
 
 // Each of these is about one group, and for its coordinator; but for the first two.
 
-Question ask_coordinator(const std::string& group);
+enum class Coordinated : std::int8_t { group = 0, transaction = 1 };
+Question ask_coordinator(const std::string& name, Coordinated kind = Coordinated::group);
 core::Result<Coordinator> hear_coordinator(std::string_view body);
 
 /// Of the groups that the node that is asked coordinates.

@@ -36,6 +36,7 @@ bool may_pass(ErrorCode error) {
     case ErrorCode::coordinator_load_in_progress:
     case ErrorCode::coordinator_not_available:
     case ErrorCode::not_coordinator:
+    case ErrorCode::concurrent_transactions:
     case ErrorCode::fenced_leader_epoch:
     case ErrorCode::unknown_leader_epoch: return true;
     default: return false;

@@ -36,8 +36,7 @@ Fetched read_fetched(Reader& in) {
   fetched.log_start = in.i64("log start offset");
   const std::size_t aborted = in.nullable_array("aborted transactions").value_or(0);
   for (std::size_t i = 0; i < aborted && in.ok(); ++i) {
-    (void)in.i64("producer id");
-    (void)in.i64("first offset");
+    fetched.aborted.push_back({in.i64("producer id"), in.i64("first offset")});
     in.end_struct();
   }
   (void)in.i32("preferred read replica");
@@ -48,12 +47,12 @@ Fetched read_fetched(Reader& in) {
 
 }  // namespace
 
-Question ask_producer_id() {
+Question ask_producer_id(const ProducerIdRequest& request) {
   Writer out(true);
-  out.nullable_string(std::nullopt);
-  out.i32(kTimeoutMs);
-  out.i64(-1);
-  out.i16(-1);
+  out.nullable_string(request.transactional_id);
+  out.i32(request.timeout_ms);
+  out.i64(request.id);
+  out.i16(request.epoch);
   out.end_struct();
   return {ApiKey::init_producer_id, 4, out.take()};
 }
@@ -70,9 +69,10 @@ core::Result<ProducerIdAnswer> hear_producer_id(std::string_view body) {
   return answer;
 }
 
-Question ask_produce(std::string_view topic, std::int32_t partition, std::string_view batch) {
+Question ask_produce(std::string_view topic, std::int32_t partition, std::string_view batch,
+                     std::string_view transactional_id) {
   Writer out(true);
-  out.nullable_string(std::nullopt);
+  out.nullable_string(transactional_id.empty() ? std::nullopt : std::optional(transactional_id));
   out.i16(kAllAcks);
   out.i32(kTimeoutMs);
   out.array(1);
@@ -105,7 +105,7 @@ Question ask_fetch(const FetchRequest& request) {
   out.i32(request.max_wait_ms);
   out.i32(request.min_bytes);
   out.i32(request.max_bytes);
-  out.i8(0);   // Whatever is there, committed or not.
+  out.i8(request.is_committed ? 1 : 0);
   out.i32(0);  // No session...
   out.i32(-1);
   out.array(request.topics.size());

@@ -12,12 +12,13 @@
 
 namespace kafka {
 
-/// For a producer without transactions.
-Question ask_producer_id();
+/// With a transactional id it is for the coordinator of that, else for anybody.
+Question ask_producer_id(const ProducerIdRequest& request);
 core::Result<ProducerIdAnswer> hear_producer_id(std::string_view body);
 
 /// One batch, acknowledged once it is durable.
-Question ask_produce(std::string_view topic, std::int32_t partition, std::string_view batch);
+Question ask_produce(std::string_view topic, std::int32_t partition, std::string_view batch,
+                     std::string_view transactional_id = {});
 core::Result<ProduceAnswer::Partition> hear_produce(std::string_view body);
 
 /// By name; `request` says how long to wait, and where to begin in each partition.
@@ -29,6 +30,7 @@ struct Fetched {
   std::int64_t high_watermark = -1;
   std::int64_t log_start = -1;
   std::string_view records{};  // Batches, the last one perhaps cut; a view into the answer.
+  std::vector<AbortedTransaction> aborted{};
 };
 /// Of the one topic that was asked for.
 core::Result<std::vector<Fetched>> hear_fetch(std::string_view body);

@@ -1,4 +1,4 @@
-// Load for tests of failover, see tests/scenario/kafka_judge.py for what it prints.
+// Load for tests of failover, see docs/verify.md for what it prints.
 //
 //	write SERVERS TOPIC PARTITIONS [TRANSACTIONAL_ID]
 //	read SERVERS TOPIC GROUP
@@ -63,13 +63,13 @@ type writer struct {
 func (w *writer) send(partition int, transaction string) {
 	number := w.next[partition]
 	w.next[partition]++
-	record := &kgo.Record{Topic: w.topic, Partition: int32(partition), Value: []byte(fmt.Sprintf("%d %s", number, transaction))}
+	record := &kgo.Record{Topic: w.topic, Partition: int32(partition), Value: []byte(fmt.Sprintf("go %d %s", number, transaction))}
 	w.client.Produce(context.Background(), record, func(record *kgo.Record, err error) {
 		if err != nil {
 			say("error record %d of partition %d: %v", number, partition, err)
 			return
 		}
-		say("acknowledged %d %d %s %d", partition, number, transaction, record.Offset)
+		say("acknowledged %d %d %s", partition, record.Offset, record.Value)
 	})
 }
 
@@ -86,6 +86,7 @@ func write(servers, topic string, partitions int, name string, ended <-chan stru
 		case <-ended:
 			must(w.client.Flush(context.Background()))
 			w.client.Close()
+			say("done go")
 			return
 		case <-pace.C:
 		}
@@ -110,11 +111,11 @@ func (w *writer) transaction(partitions, number int) {
 	must(w.client.Flush(context.Background()))
 	if number%4 == 3 {
 		must(w.client.EndTransaction(context.Background(), kgo.TryAbort))
-		say("aborted %d", number)
+		say("aborted go %d", number)
 		return
 	}
 	must(w.client.EndTransaction(context.Background(), kgo.TryCommit))
-	say("committed %d", number)
+	say("committed go %d", number)
 }
 
 func read(servers, topic, group string, ended <-chan struct{}) {
@@ -122,7 +123,7 @@ func read(servers, topic, group string, ended <-chan struct{}) {
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, parts map[string][]int32) {
 			if len(parts) > 0 {
-				say("assigned %d", len(parts[topic]))
+				say("assigned")
 			}
 		}))
 	ctx, stop := context.WithCancel(context.Background())
