@@ -209,4 +209,8 @@ StreamNode::Answer<bool> StreamNode::transfer(std::string name, core::NodeId to)
       patience);
 }
 
+StreamNode::Answer<bool> StreamNode::ask(std::function<Answer<bool>(drivers::Node&)> request) {
+  return call<bool>(std::move(request), patience);
+}
+
 }  // namespace sim

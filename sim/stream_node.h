@@ -90,6 +90,8 @@ class StreamNode final : public StreamAccess {
                       std::function<void(core::StreamId)> found) override;
   /// As an operator asks for it. False: the log refused.
   Answer<bool> transfer(std::string name, core::NodeId to);
+  /// Any other request; it runs on this node.
+  Answer<bool> ask(std::function<Answer<bool>(drivers::Node&)> request);
 
  private:
   /// A request under way; the client waits for it.

@@ -9,7 +9,8 @@ A mutant is a file: what it breaks, and then once or more a source file, the tex
 text that comes. Those below tests/mutants/cluster are for the simulated cluster of stream nodes to
 notice, those below tests/mutants/containers for that of container nodes, those below
 tests/mutants/raft for simulated groups that keep one log, those below tests/mutants/transactions for
-Kafka's transactions on a simulated node. Those below tests/mutants/drivers, log and stream are for the
+Kafka's transactions on a simulated node, those below tests/mutants/kafka for them and
+groups on three. Those below tests/mutants/drivers, log and stream are for the
 unit tests of that folder. What takes many runs to notice lies below tests/mutants/long and is tried
 if CLOUDULER_LONG is set. As many are tried at once as there are cores. One that the simulated runs
 did not come across gets four times as many before it counts as a survivor.
@@ -35,6 +36,7 @@ NOTICED_BY = {
     "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerSimTest.AnyContainers*", 300),
     "raft": ("sim_test", "RaftSimTest.*", 100),
     "transactions": ("sim_test", "TransactionSimTest.*", 60),
+    "kafka": ("sim_test", "KafkaClusterSimTest.*", 150),
     "drivers": ("drivers_test", "*", 1),
     "log": ("log_test", "*", 1),
     "stream": ("stream_test", "*", 1),

@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <string>
@@ -8,6 +7,7 @@
 
 #include "sim/cluster_run.h"
 #include "tests/sim/chains.h"
+#include "tests/sim/setting.h"
 
 namespace sim {
 namespace {
@@ -22,11 +22,6 @@ constexpr std::uint64_t kLargeSeeds = 2;
 
 // So many seeds come by everything that may happen.
 constexpr std::uint64_t kEnoughToReachAll = 100;
-
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 using Reached = std::map<std::string, std::uint64_t>;
 

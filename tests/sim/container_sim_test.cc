@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "sim/container_run.h"
+#include "tests/sim/setting.h"
 
 namespace sim {
 namespace {
@@ -19,11 +19,6 @@ constexpr std::uint64_t kSeeds = 40;
 
 // So many seeds come by everything that may happen.
 constexpr std::uint64_t kEnoughToReachAll = 40;
-
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 using Reached = std::map<std::string, std::uint64_t>;
 

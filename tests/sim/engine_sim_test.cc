@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "sim/stream_run.h"
+#include "tests/sim/setting.h"
 
 namespace sim {
 namespace {
@@ -22,11 +22,6 @@ constexpr std::uint64_t kCrashes = 60;
 #endif
 
 /// A number from the environment, to repeat or lengthen a run.
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
 using Reached = std::map<std::string, std::uint64_t>;
 
 /// What a hundred runs must have come by.

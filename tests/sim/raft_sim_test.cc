@@ -121,7 +121,7 @@ TEST(RaftSimTest, NothingAcknowledgedIsLostWhateverFails) {
 }
 
 // Rule Q46, figure 8 of the Raft paper: an entry of an older term may be on most disks and still
-// go.
+// go. As all of these, it runs the very library that ships, on our raft_io (Q16).
 TEST(RaftSimTest, AnEntryOfAnOlderTermIsNotCountedByItself) {
   RaftSim sim(1, 3, 3);
   ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.committed(1) == 0; }));

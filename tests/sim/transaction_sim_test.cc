@@ -1,7 +1,7 @@
-#include <cstdlib>
 #include <map>
 #include <set>
 
+#include "tests/sim/setting.h"
 #include "tests/sim/transactions_world.h"
 
 // Transactions of several producers, one of which is always about to die, and so is the node. Each
@@ -183,11 +183,6 @@ class TransactionRun : public StreamNodeWorld {
   std::map<std::string, std::int64_t> positions_;
   std::set<std::pair<std::string, std::string>> seen_;
 };
-
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 TEST(TransactionSimTest, AnyTransactionIsSeenWholeOrNotAtAll) {
   const std::uint64_t only = setting("SIM_SEED", 0);

@@ -20,9 +20,9 @@ using kafka::ErrorCode;
 
 /// What one process of a node serves Kafka's clients with, without their bytes.
 struct KafkaFront {
-  KafkaFront(drivers::Engine& engine, std::uint64_t seed)
+  KafkaFront(drivers::Engine& engine, std::uint64_t seed, drivers::GroupOptions options = {})
       : service(engine, drivers::KafkaOptions{}),
-        groups(engine, drivers::GroupOptions{}, core::Random(seed)),
+        groups(engine, options, core::Random(seed)),
         transactions(engine, groups),
         committed(engine) {}
 

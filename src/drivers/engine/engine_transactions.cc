@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "drivers/engine/engine.h"
+#include "stream/plan/transaction_plan.h"
 #include "stream/state/participation.h"
 
 // What transactions are to the streams of this node. Who has one, and how it ended, is in the
@@ -47,6 +48,7 @@ ports::Task<core::Result<void>> Engine::end_transaction(core::StreamId id, strea
     CO_TRY_VOID(can_write());
     CO_TRY(ActiveStream* const stream, co_await writable(id));
     if (context_.is_stopping) continue;  // Opening may have taken long.
+    if (!is_owed(*context_.view(), id, marker)) co_return core::Result<void>{};
     const bool is_open = stream->producers.open_from(producer) != stream::kNoTransaction;
     if (!is_open && !stream->producers.has_loss()) {
       // Its marker may be under way, and may yet fail.

@@ -44,8 +44,8 @@ ports::Task<bool> GroupCoordinator::make_streams() {
 bool GroupCoordinator::is_mine(const Shard& shard) const {
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = view->find(shard.stream);
-  return row != nullptr && !row->deleted && row->owner == engine_.context().life &&
-         !row->transfer && row->epoch == shard.epoch;
+  return !shard.is_gone && row != nullptr && !row->deleted &&
+         row->owner == engine_.context().life && !row->transfer && row->epoch == shard.epoch;
 }
 
 void GroupCoordinator::drop(Shard& shard) {
@@ -57,6 +57,7 @@ void GroupCoordinator::drop(Shard& shard) {
 /// elsewhere, unavailable: another node has it, or nobody yet.
 ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(std::size_t index) {
   for (;;) {
+    if (is_ending_) co_return core::fail(core::Errc::elsewhere, "this node is stopping");
     ShardPtr& held = shards_[index];
     if (held && held->is_loaded && !is_mine(*held)) {
       drop(*held);
@@ -90,6 +91,10 @@ ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(st
 
 ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& shard,
                                                                  std::vector<std::string> values) {
+  // The engine would wait for a stream that comes back, and put this behind what others wrote.
+  if (shard.is_loaded && !is_mine(shard)) {
+    co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  }
   stream::AppendRequest request;
   request.name = shard.stream;
   request.content_type = kType;
@@ -222,10 +227,10 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
   shard->in_flight -= 1;
   shard->records += 1;
   shard->changed.notify_all();
+  // It may be in the stream and will not be in memory: only loading says what counts.
+  if (!stored && stored.error().code == core::Errc::unknown) drop(*shard);
   if (!stored) co_return tl::unexpected<core::Error>(stored.error());
-  if (shard->is_gone || !is_mine(*shard)) {
-    co_return core::fail(core::Errc::unavailable, "the coordinator moved");
-  }
+  if (!is_mine(*shard)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
   co_return core::Result<void>{};
 }
 

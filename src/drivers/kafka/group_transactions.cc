@@ -47,7 +47,17 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   const kafka::OffsetCommitRequest& commit = request.commit;
   const Found found = co_await look_up(commit.group, true);
   ErrorCode error = found.error;
-  // Older clients do not say which member of the group they are.
+  if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
+    // Another node may have heard of the transaction a moment ago.
+    const auto heard = co_await engine_.context().ports.proposer.sync();
+    if (!heard) error = ErrorCode::coordinator_not_available;
+  }
+  while (found.shard && found.shard->is_rewriting && !found.shard->is_gone) {
+    co_await found.shard->changed.wait();
+  }
+  // From here to the log nothing may come between: the end of the transaction is behind it there,
+  // and so is a generation that gives the partition to another member. Older clients do not say
+  // which member of the group they are.
   const bool says_who = commit.generation >= 0 || !commit.member.empty() || commit.instance;
   if (error == ErrorCode::none && says_who) {
     error =
@@ -57,14 +67,6 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
     // Producers know no other word for it.
     if (error == ErrorCode::stale_member_epoch) error = ErrorCode::illegal_generation;
   }
-  if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
-    // Another node may have heard of the transaction a moment ago.
-    (void)co_await engine_.context().ports.proposer.sync();
-  }
-  while (found.shard && found.shard->is_rewriting && !found.shard->is_gone) {
-    co_await found.shard->changed.wait();
-  }
-  // From here to the log nothing may come between: the end of the transaction is behind it there.
   if (error == ErrorCode::none) error = standing_of(*found.shard, request.producer);
   stream::StoredPending record{static_cast<std::uint64_t>(request.producer.id),
                                {commit.group, {}, wall_now()}};
@@ -92,7 +94,12 @@ ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::Marker
   while (index < kStreams && stream_name(index) != name) ++index;
   if (index == kStreams) co_return core::Result<void>{};  // Of no group that anybody can have.
   CO_TRY(const ShardPtr held, co_await shard(index));
-  while (held->pending_in_flight > 0 && !held->is_gone) co_await held->changed.wait();
+  while ((held->pending_in_flight > 0 || held->is_rewriting) && !held->is_gone) {
+    co_await held->changed.wait();
+  }
+  // Then the stream may have positions that are not in memory.
+  if (!is_mine(*held)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
   const bool has_any =
       std::any_of(held->entries.begin(), held->entries.end(),

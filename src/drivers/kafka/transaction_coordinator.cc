@@ -78,7 +78,10 @@ ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
   const kafka::TransactionalProducer producer{*request.transactional_id, request.id, request.epoch};
   const core::Time deadline = context.ports.timers.now() + kPatience;
   // Another node may have heard of the producer a moment ago.
-  (void)co_await context.ports.proposer.sync();
+  if (!co_await context.ports.proposer.sync()) {
+    answer.error = ErrorCode::coordinator_not_available;
+    co_return answer;
+  }
   for (;;) {
     const stream::ViewPtr now = view();
     std::uint64_t id = 0;
@@ -121,9 +124,10 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
     const stream::ViewPtr now = view();
     const TransactionVerdict verdict = judge_joining(*now, producer, streams);
     if (verdict.action == TransactionAction::answer) {
-      if (verdict.error == ErrorCode::none || has_asked) co_return verdict.error;
+      // What this view has as open may be an earlier transaction, which another node has ended.
+      if (has_asked) co_return verdict.error;
       has_asked = true;
-      (void)co_await context.ports.proposer.sync();
+      if (!co_await context.ports.proposer.sync()) co_return ErrorCode::coordinator_not_available;
       continue;
     }
     if (verdict.action == TransactionAction::wait) {
@@ -190,9 +194,10 @@ ports::Task<ErrorCode> TransactionCoordinator::end(kafka::EndTransactionRequest 
     const stream::ViewPtr now = view();
     const TransactionVerdict verdict = judge_ending(*now, request.producer, request.commits);
     if (verdict.action == TransactionAction::answer) {
-      if (verdict.error == ErrorCode::none || has_asked) co_return verdict.error;
+      // What this view has as ended may be the transaction before one that another node began.
+      if (has_asked) co_return verdict.error;
       has_asked = true;
-      (void)co_await context.ports.proposer.sync();
+      if (!co_await context.ports.proposer.sync()) co_return ErrorCode::coordinator_not_available;
       continue;
     }
     std::uint64_t id = 0;

@@ -7,6 +7,14 @@
 #include "stream/topic.h"
 
 namespace stream {
+namespace {
+
+Marker marker_of(std::uint64_t producer, const TransactionRow& row) {
+  return {static_cast<std::int64_t>(producer), static_cast<std::int16_t>(row.epoch),
+          row.state == TransactionState::committing};
+}
+
+}  // namespace
 
 Standing standing_of(const View& view, core::StreamId stream, std::string_view batch) {
   if (!is_transactional(batch)) return Standing::none;
@@ -27,18 +35,23 @@ std::vector<MarkerDebt> plan_markers(const View& view, core::Life life, MarkerKi
   std::vector<MarkerDebt> debts;
   for (const auto& [id, nothing] : view.endings) {
     const TransactionRow& row = *view.transactions.find(id);
-    const Marker marker{static_cast<std::int64_t>(id), static_cast<std::int16_t>(row.epoch),
-                        row.state == TransactionState::committing};
     for (const core::StreamId stream : row.streams) {
       const StreamRow& owned = *view.find(stream);
       // One that is handed over gets it from its next owner.
       if (owned.owner != life || owned.transfer) continue;
       if (is_group_stream(owned.name) != (kind == MarkerKind::groups)) continue;
       if (debts.size() == most) return debts;
-      debts.push_back({stream, row.number, marker});
+      debts.push_back({stream, row.number, marker_of(id, row)});
     }
   }
   return debts;
+}
+
+bool is_owed(const View& view, core::StreamId stream, const Marker& marker) {
+  const auto producer = static_cast<std::uint64_t>(marker.producer);
+  const TransactionRow* row = view.transactions.find(producer);
+  return row != nullptr && row->is_ending() && marker_of(producer, *row) == marker &&
+         view.participations.contains(Participation{stream, producer});
 }
 
 std::vector<EndTransaction> TransactionClock::look(const View& view, core::Life life,

@@ -31,6 +31,11 @@ enum class MarkerKind : std::uint8_t { partition, groups };
 std::vector<MarkerDebt> plan_markers(const View& view, core::Life life, MarkerKind kind,
                                      std::size_t most);
 
+/// Whether the stream still owes the marker. Who has waited since it was planned must ask: an
+/// earlier word that it was written may have reached the log, and it would end the next
+/// transaction.
+bool is_owed(const View& view, core::StreamId stream, const Marker& marker);
+
 /// Counts by its own clock, which nobody sets, how long transactions have been under way. A node
 /// that begins to count later ends them later, never sooner.
 class TransactionClock {
