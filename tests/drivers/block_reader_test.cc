@@ -29,9 +29,12 @@ core::Bytes batch_at(core::Offset base) {
 class BlockReaderTest : public ::testing::Test {
  protected:
   /// Stores an object with the records [0, 3) of one stream.
-  BlockReaderTest() {
+  BlockReaderTest() { store_records(3); }
+
+  void store_records(core::Offset count) {
     stream::ObjectBuilder builder(kDataObject);
-    const std::vector<core::Bytes> batches{batch_at(0), batch_at(1), batch_at(2)};
+    std::vector<core::Bytes> batches;
+    while (batches.size() < count) batches.push_back(batch_at(batches.size()));
     EXPECT_TRUE(builder.add(kStream, core::Epoch{1}, batches, stream::ProducerTable()));
     stream::BuiltObject built = builder.finish();
     extent = built.extents.front().second;
@@ -63,6 +66,15 @@ TEST_F(BlockReaderTest, ASecondReaderFindsTheBlockInMemory) {
   ASSERT_TRUE(read(0, 3));
   EXPECT_EQ(store.counters().reads, reads);
   EXPECT_EQ(reader.stats().block_misses, 1u);
+}
+
+TEST_F(BlockReaderTest, BlocksAreFetchedAheadOfALargeReadAndNotOfASmallOne) {
+  store.erase(name_of(kDataObject));
+  store_records(60'000);
+  ASSERT_TRUE(world.run(kNode, reader.read(kStream, extent, 10, extent.end, 4096)));
+  EXPECT_EQ(reader.stats().block_misses, 1u);
+  ASSERT_TRUE(read(10, extent.end));
+  EXPECT_GE(reader.stats().block_misses, 3u);
 }
 
 TEST_F(BlockReaderTest, WhatNobodyReadsForAMinuteIsLetGo) {

@@ -19,6 +19,16 @@ constexpr std::uint64_t kTailRead = 64u << 10;
 
 constexpr core::Time kUnread = std::chrono::minutes(1);
 
+/// Whether a few more reads like this one pass the block's end. Who looks at some records in its
+/// middle is not worth the blocks behind it.
+bool is_soon_through(const stream::BlockInfo& block, core::Offset from, std::size_t max_bytes) {
+  constexpr std::uint64_t kFewReads = 4;
+  const std::uint64_t record_bytes =
+      block.length / std::max<std::uint64_t>(block.end - block.base, 1);
+  const std::uint64_t left = block.end - std::max(from, block.base);
+  return left <= kFewReads || left * record_bytes / kFewReads <= max_bytes;
+}
+
 }  // namespace
 
 BlockReader::BlockReader(asio::any_io_executor executor, ports::ObjectStore& store,
@@ -49,7 +59,8 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
   std::vector<stream::BatchSlice> slices;
   std::size_t bytes = 0;
   for (; at < blocks.size() && blocks[at].base < until && (bytes == 0 || bytes < max_bytes); ++at) {
-    for (std::size_t ahead = at; ahead < std::min(at + 1 + readahead_, blocks.size()); ++ahead) {
+    const std::size_t further = is_soon_through(blocks[at], from, max_bytes) ? readahead_ : 0;
+    for (std::size_t ahead = at; ahead < std::min(at + 1 + further, blocks.size()); ++ahead) {
       if (find(Key{extent.object, blocks[ahead].position}) == nullptr) {
         (void)start_block(extent.object, blocks[ahead]);
       }

@@ -60,7 +60,7 @@ std::optional<stream::Extent> soon_needed(const stream::StreamRow& row,
 /// Has the beginning of `extent` in memory; whoever wants it is told if that fails.
 ports::Task<void> fetch_ahead(BlockReader& blocks, core::StreamId id, stream::Extent extent) {
   const core::Offset first = extent.base;
-  (void)co_await blocks.read(id, extent, first, first + 1, 1);
+  (void)co_await blocks.read(id, extent, first, first + 1, kBulk);
 }
 
 /// The batches of the log that hold what is from `offset` on, up to `until` or about `max_bytes`,
