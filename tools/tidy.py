@@ -4,6 +4,8 @@ import pathlib
 import re
 import sys
 
+import mutants
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 
 # Which folder may include which. The order is the architecture, bottom first.
@@ -142,7 +144,15 @@ def breaches():
                 print(f"note: {name}: {lines} lines, more than {LINES_WANTED} is too long to like")
 
 
+def stale_mutants():
+    """Not every run tries all of them, so that one could go out of date unseen."""
+    for path in sorted((ROOT / "tests/mutants").rglob("*.mutant")):
+        for source, old, _ in mutants.read(path)[1]:
+            if (ROOT / source).read_text().count(old) != 1:
+                yield f"{path.relative_to(ROOT)}: {source} does not have its text once"
+
+
 if __name__ == "__main__":
-    found = list(breaches())
+    found = [*breaches(), *stale_mutants()]
     print("\n".join(found))
     sys.exit(bool(found))

@@ -217,6 +217,27 @@ def pytest_sessionfinish(session):
         file.writelines(f"{count} {BINARY} {session.config.rootpath / name}\n" for name, count in failed.items())
 
 
+@pytest.fixture(scope="session")
+def sanitizer_reports(tmp_path_factory):
+    """The folder to which all processes of the tests write what their sanitizers find."""
+    folder = tmp_path_factory.mktemp("sanitizers")
+    for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
+        os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
+    return folder
+
+
+@pytest.fixture(autouse=True)
+def no_sanitizer_reports(sanitizer_reports):
+    """An exit code does not tell: a race ends no process, and most of them are killed, or expected to die."""
+    yield
+    texts = []
+    for report in sanitizer_reports.iterdir():
+        texts.append(report.read_text(errors="replace")[:20_000])
+        report.unlink()
+    if any("SUMMARY:" in text or "ERROR:" in text or "WARNING: Thread" in text for text in texts):
+        pytest.fail("\n".join(texts), pytrace=False)
+
+
 @pytest.fixture
 def new_node(request, tmp_path):
     """Makes nodes that are not started yet: new_node("a", node_id=2). All end with the test."""
