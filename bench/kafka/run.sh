@@ -52,6 +52,23 @@ transact() {
   java_tool org.apache.kafka.tools.ConsumerPerformance --bootstrap-server 127.0.0.1:$port --topic "$2" --num-records 200000 \
     --timeout 60000 --command-property isolation.level=read_committed --command-property group.protocol=consumer | tail -n 1
 }
+bare() {  # bare LABEL RECORDS TOPIC [OPTION...]
+  printf '%s, a client that costs nothing:\n' "$1"
+  topic "${@:3}"
+  .venv/bin/python bench/kafka/bare_load.py $port "$3" 16 "$2" "$server"
+}
+idle() {
+  local before
+  for half in a b; do PARTITIONS=5000 topic idle-$half; done
+  # They are all there once the server knows their ends.
+  java_tool org.apache.kafka.tools.GetOffsetShell --bootstrap-server 127.0.0.1:$port --topic 'idle-.*' >/dev/null
+  sleep 10
+  before=$(cpu)
+  sleep 10
+  echo "$1, 10,000 more partitions, ten idle seconds:"
+  spent "$before"
+  grep VmRSS "/proc/$server/status"
+}
 members() {
   printf '%s:\n' "$1"
   .venv/bin/python bench/kafka/group_members.py 127.0.0.1:$port wide 1000 "$server"
@@ -72,6 +89,8 @@ transact "clouduler, transactions" transactions
 PARTITIONS=1000 topic wide
 members "clouduler, a group of 1000"
 grep VmRSS "/proc/$server/status"
+bare "clouduler, synced" $((2 * records)) bare
+idle clouduler
 kill "$server"
 wait "$server" || true
 
@@ -106,3 +125,6 @@ transact "kafka, transactions" transactions
 PARTITIONS=1000 topic wide
 members "kafka, a group of 1000"
 grep VmRSS "/proc/$server/status"
+bare "kafka, not synced" $((2 * records)) bare
+bare "kafka, synced" $((records / 4)) bare-synced --config flush.messages=1
+idle kafka
