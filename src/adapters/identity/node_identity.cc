@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -26,8 +27,20 @@ constexpr const char* kKeyFile = "node.key";
 constexpr const char* kCertificateFile = "node.crt";
 constexpr const char* kAuthorityFile = "authority.crt";
 constexpr const char* kAuthorityKeyFile = "authority.key";
+constexpr const char* kNextAuthorityFile = "next-authority.crt";
+constexpr const char* kNextAuthorityKeyFile = "next-authority.key";
+constexpr const char* kFormerAuthorityFile = "former-authority.crt";
 constexpr const char* kSealingKeyFile = "sealing.key";
 constexpr const char* kNodeFile = "node";  // Written last: without it there is no identity.
+
+/// Files that are there only if they have something to say.
+template <class Identity>
+auto optional_parts(Identity& identity) {
+  return std::array{std::pair(kAuthorityKeyFile, &identity.authority_key),
+                    std::pair(kNextAuthorityFile, &identity.next.certificate),
+                    std::pair(kNextAuthorityKeyFile, &identity.next.key),
+                    std::pair(kFormerAuthorityFile, &identity.former_authority)};
+}
 
 std::string directory_of(const std::string& data_dir) {
   return data_dir + "/identity";
@@ -73,8 +86,12 @@ core::Result<void> check(const std::string& directory, const NodeIdentity& ident
   if (X509_verify(certificate->get(), X509_get0_pubkey(authority->get())) != 1) {
     return wrong(kCertificateFile, "it was not signed by authority.crt");
   }
+  for (const auto& [name, text] : optional_parts(identity)) {
+    const bool is_certificate = std::string_view(name).ends_with(".crt") && !text->empty();
+    if (is_certificate && !read_x509(*text)) return wrong(name, "it is no certificate");
+  }
   constexpr std::size_t kDigits = 64;
-  if (identity.sealing_key.size() != kDigits) {
+  if (identity.sealing_key.size() % (kDigits + 1) != kDigits) {
     return wrong(kSealingKeyFile,
                  "it is no key of 64 digits; all nodes of the cluster have the same");
   }
@@ -92,11 +109,13 @@ core::Result<void> write_identity(const std::string& directory, const NodeIdenti
   TRY_VOID(replace_file(directory, kKeyFile, identity.key, kSecret));
   TRY_VOID(replace_file(directory, kSealingKeyFile, identity.sealing_key, kSecret));
   TRY_VOID(replace_file(directory, kAuthorityFile, identity.authority));
-  if (!identity.authority_key.empty()) {
-    TRY_VOID(replace_file(directory, kAuthorityKeyFile, identity.authority_key, kSecret));
-  } else if (::unlink((directory + "/" + kAuthorityKeyFile).c_str()) != 0 && errno != ENOENT) {
-    return tl::unexpected<core::Error>(
-        disk_error("cannot remove", directory + "/" + kAuthorityKeyFile, errno));
+  for (const auto& [name, text] : optional_parts(identity)) {
+    const std::string path = directory + "/" + name;
+    if (!text->empty()) {
+      TRY_VOID(replace_file(directory, name, *text, kSecret));
+    } else if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
+      return tl::unexpected<core::Error>(disk_error("cannot remove", path, errno));
+    }
   }
   TRY_VOID(replace_file(directory, kCertificateFile, identity.certificate));
   const NodeFile content{identity.node, identity.cluster, identity.generation, identity.members};
@@ -173,8 +192,10 @@ core::Result<NodeIdentity> load_identity(const std::string& data_dir) {
   TRY(identity.certificate, read_part(directory, kCertificateFile));
   TRY(identity.authority, read_part(directory, kAuthorityFile));
   TRY(identity.sealing_key, read_part(directory, kSealingKeyFile));
-  TRY(std::optional<std::string> authority_key, read_file(directory + "/" + kAuthorityKeyFile));
-  if (authority_key) identity.authority_key = std::move(*authority_key);
+  for (const auto& [name, text] : optional_parts(identity)) {
+    TRY(const std::optional<std::string> found, read_file(directory + "/" + name));
+    *text = found.value_or("");
+  }
   TRY_VOID(check(directory, identity));
   return identity;
 }

@@ -23,10 +23,14 @@ struct NodeIdentity {
   std::string certificate;    // Given by the authority for `key`.
   std::string authority;      // The authority's certificate.
   std::string authority_key;  // A voter's only; empty: this is a learner.
-  std::string sealing_key;    // The same on all nodes: container::SecretBox opens secrets with it.
+  /// For container::SecretBox, one a line: the one in use, earlier ones, and last that of `next`.
+  std::string sealing_key;
   /// Where the cluster's nodes were when this was written: whom to listen to before the log says
   /// so.
   std::map<core::NodeId, std::string> members;
+  // Believed beside `authority` while keys are rotated (key_change.h); else empty.
+  Authority next{};
+  std::string former_authority{};
   bool operator==(const NodeIdentity&) const = default;
 
   /// None: a learner cannot sign anything.

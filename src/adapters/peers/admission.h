@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "adapters/identity/key_change.h"
 #include "adapters/identity/node_identity.h"
 #include "core/ids.h"
 #include "core/result.h"
@@ -54,6 +55,12 @@ struct PeerRoster {
 
   /// This node belongs to that generation, too, as soon as it starts anew with this identity.
   std::function<void(NodeIdentity)> follow;
+
+  /// None: no keys are being rotated.
+  std::function<std::optional<KeyChange>()> key_change;
+
+  /// Hears again and again who this node is while they are.
+  std::function<ports::Task<void>(NodeIdentity)> report_keys;
 };
 
 }  // namespace adapters

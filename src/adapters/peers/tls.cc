@@ -45,6 +45,11 @@ core::Result<std::shared_ptr<TlsContext>> make_member_context(const NodeIdentity
                        X509_STORE_add_cert(SSL_CTX_get_cert_store(native), authority.get()) == 1;
   ERR_clear_error();
   if (!is_good) return core::fail(Errc::invalid, "the node's key and certificate do not fit");
+  for (const std::string& other : {identity.next.certificate, identity.former_authority}) {
+    if (other.empty()) continue;
+    TRY(const OpensslPtr<X509> believed, read_x509(other));
+    CHECK(X509_STORE_add_cert(SSL_CTX_get_cert_store(native), believed.get()) == 1);
+  }
   SSL_CTX_set_verify(native, SSL_VERIFY_PEER, let_expired_pass);
   return context;
 }

@@ -39,7 +39,8 @@ class TlsPeers final : public ports::Peers {
   const NodeIdentity& identity() const;
 
   /// Keeps the certificate fresh and `data_dir` up to date, and fetches the authority's key once
-  /// the state says that this node is a voter (rules Q17, Q32). Returns after stop().
+  /// the state says that this node is a voter, and takes the steps of a rotation of keys (rules
+  /// Q17, Q32). Returns after stop().
   ports::Task<void> run_renewal(std::string data_dir);
 
   void set_members(std::map<core::NodeId, std::string> addresses) override;

@@ -36,6 +36,9 @@ core::Result<GivenIdentity> give(const PeerHub& hub, const Admission& admission,
   if (admission.is_voter) given.authority_key = signer->key;
   given.members = admission.members;
   given.sealing_key = hub.identity.sealing_key;
+  given.next.certificate = hub.identity.next.certificate;
+  if (admission.is_voter) given.next.key = hub.identity.next.key;
+  given.former_authority = hub.identity.former_authority;
   return given;
 }
 
@@ -117,6 +120,8 @@ ports::Task<core::Result<NodeIdentity>> ask_for_identity(std::shared_ptr<PeerCon
   identity.authority_key = given.authority_key;
   identity.members = given.members;
   identity.sealing_key = given.sealing_key;
+  identity.next = given.next;
+  identity.former_authority = given.former_authority;
   co_return identity;
 }
 

@@ -29,6 +29,10 @@ struct GivenIdentity {
   std::string authority_key;  // Empty: for a learner.
   std::map<core::NodeId, std::string> members;
   std::string sealing_key;
+  // While keys are rotated:
+  Authority next{};
+  std::string former_authority{};
+  static constexpr std::size_t kFieldsAtFirst = 8;
 };
 
 /// Answers the one request of a connection that wishes to join, or to renew: `proof` is then whose

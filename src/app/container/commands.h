@@ -14,6 +14,7 @@ CommandSpec init_command();
 CommandSpec join_command();
 CommandSpec mark_drive_command();
 CommandSpec emergency_command();
+CommandSpec rotate_keys_command();
 std::vector<CommandSpec> node_commands();
 std::vector<CommandSpec> stack_commands();
 std::vector<CommandSpec> instance_commands();

@@ -109,6 +109,7 @@ core::Result<void> ContainerDaemon::open() {
   }
   if (!identity) return tl::unexpected(identity.error());
   identity_ = std::move(*identity);
+  keys_.emplace(timers_, identity_.sealing_key);
   return {};
 }
 
@@ -182,7 +183,7 @@ void ContainerDaemon::make_node() {
                                   .guard = fence_guard_.get(),
                                   .timers = timers_,
                                   .random = random_,
-                                  .secrets = container::SecretBox(identity_.sealing_key),
+                                  .secrets = keys_->secrets(),
                                   .backups = backups_.get(),
                                   .storage = storage_.get()},
       std::move(node));
@@ -213,6 +214,8 @@ adapters::PeerRoster ContainerDaemon::roster() {
                     core::raw(other), generation, identity_.generation));
   };
   roster.follow = [this](const adapters::NodeIdentity& identity) { follow(identity); };
+  roster.key_change = [this] { return keys_->change_due(*node_->view()); };
+  roster.report_keys = [this](adapters::NodeIdentity now) { return keys_->report(*node_, now); };
   return roster;
 }
 
@@ -265,7 +268,7 @@ core::Result<drivers::NewToken> ContainerDaemon::new_token() const {
     if (id != identity_.node && row.is_reachable) addresses.push_back(row.facts.address);
   }
   TRY(const adapters::JoinToken token,
-      adapters::make_join_token(std::move(addresses), identity_.authority));
+      adapters::make_join_token(std::move(addresses), peers_->identity().authority));
   return drivers::NewToken{.text = text_of(token), .hash = adapters::fingerprint_of(token.secret)};
 }
 
@@ -345,8 +348,9 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
 
   drivers::ContainerApiOptions api;
   api.new_token = [this] { return new_token(); };
-  api.seal_keys = [this](const std::string& key) { return seal_keys(identity_, key); };
-  api.sealing_key = identity_.sealing_key;
+  api.seal_keys = [this](const std::string& key) { return seal_keys(peers_->identity(), key); };
+  api.rotate_keys = [this] { return keys_->rotate(*node_); };
+  api.secrets = keys_->secrets();
   api.process_samples = [this] {
     auto samples = process_samples();
     for (drivers::Sample& one : door_->samples()) samples.push_back(std::move(one));

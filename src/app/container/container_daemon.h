@@ -17,6 +17,7 @@
 #include "adapters/peers/tls_peers.h"
 #include "adapters/raft/raft_log.h"
 #include "app/container/api_door.h"
+#include "app/container/cluster_keys.h"
 #include "app/container/node_config.h"
 #include "app/stop_guard.h"
 #include "core/random.h"
@@ -79,7 +80,8 @@ class ContainerDaemon {
   core::Random random_;
 
   std::optional<adapters::DirectoryLock> lock_;
-  adapters::NodeIdentity identity_;
+  adapters::NodeIdentity identity_;  // As it was at the start: peers_ has the keys of now.
+  std::optional<ClusterKeys> keys_;
   std::unique_ptr<adapters::TlsPeers> peers_;
   std::unique_ptr<adapters::RaftLog> log_;
   std::unique_ptr<adapters::DockerEngine> engine_;

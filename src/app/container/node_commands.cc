@@ -156,6 +156,7 @@ std::vector<CommandSpec> node_commands() {
                      "does not vote any more", "  clouduler node demote c\n"),
       rm_command(),
       confirm_down_command(),
+      rotate_keys_command(),
       finalize_upgrade_command()};
 }
 

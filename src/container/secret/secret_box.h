@@ -1,6 +1,6 @@
 #pragma once
 
-#include <array>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -15,8 +15,10 @@ namespace container {
 /// changes nothing is one, and nothing here needs chance. Holds no state; any thread may use it.
 class SecretBox {
  public:
-  /// `key`: NodeIdentity::sealing_key.
-  explicit SecretBox(std::string_view key);
+  /// `keys`: NodeIdentity::sealing_key, one a line. The first one seals; each of them opens.
+  explicit SecretBox(std::string_view keys);
+  /// For keys that are rotated: asks for them at each use.
+  explicit SecretBox(std::function<std::string()> keys);
 
   /// `place` says whose secret it is, and is not secret itself: place_of().
   std::string seal(std::string_view place, std::string_view text) const;
@@ -25,10 +27,7 @@ class SecretBox {
   core::Result<std::string> open(std::string_view place, std::string_view sealed) const;
 
  private:
-  using Key = std::array<unsigned char, 32>;
-
-  Key texts_{};
-  Key nonces_{};
+  std::function<std::string()> keys_;
 };
 
 /// Of a secret that a stack brings along; of one that the cluster keeps `stack` is empty.

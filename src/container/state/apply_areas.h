@@ -58,4 +58,8 @@ cmdlog::Outcome apply_one(State& state, const ReportBackup& command);
 cmdlog::Outcome apply_one(State& state, const GrantAccess& command);
 cmdlog::Outcome apply_one(State& state, const RevokeAccess& command);
 
+// key_rotation.cc
+cmdlog::Outcome apply_one(State& state, const RotateKeys& command);
+cmdlog::Outcome apply_one(State& state, const ReportRotation& command);
+
 }  // namespace container

@@ -11,6 +11,7 @@
 #include "container/state/backup_row.h"
 #include "container/state/file_key.h"
 #include "container/state/instance_key.h"
+#include "container/state/key_rotation.h"
 #include "container/state/node_facts.h"
 #include "container/state/seen.h"
 #include "container/state/settings.h"
@@ -337,12 +338,31 @@ struct RevokeAccess {
   bool operator==(const RevokeAccess&) const = default;
 };
 
+/// A voter has drawn new keys. Takes the place of a rotation whose keys nobody uses yet. exists:
+/// one has come further than that.
+struct RotateKeys {
+  std::string authority;  // The certificate of the new one.
+  core::WallMs at_ms = 0;
+  bool operator==(const RotateKeys&) const = default;
+};
+
+/// A node has taken the step; with the last node the next step is due. changed_since: this one is
+/// not due.
+struct ReportRotation {
+  core::NodeId node{};
+  std::string authority;
+  RotationStep step = RotationStep::none;
+  RecoveryKey recovery{};  // The keys that it has now, sealed; empty: it cannot say.
+  core::WallMs at_ms = 0;
+  bool operator==(const ReportRotation&) const = default;
+};
+
 using Command =
     std::variant<FoundCluster, IssueToken, RevokeToken, AddNode, RemoveNode, SetRole,
                  SetAvailability, StartNode, DescribeNode, TakeLead, SetReachable, PlaceInstance,
                  WithdrawInstance, GiveUpRun, ReportInstances, ConfirmStopped, AcknowledgeSettings,
                  SetFailoverSettings, DeployStack, RemoveStack, MoveInstance, ConfirmDown, PutFile,
                  RemoveFile, ReclaimDrive, SetFormatLevel, StopNode, SetRecoveryKey, SetBackup,
-                 ReportBackup, GrantAccess, RevokeAccess>;
+                 ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation>;
 
 }  // namespace container

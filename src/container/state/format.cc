@@ -27,6 +27,8 @@ std::uint32_t format_of(const Command& command) {
     return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
   }
   constexpr std::size_t kCommandsOf1 = 25;
+  constexpr std::size_t kCommandsOf2 = 32;
+  if (command.index() >= kCommandsOf2) return 3;
   return command.index() < kCommandsOf1 ? 1 : 2;
 }
 

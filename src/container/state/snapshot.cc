@@ -40,6 +40,7 @@ struct Head {
   BackupRow backup;
   std::map<std::string, AccessRow> access;
   std::map<std::string, std::string> drive_ids;
+  KeyRotation rotation;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -65,7 +66,8 @@ Head head_of(const State& state) {
           state.recovery,
           state.backup,
           state.access,
-          state.drive_ids};
+          state.drive_ids,
+          state.rotation};
 }
 
 State state_of(Head head) {
@@ -86,6 +88,7 @@ State state_of(Head head) {
   state.backup = std::move(head.backup);
   state.access = std::move(head.access);
   state.drive_ids = std::move(head.drive_ids);
+  state.rotation = std::move(head.rotation);
   return state;
 }
 

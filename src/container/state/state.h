@@ -14,6 +14,7 @@
 #include "container/state/claim.h"
 #include "container/state/file_key.h"
 #include "container/state/instance_key.h"
+#include "container/state/key_rotation.h"
 #include "container/state/node_facts.h"
 #include "container/state/seen.h"
 #include "container/state/settings.h"
@@ -167,6 +168,7 @@ struct State {
   std::map<std::string, AccessRow> access;  // By name.
   /// Which storage is meant by the name of a replicated drive: the id that lies on it (rule Q42).
   std::map<std::string, std::string> drive_ids;
+  KeyRotation rotation;
   std::vector<EventRow> events;  // Oldest first.
   std::vector<FailoverRow> failovers;
   /// All claims of runs that may be running, placed or leaving. Follows from them.

@@ -193,7 +193,14 @@ class Proposer {
                               .at_ms = time()};
   }
 
+  Command rotation() {
+    if (random_.chance(10)) return container::RotateKeys{.authority = std::to_string(below(3))};
+    return container::ReportRotation{
+        .node = node(), .authority = state_.rotation.authority, .step = state_.rotation.step};
+  }
+
   Command access() {
+    if (random_.chance(50)) return rotation();
     const std::string name = "t" + std::to_string(below(3));
     if (random_.chance(40)) return container::RevokeAccess{.name = name, .at_ms = time()};
     return container::GrantAccess{

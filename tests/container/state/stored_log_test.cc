@@ -216,6 +216,8 @@ std::vector<Command> one_of_each() {
                    .at_ms = 23},
       GrantAccess{.name = "ops", .fields = {{"grants", "operator"}}, .at_ms = 24},
       RevokeAccess{.name = "ops", .at_ms = 25},
+      RotateKeys{.authority = "certificate", .at_ms = 26},
+      ReportRotation{NodeId{2}, "certificate", RotationStep::use, {"p1", "s2", "a2", 21}, 27},
   };
 }
 
@@ -343,6 +345,9 @@ TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   for (std::size_t kind = 0; kind < commands.size(); ++kind) {
     ASSERT_EQ(commands[kind].index(), kind);
   }
+  const auto end_of_2 = commands.begin() + 32;
+  expect_kept("container_commands_3_keys.bin", {end_of_2, commands.end()});
+  commands.erase(end_of_2, commands.end());
   const auto end_of_1 = commands.begin() + 25;
   expect_kept("container_commands_1.bin", {commands.begin(), end_of_1});
   commands.erase(commands.begin(), end_of_1);
@@ -364,6 +369,9 @@ TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
   expect_kept("container_snapshot_1.bin", some_state());
   expect_kept("container_snapshot_2.bin", state_of_level_2());
   expect_kept("container_snapshot_3.bin", state_of_level_3());
+  State rotating = state_of_level_3();
+  rotating.rotation = {"certificate", RotationStep::use, {NodeId{2}}};
+  expect_kept("container_snapshot_3_keys.bin", rotating);
 }
 
 TEST(ContainerLogTest, EveryFlippedBitAndEveryMissingPartOfASnapshotIsNoticed) {

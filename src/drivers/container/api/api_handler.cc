@@ -95,7 +95,7 @@ ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
       timers_(timers),
       logic_(std::move(logic)),
       options_(std::move(options)),
-      secrets_(options_.sealing_key),
+      secrets_(options_.secrets),
       changes_(service, timers, secrets_, options_.new_token),
       backup_(service, timers, secrets_, options_.seal_keys) {}
 
@@ -294,6 +294,10 @@ ContainerChanges::Answer ContainerApi::change(core::HttpMethod method, Path path
   }
   if (path == Path{"v1", "cluster", "finalize-upgrade"} && method == HttpMethod::post) {
     co_return co_await changes_.finalize_upgrade();
+  }
+  if (path == Path{"v1", "cluster", "rotate-keys"} && method == HttpMethod::post) {
+    CO_TRY_VOID(co_await options_.rotate_keys());
+    co_return cluster_json(*service_.view());
   }
   if (path == Path{"v1", "tokens"} && method == HttpMethod::post) {
     co_return co_await changes_.make_token(std::move(asked));

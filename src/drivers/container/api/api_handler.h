@@ -17,7 +17,8 @@ namespace drivers {
 struct ContainerApiOptions {
   std::function<core::Result<NewToken>()> new_token;
   SealKeys seal_keys;
-  std::string sealing_key;  // Of the cluster, for container::SecretBox.
+  std::function<ports::Task<core::Result<void>>()> rotate_keys;  // Begins it.
+  container::SecretBox secrets{std::string_view()};
   std::function<std::vector<Sample>()> process_samples;  // Of the process, for /metrics.
 };
 
@@ -55,7 +56,7 @@ class ContainerApi final : public ports::HttpHandler {
   const ports::Timers& timers_;
   ports::asio::any_io_executor logic_;
   const ContainerApiOptions options_;
-  const container::SecretBox secrets_;
+  const container::SecretBox& secrets_;
   ContainerChanges changes_;
   BackupChanges backup_;
 };

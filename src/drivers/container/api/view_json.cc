@@ -149,11 +149,19 @@ ApiJson ready_json(const ApiMoment& moment) {
 }
 
 ApiJson cluster_json(const State& state) {
+  ApiJson rotation;
+  if (state.rotation.step != container::RotationStep::none) {
+    rotation = {{"step", static_cast<int>(state.rotation.step)}, {"waits_for", ApiJson::array()}};
+  }
+  for (const core::NodeId node : awaited_by_rotation(state)) {
+    rotation["waits_for"].push_back(state.nodes.at(node).name);
+  }
   return {{"name", state.cluster.label},
           {"id", core::text_of(state.cluster.identity)},
           {"generation", state.cluster.generation},
           {"format_level", state.cluster.format_level},
-          {"newest_format", container::kNewestFormat}};
+          {"newest_format", container::kNewestFormat},
+          {"key_rotation", std::move(rotation)}};
 }
 
 ApiJson nodes_json(const ApiMoment& moment) {

@@ -99,7 +99,7 @@ class ContainerApiTest : public testing::Test {
       return core::Result<container::RecoveryKey>(container::RecoveryKey{
           .public_key = public_key, .sealing_key = "s", .authority_key = "a"});
     };
-    made.sealing_key = kSealingKey;
+    made.secrets = container::SecretBox(kSealingKey);
     return made;
   }
 
