@@ -54,6 +54,14 @@ def idle_streams(options):
     ]
 
 
+def million_streams(options):
+    server, _, created, restarted = with_streams(options, "with 1,000,000", 1_000_000)
+    server.forget()
+    return [Figure("million", "memory with a million idle streams of one record each (RSS)", "MiB", "1,024 MiB",
+                   max(created, restarted) <= 1 << 30,
+                   {"just created": [Sample(created / 2**20)], "after a restart": [Sample(restarted / 2**20)]})]
+
+
 def until_read(server, path, offset, want):
     """Seconds until the record at `offset` comes back whole."""
     began = time.monotonic()

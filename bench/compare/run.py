@@ -47,6 +47,7 @@ ROWS = {
     "idle-append": writes.idle_append,
     "fan-out": writes.fan_out,
     "idle": lives.idle_streams,
+    "million": lives.million_streams,
     "apply": apply,
     "recovery": lives.recovery,
     "json-batch": writes.json_batch,

@@ -3,12 +3,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/bytes.h"
 #include "core/ids.h"
+#include "core/rare.h"
 #include "drivers/engine/wal_writer.h"
 #include "drivers/stream_service.h"
 #include "ports/signal.h"
@@ -31,7 +31,7 @@ struct CachedBatch {
 /// What an append changed before it was durable, to take back if it fails.
 struct Undo {
   stream::ProducerUndo producers;
-  std::optional<stream::StreamEnd> ended;
+  core::Rare<stream::StreamEnd> ended;
 };
 
 /// What the owner keeps in memory of a stream that was touched. An idle one costs little: the
@@ -49,8 +49,8 @@ struct ActiveStream {
   std::uint64_t dirty_bytes = 0;  // Of batches that are nowhere else.
   bool has_producers = false;     // `producers` is complete; before, what the logs say of them.
   bool end_committed = false;     // The log knows that the stream has ended.
-  std::optional<stream::StreamEnd> assigned_end;     // It ends there once all is durable.
-  std::optional<stream::StreamEnd> ended;            // It has ended.
+  core::Rare<stream::StreamEnd> assigned_end;        // It ends there once all is durable.
+  core::Rare<stream::StreamEnd> ended;               // It has ended.
   stream::ProducerTable producers;                   // After everything assigned.
   std::unique_ptr<std::deque<CachedBatch>> batches;  // Durable ones, consecutive, up to `durable`.
   std::unique_ptr<std::deque<Undo>> undo;            // One for each entry that is not durable yet.
