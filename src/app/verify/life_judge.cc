@@ -16,8 +16,8 @@ constexpr std::size_t kMostLost = 5;
 
 /// One of the things that may have happened so far.
 struct World {
+  std::set<std::size_t> done;  // Carried out, and not answered yet. First: it is quick to compare.
   LifeModel model;
-  std::set<std::size_t> done;  // Carried out, and not answered yet.
   bool operator==(const World&) const = default;
 };
 
@@ -50,35 +50,32 @@ class LifeJudge {
   std::optional<Mismatch> answer(std::size_t call) {
     std::vector<World> next;
     std::optional<Mismatch> why;
-    for (const World& world : worlds_) extend(world, call, next, why);
+    // The calls that are open may have been carried out before it, in any order. Most orders come
+    // to the same, which is looked at once.
+    for (std::size_t i = 0; i < worlds_.size(); ++i) {
+      World world = worlds_[i];
+      std::optional<Mismatch> wrong;
+      if (world.done.erase(call) == 0) {
+        add_successors(world, call);
+        wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
+      }
+      if (!wrong) keep(std::move(world), next);
+      if (!why) why = std::move(wrong);
+    }
     std::erase(open_, call);
     if (next.empty()) return why;
     worlds_ = std::move(next);
     return std::nullopt;
   }
 
-  /// All worlds that `world` may have become when `call` is answered: the calls that are open may
-  /// have been carried out before it, in any order.
-  void extend(const World& world, std::size_t call, std::vector<World>& next,
-              std::optional<Mismatch>& why) const {
-    if (world.done.contains(call)) {
-      World after = world;
-      after.done.erase(call);
-      keep(std::move(after), next);
-      return;
-    }
-    World after = world;
-    if (auto wrong = after.model.step(history_.call_of(call), history_.reply_to(call))) {
-      if (!why) why = std::move(wrong);
-    } else {
-      keep(std::move(after), next);
-    }
+  /// What `world` becomes by any one open call but `call`.
+  void add_successors(const World& world, std::size_t call) {
     for (const std::size_t other : open_) {
       if (other == call || world.done.contains(other)) continue;
       World branch = world;
       branch.done.insert(other);
       if (branch.model.step(history_.call_of(other), history_.reply_to(other))) continue;
-      extend(branch, call, next, why);
+      keep(std::move(branch), worlds_);
     }
   }
 
@@ -122,6 +119,19 @@ bool shows_up_later(const History& history, std::size_t at, std::uint32_t record
   return false;
 }
 
+/// Whether the record may have been in a stream that was deleted before call `at`.
+bool was_deleted(const History& history, std::size_t at, std::uint32_t record) {
+  std::optional<std::string> stream;
+  for (std::size_t i = 0; i < at; ++i) {
+    const Call& call = history.call_of(i);
+    const auto& reply = history.reply_to(i);
+    if (call.verb == Verb::remove && call.stream == stream) return true;
+    const bool is_refused = reply && !reply->is_success() && !reply->is_unknown();
+    if (call.verb == Verb::append && call.record == record && !is_refused) stream = call.stream;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<Finding> judge_life(const std::string& name, const History& history) {
@@ -129,6 +139,10 @@ std::optional<Finding> judge_life(const std::string& name, const History& histor
   auto wrong = LifeJudge(history).judge(at);
   if (!wrong) return std::nullopt;
   if (wrong->missing && shows_up_later(history, at, *wrong->missing)) wrong->fault = Fault::stale;
+  if (wrong->stranger && was_deleted(history, at, *wrong->stranger)) {
+    wrong->fault = Fault::undead;
+    wrong->what = fmt::format("record {} was deleted with its stream", *wrong->stranger);
+  }
   return Finding{wrong->fault, name + history.call_of(at).stream,
                  fmt::format("{} ({})", wrong->what, text_of(at, history.call_of(at)))};
 }

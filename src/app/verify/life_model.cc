@@ -172,7 +172,6 @@ Verdict LifeModel::remove(const Call& call, const Reply* reply) {
   if (reply != nullptr && !reply->is_success() && !(reply->again && is_gone(reply->status))) {
     return failed("a delete", *reply);
   }
-  for (const auto& record : stream.records) retired_.insert(record.number);
   stream = {};
   return std::nullopt;
 }
@@ -232,10 +231,7 @@ Mismatch LifeModel::explain_stranger(const std::string& name, const StreamModel&
     if (other == name || !has) continue;
     return {Fault::misforked, fmt::format("record {} belongs to {}", number, other), {}};
   }
-  if (retired_.contains(number)) {
-    return {Fault::undead, fmt::format("record {} was deleted with its stream", number), {}};
-  }
-  return {Fault::phantom, fmt::format("record {} was never taken", number), {}};
+  return {Fault::phantom, fmt::format("record {} was never taken", number), {}, number};
 }
 
 Verdict LifeModel::judge_records(const Call& call, const Reply& reply, const StreamModel& stream,

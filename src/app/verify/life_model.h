@@ -43,9 +43,11 @@ struct Mismatch {
   Fault fault = Fault::lost;
   std::string what{};
   std::optional<std::uint32_t> missing{};  // lost: this record. Stale instead if it shows up later.
+  std::optional<std::uint32_t> stranger{};  // phantom: this one. Undead instead if it was deleted.
 };
 
-/// What a server that keeps its promises has of all streams of one keeper.
+/// What a server that keeps its promises has of all streams of one keeper. Nothing stays of a
+/// stream that was deleted: pasts that differ only in that must compare equal, or they multiply.
 class LifeModel {
  public:
   /// Carries `call` out, so that `reply` is what comes of it. Without a reply, or with one that
@@ -71,7 +73,6 @@ class LifeModel {
                             std::uint32_t number) const;
 
   std::map<std::string, StreamModel> streams_;
-  std::set<std::uint32_t> retired_;  // Records of streams that were deleted.
 };
 
 }  // namespace app::verify

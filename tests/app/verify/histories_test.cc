@@ -75,6 +75,17 @@ TEST(HistoriesTest, EachReadsBackFromTheLinesItIsWrittenAs) {
   }
 }
 
+// Each round leaves open whether its record was there. With 2^60 pasts this would never end.
+TEST(HistoriesTest, WhatNobodyKnowsOfADeletedStreamIsForgotten) {
+  History history;
+  for (std::uint32_t round = 0; round < 60; ++round) {
+    history.reply(history.call({.verb = Verb::create, .stream = "a"}), {.status = 201});
+    history.reply(history.call({.verb = Verb::append, .stream = "a", .record = round}), {});
+    history.reply(history.call({.verb = Verb::remove, .stream = "a"}), {.status = 204});
+  }
+  EXPECT_FALSE(judge_life("", history));
+}
+
 TEST(HistoriesTest, LinesThatMakeNoSenseAreRefused) {
   for (const char* line : {"", "call", "call 1 read a", "call 0 dance a", "call 0 read",
                            "call 0 append a record=x", "reply 0 200", "call 0 read a nonsense=1"}) {
