@@ -12,6 +12,7 @@ import pytest
 from conftest import wait_for
 from kafka_go import go_program
 from kafka_test import new_kafka_node  # noqa: F401
+from link import Link
 
 pytestmark = pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
 
@@ -48,18 +49,25 @@ def test_franz_go_copies_topics_in_transactions(new_kafka_node, franz_go):  # no
     assert run_suite(franz_go, new_kafka_node().start(), 20_000, "TestTxnEtl") == ""
 
 
-def test_franz_go_copies_topics_while_the_node_is_killed(new_kafka_node, franz_go):  # noqa: F811
-    node = new_kafka_node().start()
+def test_franz_go_copies_topics_while_the_node_is_killed(new_kafka_node, franz_go, request):  # noqa: F811
+    node = new_kafka_node()
+    # The suite gives up when its only broker refuses a connection, so connections wait while the node is away.
+    link = Link(int(node.kafka.split(":")[1]))
+    request.addfinalizer(link.stop)
+    node.kafka = f"127.0.0.1:{link.port}"
+    node.start(kafka_advertise=node.kafka)
     run = threading.Thread(target=lambda: results.append(run_suite(franz_go, node, 100_000)))
     results = []
     run.start()
     for streams in (20, 40):
         wait_for("the suite to have made topics", lambda: len(node.cli("stream", "ls", "--limit", "500").splitlines()) > streams,
                  600)
+        link.cut()
         node.kill9()
         node.start()
+        link.heal()
     run.join()
-    assert results == [""]
+    assert results == [""], results[0]
 
 
 # Tests of kafka-python that are left out, each with its reason.
