@@ -15,6 +15,12 @@ using testing::HasSubstr;
 
 class ContainerBackupTest : public ContainerNodeWorld {
  protected:
+  /// For hours of simulated time: three nodes would spend them on heartbeats.
+  void start_alone() {
+    host(1).start_daemon();
+    ASSERT_TRUE(wait([&] { return host(1).daemon()->life().has_value(); }));
+  }
+
   void set_up_backup() {
     propose(container::SetRecoveryKey{
         .key = {.public_key = "p", .sealing_key = "sealed", .authority_key = "a"}});
@@ -54,12 +60,12 @@ TEST_F(ContainerBackupTest, ChangesThatComeTogetherAreOneCommitThatNamesThem) {
   EXPECT_EQ(count_configs(), 2u);
   EXPECT_THAT(commits().back().made.message, HasSubstr("- the config b was created\n"));
   EXPECT_EQ(commits().back().made.parent, commits().front().id);
-  world_.run_for(minutes(200));
+  world_.run_for(minutes(2));
   EXPECT_EQ(commits().size(), 2u) << "nothing else was worth one";
 }
 
 TEST_F(ContainerBackupTest, ARemoteThatIsDownHoldsUpNothingAndIsCaughtUpWith) {
-  start_all();
+  start_alone();
   remote_.failure = core::Error{core::Errc::unavailable, "/backup: it is full"};
   set_up_backup();
   ASSERT_TRUE(wait([&] { return !view()->backup.problem.empty(); }));
@@ -91,8 +97,16 @@ TEST_F(ContainerBackupTest, TheNextLeaderGoesOnWhereTheLastOneWas) {
   EXPECT_LE(commits().size(), 3u);
 }
 
+TEST_F(ContainerBackupTest, TheHourlyLookAtABranchThatIsRightCommitsNothing) {
+  start_alone();
+  set_up_backup();
+  ASSERT_TRUE(wait([&] { return is_saved(); }));
+  world_.run_for(minutes(61));
+  EXPECT_EQ(commits().size(), 1u);
+}
+
 TEST_F(ContainerBackupTest, ABranchThatSomebodyEmptiedIsFilledAgain) {
-  start_all();
+  start_alone();
   set_up_backup();
   ASSERT_TRUE(wait([&] { return is_saved(); }));
   remote_.branches.clear();
