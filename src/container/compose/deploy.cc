@@ -39,9 +39,10 @@ void read_constraint(const Place& place, std::vector<Constraint>& constraints) {
   if (key == "node.platform.os" && constraint.value == "linux" && is_equal) return;
   if (key == "node.role") constraint.value = role_of(place, constraint.value);
   const bool is_label = key.starts_with("node.labels.") && key.size() > 12;
-  if (!is_label && key != "node.id" && key != "node.hostname" && key != "node.role") {
+  if (!is_label && key != "node.id" && key != "node.name" && key != "node.hostname" &&
+      key != "node.role") {
     place.refuse(
-        fmt::format("nodes have no {}: node.id, node.hostname, node.role or "
+        fmt::format("nodes have no {}: node.id, node.name, node.hostname, node.role or "
                     "node.labels.NAME",
                     shown(key)));
   }
