@@ -64,6 +64,16 @@ core::Result<std::unique_ptr<WalSegmentWriter>> make_log(const std::string& maki
   return first;
 }
 
+/// Beside who only looks the owner works on, and may remove a segment that was about to be opened.
+template <typename Look>
+auto look_patiently(const FileWalOptions& options, const Look& look) {
+  for (int tries = 1;; ++tries) {
+    auto seen = look(tries > 1);
+    const bool may_pass = !seen && seen.error().code == Errc::unavailable;
+    if (!may_pass || !options.is_only_looking || tries == kMostLooks) return seen;
+  }
+}
+
 }  // namespace
 
 core::Result<std::unique_ptr<FileWalStore>> FileWalStore::open(std::string root,
@@ -212,7 +222,9 @@ core::Result<std::shared_ptr<WalThread>> FileWalStore::start(const ports::WalOri
 }
 
 ports::Task<core::Result<std::optional<ports::WalOrigin>>> FileWalStore::origin(core::Life life) {
-  auto work = [this, life] { return origin_now(life); };
+  auto work = [this, life] {
+    return look_patiently(options_, [&](bool) { return origin_now(life); });
+  };
   co_return co_await pool_->run(std::move(work));
 }
 
@@ -315,14 +327,10 @@ core::Result<std::shared_ptr<WalLifeReader>> FileWalStore::reader_of(core::Life 
 ports::Task<core::Result<std::vector<ports::WalRecord>>> FileWalStore::replay(
     core::Life ended, std::uint64_t from, std::size_t max_bytes) {
   auto work = [this, ended, from, max_bytes] {
-    auto records = replay_now(ended, from, max_bytes);
-    for (int tries = 1; tries < kMostLooks && !records && options_.is_only_looking; ++tries) {
-      if (records.error().code != Errc::unavailable) break;
-      // Its owner works on, and may have removed the segment that this was about to open.
-      forget_reader(ended);
-      records = replay_now(ended, from, max_bytes);
-    }
-    return records;
+    return look_patiently(options_, [&](bool is_again) {
+      if (is_again) forget_reader(ended);
+      return replay_now(ended, from, max_bytes);
+    });
   };
   co_return co_await pool_->run(std::move(work));
 }
