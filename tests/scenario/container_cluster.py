@@ -196,6 +196,18 @@ class ContainerCluster:
         wait_for(f"{stack} to write", lambda: self.writes(stack))
         return f"{stack}.writer.1"
 
+    def deploy_writer_on(self, node, stack):
+        """The same, moved there if it began elsewhere: nothing ties it to that node."""
+        id = self.deploy_writer(stack)
+        if self.wait_running(id) != node.name:
+            self.first.post(f"/v1/instances/{id}/move", {"to": node.name})
+            self.wait_running(id, on={node.name})
+            wait_for(f"{stack} to write there", lambda: len(self.writes(stack)) > 1)
+        return id
+
+    def remove(self, stack):
+        self.first.run("stack", "rm", stack, "--api", self.first.url)
+
     def wait_running(self, id, on=None, at=None):
         """Until it runs, on one of the nodes `on` if that is given; returns that node's name."""
         def where():

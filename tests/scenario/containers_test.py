@@ -151,10 +151,7 @@ def test_a_learner_that_is_cut_off_knows_that_it_is_alone(cluster):  # C07, C10,
 
 def test_a_leader_that_is_cut_off_gives_up_as_well(cluster):  # C05, C09, Q03
     leader = cluster.leader()
-    id = cluster.deploy_writer("leader")
-    if cluster.wait_running(id) != leader.name:
-        cluster.first.post(f"/v1/instances/{id}/move", {"to": leader.name})
-        cluster.wait_running(id, on={leader.name})
+    id = cluster.deploy_writer_on(leader, "leader")
     leader.host.cut()
     try:
         left = others(cluster, leader)

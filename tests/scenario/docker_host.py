@@ -168,6 +168,12 @@ class DockerHost:
         """Takes the cable out; heal() puts it back."""
         self.network.ip("link", "set", self.device, "down")
 
+    def cut_from(self, hosts):
+        """Nothing passes between it and those; others reach both."""
+        addresses = ",".join(host.address for host in hosts)
+        self.run("iptables", "-t", "mangle", "-A", "PREROUTING", "-s", addresses, "-j", "DROP")
+        self.run("iptables", "-t", "mangle", "-A", "POSTROUTING", "-d", addresses, "-j", "DROP")
+
     def deafen(self):
         """What others send does not arrive; what it sends does."""
         self.run("iptables", "-t", "mangle", "-A", "PREROUTING", "-i", "eth0", "-j", "DROP")

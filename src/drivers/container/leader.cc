@@ -225,6 +225,8 @@ Task<void> Leader::carry_out(container::GroupChange change, LeadPtr lead) {
     log_line(fmt::format("the log's group keeps node {} as it is: {}", core::raw(change.node),
                          done.error().context));
     co_await ports_.timers.sleep_until(ports_.timers.now() + kGroupAgain);
+  } else if (change.kind == Kind::promote) {
+    log_line(fmt::format("node {} has caught up and votes", core::raw(change.node)));
   }
   lead->is_changing_group = false;
 }
