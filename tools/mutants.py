@@ -10,7 +10,7 @@ text that comes. Those below tests/mutants/cluster are for the simulated cluster
 notice, those below tests/mutants/containers for that of container nodes, those below
 tests/mutants/raft for simulated groups that keep one log, those below tests/mutants/transactions for
 Kafka's transactions on a simulated node, those below tests/mutants/kafka for them and
-groups on three. Those below tests/mutants/drivers, log and stream are for the
+groups on three. Those below tests/mutants/chain, drivers, log and stream are for the
 unit tests of that folder. What takes many runs to notice lies below tests/mutants/long and is tried
 if CLOUDULER_LONG is set. As many are tried at once as there are cores. One that the simulated runs
 did not come across gets four times as many before it counts as a survivor.
@@ -37,6 +37,7 @@ NOTICED_BY = {
     "raft": ("sim_test", "RaftSimTest.*", 100),
     "transactions": ("sim_test", "TransactionSimTest.*", 60),
     "kafka": ("sim_test", "KafkaClusterSimTest.*", 150),
+    "chain": ("adapters_test", "ChainWalTest.*:ChainSimulationTest.*", 1),
     "drivers": ("drivers_test", "*", 1),
     "log": ("log_test", "*", 1),
     "stream": ("stream_test", "*", 1),
@@ -159,6 +160,7 @@ def main(names):
     due = [path for path in sorted(folder.rglob("*.mutant"))
            if path.stem in names or not names and ("long" not in path.parts or "CLOUDULER_LONG" in os.environ)]
     minutes = float(os.environ.get("MUTANT_MINUTES", "inf"))
+    deadline = time.monotonic() + 60 * minutes
     if minutes < float("inf"):
         random.Random(datetime.date.today().toordinal()).shuffle(due)
     paths, programs = queue.SimpleQueue(), {NOTICED_BY[path.parent.name][0] for path in due}
@@ -176,7 +178,6 @@ def main(names):
             print(f"mutants: the unchanged tree fails already: {broken}")
             return 1
     tried, caught = [], []
-    deadline = time.monotonic() + 60 * minutes
 
     def work(tree):
         tree.update()

@@ -272,6 +272,20 @@ TEST_F(ChainWalTest, AnObjectOfAnotherPlaceIsNoticed) {
   EXPECT_NE(result.error().context.find("wrong place"), std::string::npos);
 }
 
+// As after two copies of a bucket were mixed: the place is right, and each checksum of its own.
+TEST_F(ChainWalTest, AnObjectOfAnotherHistoryIsNoticed) {
+  tests::SimChainTwin other;
+  tests::WalUser its_user(other);
+  const auto its_wal = its_user.create(kLife);
+  for (const char* payload : {"x", "b"}) ASSERT_TRUE(its_user.append(*its_wal, payload));
+  const auto wal = user_.create(kLife);
+  append_all(*wal, {"a"});
+  ASSERT_TRUE(user_.run(twin_.objects.put_if_absent(object(1), {*other.objects.find(object(1))})));
+  const auto result = user_.run(twin_.store().take_over(kLife));
+  ASSERT_FALSE(result);
+  EXPECT_NE(result.error().context.find("does not follow"), std::string::npos);
+}
+
 TEST_F(ChainWalTest, ALateArrivalBelowTheFirstNeededObjectIsNotLookedAt) {
   const auto wal = user_.create(kLife);
   append_all(*wal, {"a", "b", "c", "d"});
