@@ -20,6 +20,7 @@ PATIENCE_SEC = 90
 
 # `./dev test long` runs all on binaries with sanitizers, once with more threads than two cores suggest.
 NETWORK_THREADS = {"network_threads": os.environ["SCENARIO_NETWORK_THREADS"]} if "SCENARIO_NETWORK_THREADS" in os.environ else {}
+SANITIZED = "SCENARIO_SANITIZED" in os.environ
 
 QUICK = {"cli_test.py", "forgotten_wal_test.py", "damage_test.py", "readme_test.py", "docs_test.py"}
 
@@ -33,6 +34,9 @@ def pytest_collection_modifyitems(items):
 
 
 _given_out = set()
+# Files of tests run side by side, in processes that each have ports of their own.
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+WORKERS = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
 
 
 def is_free(port):
@@ -48,7 +52,7 @@ def is_free(port):
 def free_port():
     """A port that nothing listens on, below the range that outgoing connections are given."""
     while True:
-        port = random.randrange(15000, 32000)
+        port = random.randrange(15000 + WORKER, 32000, WORKERS)
         if port not in _given_out and is_free(port):
             _given_out.add(port)
             return port
@@ -209,7 +213,7 @@ def pytest_runtest_makereport(item):
 def pytest_sessionfinish(session):
     """Tells ./dev which ones to try once more."""
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
-    if "SCENARIO_FAILED" not in os.environ or reporter is None:
+    if "SCENARIO_FAILED" not in os.environ or reporter is None or hasattr(session.config, "workerinput"):
         return
     failed = collections.Counter(  # One that fails and cannot clean up counts twice in pytest's last line.
         report.nodeid for kind in ("failed", "error") for report in reporter.stats.get(kind, []))

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import guard_client
-from conftest import BINARY, _end_with_parent, wait_for
+from conftest import BINARY, SANITIZED, _end_with_parent, wait_for
 from docker_host import GROUPS, IMAGE, docker_network  # noqa: F401 (a fixture)
 from guard_client import GuardClient, now
 
@@ -172,7 +172,8 @@ def test_a_second_guard_leaves_the_first_one_alone_and_no_signal_that_can_be_ign
     may = subprocess.run(["sh", "-c", "echo -1000 >/proc/self/oom_score_adj"], capture_output=True).returncode == 0
     assert (process / "oom_score_adj").read_text().strip() == ("-1000" if may else "0")
     assert "clouduler-guard/test1" in (process / "cgroup").read_text()
-    assert "VmLck:\t       0 kB" not in (process / "status").read_text()
+    if not SANITIZED:  # They make mlockall do nothing.
+        assert "VmLck:\t       0 kB" not in (process / "status").read_text()
 
 
 def test_a_watchdog_is_kicked_as_long_as_there_is_a_guard(docker_network):  # noqa: F811; Q22

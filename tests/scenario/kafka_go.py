@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 
-from conftest import ROOT
+from conftest import ROOT, WORKER
 
 
 def go_program():
@@ -16,7 +16,7 @@ def go_program():
 @functools.cache
 def kafka_go(name):
     """The path of the program tests/kafka-go/NAME."""
-    folder = ROOT / "build/tools/kafka-go"
+    folder = ROOT / f"build/tools/kafka-go/{WORKER}"
     subprocess.run([go_program(), "build", "-o", folder / name, f"./{name}"], cwd=ROOT / "tests/kafka-go", check=True,
                    timeout=900)
     return folder / name

@@ -6,6 +6,8 @@ import subprocess
 
 import pytest
 
+from conftest import SANITIZED
+
 HERE = pathlib.Path(__file__).resolve().parent
 WORDS = {"sync", "hang", "write", "full", "read-only"}
 
@@ -14,7 +16,7 @@ class FaultyDisk:
     """Everything below `below` fails as told, for a process started with `env`."""
 
     def __init__(self, below, work_dir):
-        if os.environ.get("SCENARIO_SANITIZED"):
+        if SANITIZED:
             pytest.skip("a sanitizer's library must come before that of the faults")
         self.control = pathlib.Path(work_dir) / "fault-control"
         self.control.write_text("")

@@ -5,6 +5,10 @@ import struct
 import subprocess
 import typing
 
+import pytest
+
+from conftest import SANITIZED
+
 FAULTS = pathlib.Path(__file__).resolve().parent.parent / "faults"
 HEAD = struct.Struct("<8Q")
 
@@ -39,6 +43,8 @@ class Journal:
     """Everything that nodes started with `env` do below `below`, which is there already and empty."""
 
     def __init__(self, below, work_dir):
+        if SANITIZED:
+            pytest.skip("a sanitizer's library must come before that of the journal")
         self.below = pathlib.Path(below).resolve()
         self.path = pathlib.Path(work_dir).resolve() / "disk-journal"
         self._kill = self.path.with_name(self.path.name + ".kill")
