@@ -36,7 +36,7 @@ NOTICED_BY = {
     "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerSimTest.AnyContainers*", 300),
     "raft": ("sim_test", "RaftSimTest.*", 100),
     "transactions": ("sim_test", "TransactionSimTest.*", 60),
-    "kafka": ("sim_test", "KafkaClusterSimTest.*", 150),
+    "kafka": ("sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*", 150),
     "chain": ("adapters_test", "ChainWalTest.*:ChainSimulationTest.*", 1),
     "drivers": ("drivers_test", "*", 1),
     "log": ("log_test", "*", 1),

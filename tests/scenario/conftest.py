@@ -227,6 +227,7 @@ def sanitizer_reports(tmp_path_factory):
     folder = tmp_path_factory.mktemp("sanitizers")
     for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
         os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
+    os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/scenario/known_leaks.txt:print_suppressions=0"
     return folder
 
 

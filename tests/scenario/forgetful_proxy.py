@@ -48,9 +48,12 @@ class ForgetfulHandler(Handler):
             return super().do_GET()
         got, text = self.asked()
         lines = text.splitlines(keepends=True)
-        if got.status != 200 or len(lines) < 2:
+        # To hide what nobody has seen is no lie: its append may be under way.
+        seen = [at for at, line in enumerate(lines) if at > 0 and (self.path, line) in self.server.shown]
+        if got.status != 200 or not seen:
+            self.server.shown.update((self.path, line) for line in lines)
             return self.answer(got.status, got.getheaders(), text)
-        return self.lied(200, got.getheaders(), b"".join(lines[:-1]))
+        return self.lied(200, got.getheaders(), b"".join(lines[:seen[-1]]))
 
     def do_HEAD(self):
         return self.reopened() if self.lie == "reopen" else super().do_HEAD()
@@ -79,3 +82,4 @@ class ForgetfulProxy(LyingProxy):
     def __init__(self, upstream_port, lie):
         super().__init__(upstream_port, "nobody", lie)
         self.RequestHandlerClass = ForgetfulHandler
+        self.shown = set()

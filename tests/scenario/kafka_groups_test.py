@@ -2,6 +2,7 @@
 import socket
 import struct
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from conftest import free_port
 from kafka_test import make_topic
@@ -9,6 +10,7 @@ from kafka_test import make_topic
 GROUPS, COMMITS = 10_000, 10
 OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR = 8, 9, 10
 AT_ONCE = 500
+CONNECTIONS = 50  # The commits of one wait for each other, each for a sync.
 
 
 def text(value):
@@ -55,9 +57,13 @@ def test_a_coordinator_knows_ten_thousand_groups_at_once(new_node):
     asker = Asker(address)
     assert len(list(asker.ask(FIND_COORDINATOR, 0, [text("g0")]))) == 1
     names = [f"g{number}" for number in range(GROUPS)]
-    for offset in range(COMMITS):
-        for answer in asker.ask(OFFSET_COMMIT, 2, [commit(name, offset) for name in names]):
+
+    def commit_share(share):
+        bodies = [commit(name, offset) for offset in range(COMMITS) for name in names[share::CONNECTIONS]]
+        for answer in Asker(address).ask(OFFSET_COMMIT, 2, bodies):
             assert answer.endswith(struct.pack(">ih", 0, 0)), answer
+    with ThreadPoolExecutor(CONNECTIONS) as pool:
+        list(pool.map(commit_share, range(CONNECTIONS)))
     node.kill9()
     node.start()
     asker = Asker(address)

@@ -9,7 +9,7 @@ import pytest
 import requests
 import yaml
 
-from conftest import BINARY, ROOT, free_port, is_free, wait_for
+from conftest import BINARY, ROOT, SANITIZED, free_port, is_free, wait_for
 from postgres_server import PROGRAMS
 from s3_server import PROGRAM
 
@@ -224,6 +224,7 @@ def test_the_daemons_unit_starts_it_as_it_can_be_started_and_leaves_its_guard_al
     assert settings["KillMode"] == "process" and settings["Restart"] == "always"
 
 
+@pytest.mark.skipif(SANITIZED, reason="the image has no sanitizer's library")
 def test_the_image_has_every_library_that_a_node_needs():
     installed = set((ROOT / "packaging/Dockerfile").read_text().split("FROM debian AS postgres")[0].split())
     needed = subprocess.run(["readelf", "-d", str(BINARY)], capture_output=True, text=True, check=True).stdout

@@ -24,6 +24,19 @@ TEST_F(KafkaTest, AGroupOutlivesItsCoordinatorWithItsMembersAndPositions) {
   EXPECT_EQ(commit("stranger", joined.generation, 1), ErrorCode::unknown_member_id);
 }
 
+TEST_F(KafkaTest, ACommitThatWasGivenUpAndStoredLateCountsBeforeARestartAsAfterIt) {
+  find();
+  ASSERT_EQ(create("t"), ErrorCode::none);
+  ASSERT_EQ(commit("", -1, 1), ErrorCode::none);
+  wals.faults().least_latency = wals.faults().most_latency = seconds(60);
+  ASSERT_NE(commit("", -1, 2), ErrorCode::none);
+  wals.faults() = {};
+  world.run_for(seconds(60));
+  EXPECT_EQ(committed(), 2);
+  restart();
+  EXPECT_EQ(committed(), 2);
+}
+
 // Between the answer to its join and the leader's assignment.
 TEST_F(KafkaTest, WhoWaitsForItsShareHearsThatSomebodyElseJoins) {
   find();
