@@ -192,28 +192,18 @@ void ContainerRun::count_events() {
 std::string ContainerRun::settle() {
   heal();
   const core::Time end = world_.now() + kAtRest;
-  for (const auto& host : hosts_) {
-    const container::Command active =
-        container::SetAvailability{.node = host->id(),
-                                   .availability = container::Availability::active,
-                                   .at_ms = timers_.wall_now()};
-    const auto is_active = [&] {
-      const StatePtr view = newest_view();
-      const auto row = view->nodes.find(host->id());
-      return row != view->nodes.end() &&
-             row->second.availability == container::Availability::active;
-    };
-    // The cluster may have to find its leader first.
-    while (!is_active()) {
-      propose(active);
-      world_.run_for(seconds(1));
-      if (world_.now() >= end) return "nobody takes a command once all is well";
-    }
-  }
   core::Time calm_since = world_.now();
   while (world_.now() < end && broken_.empty()) {
     // One that was being turned off when all was healed goes off after that.
     for (const auto& host : hosts_) host->restore_power();
+    // So may a drain be carried out that had waited for a leader.
+    const StatePtr view = newest_view();
+    for (const auto& [id, row] : view->nodes) {
+      if (row.availability == container::Availability::active) continue;
+      propose(container::SetAvailability{.node = id,
+                                         .availability = container::Availability::active,
+                                         .at_ms = timers_.wall_now()});
+    }
     world_.run_for(milliseconds(500));
     if (!unrest().empty()) calm_since = world_.now();
     if (world_.now() - calm_since >= seconds(3)) return container::check_state(*newest_view());
@@ -232,6 +222,7 @@ std::string ContainerRun::unrest() {
     }
     const container::NodeRow& row = view->nodes.at(host->id());
     if (!row.is_reachable) return name_of(*host) + " counts as unreachable";
+    if (row.availability != container::Availability::active) return name_of(*host) + " is drained";
     if (row.settings != view->settings_version) return name_of(*host) + " keeps to old settings";
   }
   if (!view->leaving.empty()) {
