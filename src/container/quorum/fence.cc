@@ -49,7 +49,7 @@ bool Fence::look(const FenceFacts& facts) {
 
 /// Contact is not enough (Q01): the node must also know what was decided while it had none.
 bool Fence::may_open(const FenceFacts& facts) {
-  if (!has_quorum(facts.now)) return false;
+  if (!has_quorum(facts.now) || facts.now > quorum_->as_of + facts.fence_timeout) return false;
   if (facts.applied < quorum_->committed) {
     because_ = fmt::format("this node has applied entry {} of {}", core::raw(facts.applied),
                            core::raw(quorum_->committed));

@@ -53,6 +53,16 @@ TEST(FenceTest, AnOldProofDoesNotOpenIt) {
   EXPECT_FALSE(fence.look(facts(seconds(100) + kRecent + milliseconds(1))));
 }
 
+// It would open and close by turns until the proof is not recent any more.
+TEST(FenceTest, NorDoesARecentOneThatIsOlderThanAShortTimeout) {
+  Fence fence = open_at(seconds(100));
+  FenceFacts late = facts(seconds(101) + milliseconds(1));
+  late.fence_timeout = seconds(1);
+  EXPECT_TRUE(fence.look(late));
+  EXPECT_FALSE(fence.look(late));
+  EXPECT_EQ(fence.state(), FenceState::closed);
+}
+
 // Q33.
 TEST(FenceTest, ItNeverOpensAgainOnceTheClusterGoesOnWithoutTheNode) {
   Fence fence = open_at(seconds(100));
