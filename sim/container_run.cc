@@ -191,7 +191,8 @@ void ContainerRun::count_events() {
 
 std::string ContainerRun::settle() {
   heal();
-  const core::Time end = world_.now() + kAtRest;
+  // Engines that lose answers go on with it, and each such call costs its whole limit.
+  const core::Time end = world_.now() + kAtRest * (options_.lost_engine_answers > 0 ? 3 : 1);
   core::Time calm_since = world_.now();
   while (world_.now() < end && broken_.empty()) {
     // One that was being turned off when all was healed goes off after that.
