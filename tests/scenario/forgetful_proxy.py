@@ -6,8 +6,8 @@ LIES = {  # What it does -> what verify may call it.
     "forget": {"forgotten"},
     "reopen": {"reopened"},
     # Lost, if nobody looks again before the stream is deleted; the others, if a deletion or a trim without an answer
-    # may explain it.
-    "hide": {"stale", "lost", "undead", "untrimmed"},
+    # may explain it; misforked, if it is what a fork has of its source.
+    "hide": {"stale", "lost", "undead", "untrimmed", "misforked"},
     "untrim": {"untrimmed"},
     "undelete": {"undead"},
     "fail": {"failed"},

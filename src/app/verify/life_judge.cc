@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "app/verify/life_model.h"
 
@@ -18,12 +20,30 @@ constexpr std::size_t kMostLost = 5;
 struct World {
   std::set<std::size_t> done;  // Carried out, and not answered yet. First: it is quick to compare.
   LifeModel model;
-  bool operator==(const World&) const = default;
+  auto operator<=>(const World&) const = default;
+};
+
+/// Each once, in the order in which they came: the first is the one with the fewest assumptions.
+class Worlds {
+ public:
+  Worlds() = default;
+  Worlds& operator=(Worlds&&) = default;
+
+  void add(World world) {
+    const auto [at, is_new] = all_.insert(std::move(world));
+    if (is_new) order_.push_back(&*at);
+  }
+  std::size_t size() const { return order_.size(); }
+  const World& operator[](std::size_t i) const { return *order_[i]; }
+
+ private:
+  std::set<World> all_;
+  std::vector<const World*> order_;
 };
 
 class LifeJudge {
  public:
-  explicit LifeJudge(const History& history) : history_(history), worlds_(1) {}
+  explicit LifeJudge(const History& history) : history_(history) { worlds_.add({}); }
 
   std::optional<Mismatch> judge(std::size_t& at) {
     for (const HistoryEvent& event : history_.events()) {
@@ -38,9 +58,11 @@ class LifeJudge {
         std::erase(open_, event.call);
       } else if (call.is_write() && reply.is_unknown()) {
         lost_.push_back(event.call);
-        if (lost_.size() > kMostLost) give_up_oldest();
+        if (lost_.size() > kMostLost) give_up(lost_.front());
       } else if (auto wrong = answer(event.call)) {
         return wrong;
+      } else if (call.verb == Verb::remove) {
+        give_up_unseen(event.call);
       }
     }
     return std::nullopt;
@@ -48,7 +70,7 @@ class LifeJudge {
 
  private:
   std::optional<Mismatch> answer(std::size_t call) {
-    std::vector<World> next;
+    Worlds next;
     std::optional<Mismatch> why;
     // The calls that are open may have been carried out before it, in any order. Most orders come
     // to the same, which is looked at once.
@@ -59,11 +81,11 @@ class LifeJudge {
         add_successors(world, call);
         wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
       }
-      if (!wrong) keep(std::move(world), next);
+      if (!wrong) next.add(std::move(world));
       if (!why) why = std::move(wrong);
     }
     std::erase(open_, call);
-    if (next.empty()) return why;
+    if (next.size() == 0) return why;
     worlds_ = std::move(next);
     return std::nullopt;
   }
@@ -75,32 +97,47 @@ class LifeJudge {
       World branch = world;
       branch.done.insert(other);
       if (branch.model.step(history_.call_of(other), history_.reply_to(other))) continue;
-      keep(std::move(branch), worlds_);
+      worlds_.add(std::move(branch));
     }
   }
 
-  static void keep(World world, std::vector<World>& worlds) {
-    if (std::find(worlds.begin(), worlds.end(), world) == worlds.end()) {
-      worlds.push_back(std::move(world));
+  /// Lost appends that no read ever shows, once their stream has gone twice: else they might be at
+  /// any place of each later stream of that name.
+  void give_up_unseen(std::size_t removal) {
+    const std::string& stream = history_.call_of(removal).stream;
+    const std::size_t before = std::exchange(last_removals_[stream], removal);
+    for (const std::size_t lost : std::vector(lost_)) {
+      const Call& call = history_.call_of(lost);
+      const bool is_old = call.verb == Verb::append && call.stream == stream && lost < before;
+      if (is_old && !is_read_after(before, call.record)) give_up(lost);
     }
   }
 
-  void give_up_oldest() {
-    const std::size_t oldest = lost_.front();
-    lost_.erase(lost_.begin());
-    std::erase(open_, oldest);
-    std::vector<World> rest;
-    for (World& world : worlds_) {
-      world.done.erase(oldest);
-      keep(std::move(world), rest);
+  bool is_read_after(std::size_t call, std::uint32_t record) const {
+    for (std::size_t i = call; i < history_.size(); ++i) {
+      const auto& reply = history_.reply_to(i);
+      if (reply && std::ranges::count(reply->records, record) > 0) return true;
+    }
+    return false;
+  }
+
+  void give_up(std::size_t call) {
+    std::erase(lost_, call);
+    std::erase(open_, call);
+    Worlds rest;
+    for (std::size_t i = 0; i < worlds_.size(); ++i) {
+      World world = worlds_[i];
+      world.done.erase(call);
+      rest.add(std::move(world));
     }
     worlds_ = std::move(rest);
   }
 
   const History& history_;
-  std::vector<World> worlds_;
+  Worlds worlds_;
   std::vector<std::size_t> open_;
   std::vector<std::size_t> lost_;
+  std::map<std::string, std::size_t> last_removals_;  // By stream.
 };
 
 /// Whether a call after `at` shows the record, or a tail beyond it: then it was there all the time.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -17,12 +18,12 @@ struct StreamModel {
   struct Record {
     std::uint32_t number = 0;
     std::string end{};  // The offset behind it; empty: nobody was told.
-    bool operator==(const Record&) const = default;
+    auto operator<=>(const Record&) const = default;
   };
   struct Producer {
     std::uint64_t epoch = 0;
     std::uint64_t next = 0;
-    bool operator==(const Producer&) const = default;
+    auto operator<=>(const Producer&) const = default;
   };
   bool exists = false;
   bool closed = false;
@@ -31,7 +32,7 @@ struct StreamModel {
   std::vector<Record> records;
   std::set<std::uint32_t> beyond_fork;  // Records that the source had behind the fork point.
   std::map<std::string, Producer> producers;
-  bool operator==(const StreamModel&) const = default;
+  auto operator<=>(const StreamModel&) const = default;
 
   /// How many records lie before `offset`. None: nobody was told of that offset.
   std::optional<std::size_t> place_of(const std::string& offset) const;
@@ -55,7 +56,7 @@ class LifeModel {
   /// reply; the model is then unchanged.
   std::optional<Mismatch> step(const Call& call, const std::optional<Reply>& reply);
 
-  bool operator==(const LifeModel&) const = default;
+  auto operator<=>(const LifeModel&) const = default;
 
  private:
   using Verdict = std::optional<Mismatch>;
