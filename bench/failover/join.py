@@ -9,13 +9,17 @@ from takeover import MeasuredCluster
 LOAD = ROOT / "build/release/bench_load"
 
 
+def create(node, streams):
+    subprocess.run([LOAD, "create", "--port", str(node.port), "--prefix", "/v1/stream/s", "--count", str(streams),
+                    "--connections", "400"], check=True, stdout=subprocess.DEVNULL)
+
+
 def measure(dir, streams):
     cluster = MeasuredCluster(dir, "files")
     try:
         first = cluster.start()
         began = time.monotonic()
-        subprocess.run([LOAD, "create", "--port", str(first.port), "--prefix", "/v1/stream/s", "--count", str(streams),
-                        "--connections", "400"], check=True, stdout=subprocess.DEVNULL)
+        create(first, streams)
         made = time.monotonic() - began
         began = time.monotonic()
         second = cluster.start()

@@ -1,7 +1,7 @@
 """What a cluster's failovers, starts and appends take. Real nodes, a private PostgreSQL, and no other machine.
 
     ./dev bench failover                           # all tables of docs/failover-times.md, about half an hour
-    ./dev bench failover takeover                  # one of them: takeover, join, append
+    ./dev bench failover takeover                  # one of them: takeover, join, restart, append
     ./dev bench failover takeover --streams 1000 --mib 10 --dead 2 --place far-s3
 
 A takeover is measured from outside: each stream is asked for in turn, all the time, through a node that lives, until another
@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/scen
 
 import appends  # noqa: E402
 import join  # noqa: E402
+import restart  # noqa: E402
 from places import Places  # noqa: E402
 from takeover import Case, measure  # noqa: E402
 
@@ -60,6 +61,14 @@ def joins(streams):
     print_row(streams, row["made"], row["snapshot"], row["ready"], row["memory"], os.getloadavg()[0])
 
 
+def restarts(streams):
+    print_head("streams", "adopted", "until /ready, s", "the neighbour's slowest answer, ms", "load")
+    for how, level in (("at once (format level 5)", 5), ("in pieces", None)):
+        with tempfile.TemporaryDirectory() as dir:
+            row = restart.measure(dir, streams, level)
+        print_row(streams, how, row["ready"], 1000 * row["longest"], os.getloadavg()[0])
+
+
 def rates():
     print_head("logs in", "`--wal-flush-ms`", "connections", "appends/s", "p50, ms", "p99, ms", "requests for 1,000 appends",
                "$ for a million", "load")
@@ -71,7 +80,7 @@ def rates():
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("table", nargs="?", choices=["takeover", "join", "append"])
+    parser.add_argument("table", nargs="?", choices=["takeover", "join", "restart", "append"])
     parser.add_argument("--streams", type=int, help="one takeover with so many, or a start with so many")
     parser.add_argument("--mib", type=int, default=0)
     parser.add_argument("--objects", type=int, default=0)
@@ -85,6 +94,8 @@ def main():
         takeovers([one] if one else CASES)
     if asked.table in (None, "join"):
         joins(asked.streams or 1_000_000)
+    if asked.table in (None, "restart"):
+        restarts(asked.streams or 300_000)
     if asked.table in (None, "append"):
         rates()
 

@@ -11,9 +11,10 @@
 namespace cluster {
 
 // Format levels that this build reads and writes: 2 is the first (docs/decisions/0012), 3 came with
-// the settings of topics, 4 with transactions, 5 with a kind of groups (docs/log-format.md).
+// the settings of topics, 4 with transactions, 5 with a kind of groups, 6 with adoption in pieces
+// (docs/log-format.md).
 inline constexpr std::uint32_t kOldestFormat = 2;
-inline constexpr std::uint32_t kNewestFormat = 5;
+inline constexpr std::uint32_t kNewestFormat = 6;
 
 // What can happen to the nodes of a cluster. Both services take these into their own variant.
 

@@ -20,8 +20,9 @@ using cmdlog::Outcome;
 using core::Errc;
 using ports::Task;
 
-/// Of a slice: an entry has as many at least. About what a stream takes in a command over many.
-inline constexpr std::size_t kPayloadPerStep = 64;
+/// Of a slice: an entry has as many at least. About the least that a stream takes in a command over
+/// many: its id.
+inline constexpr std::size_t kPayloadPerStep = 4;
 
 inline std::size_t steps_to_apply(const std::string& payload) {
   return 1 + payload.size() / kPayloadPerStep;

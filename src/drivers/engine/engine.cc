@@ -9,6 +9,7 @@
 #include "drivers/engine/recovery.h"
 #include "drivers/engine/uploader.h"
 #include "drivers/engine/use_keeper.h"
+#include "stream/plan/adoption_plan.h"
 
 namespace drivers {
 namespace {
@@ -49,12 +50,8 @@ ports::Task<core::Result<void>> Engine::start() {
   for (const core::Life life : earlier) uploader_->add_earlier_life(life);
 
   // Everything that earlier lives owned, whether or not their logs had anything.
-  std::vector<stream::Command> adoptions;
-  const stream::ViewPtr view = context_.view();
-  for (const auto& [life, owned] : view->owned) {
-    const bool is_earlier = life.node == context_.life.node && life != context_.life;
-    if (is_earlier) adoptions.push_back(stream::AdoptLife{life, context_.life});
-  }
+  std::vector<stream::Command> adoptions =
+      stream::plan_adoption(*context_.view(), context_.life, context_.options.is_log_shared);
   // In a cluster another node may have recovered the log, and knows as little of uses as this one.
   const bool is_recovered = context_.options.is_log_shared && !adoptions.empty();
   assume_uses(!earlier.empty() || is_recovered);

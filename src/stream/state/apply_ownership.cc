@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -86,14 +87,20 @@ Outcome apply_one(View& state, const AdoptLife& command) {
   // `to` is live, so an earlier epoch of the same node is over for good.
   const bool earlier =
       command.from.node == command.to.node && command.from.epoch < command.to.epoch;
-  if (!earlier) return {.verdict = Verdict::invalid};
+  const bool ascends = std::adjacent_find(command.streams.begin(), command.streams.end(),
+                                          std::greater_equal<>()) == command.streams.end();
+  if (!earlier || !ascends) return {.verdict = Verdict::invalid};
 
   std::vector<core::StreamId> adopted;
   std::vector<core::StreamId> leaving;
-  if (state.owned.contains(command.from)) {
-    for (const auto& [id, row] : state.streams) {
-      if (row.owner == command.from) (row.transfer ? leaving : adopted).push_back(id);
-    }
+  const auto look_at = [&](core::StreamId id, const StreamRow& row) {
+    if (row.owner == command.from) (row.transfer ? leaving : adopted).push_back(id);
+  };
+  for (const core::StreamId id : command.streams) {
+    if (const StreamRow* row = state.find(id)) look_at(id, *row);
+  }
+  if (command.streams.empty() && state.owned.contains(command.from)) {
+    for (const auto& [id, row] : state.streams) look_at(id, row);
   }
   give_all(state, adopted, command.from, command.to);
   for (const core::StreamId id : leaving) {

@@ -35,6 +35,9 @@ inline constexpr std::uint32_t kTopicsFormat = 3;
 /// The same for transactions.
 inline constexpr std::uint32_t kTransactionsFormat = 4;
 
+/// The same for an AdoptLife that names its streams.
+inline constexpr std::uint32_t kAdoptionFormat = 6;
+
 inline constexpr std::uint32_t kLastProducerEpoch = 32'766;  // That a producer gets; an i16.
 inline constexpr std::size_t kMaxParticipations = 10'000;    // Streams of one transaction.
 
@@ -97,6 +100,10 @@ struct OpenStream {
 struct AdoptLife {
   core::Life from;
   core::Life to;
+  /// Only these, as far as they are `from`'s; empty: all. invalid: they do not ascend. Since
+  /// kAdoptionFormat.
+  std::vector<core::StreamId> streams{};
+  static constexpr std::size_t kFieldsAtFirst = 2;
   bool operator==(const AdoptLife&) const = default;
 };
 

@@ -126,6 +126,22 @@ TEST_F(ApplyTest, AStreamIsClosedAtTheEpochItWasOpenedAt) {
   EXPECT_EQ(refused(ReleaseStream{.life = kLife, .stream = StreamId{9}}), Verdict::not_found);
 }
 
+TEST_F(ApplyTest, APieceOfAnAdoptionTakesWhatItNamesIfTheEarlierLifeOwnsIt) {
+  const StreamId named = create_open("named");
+  const StreamId left = create("left");
+  const StreamId foreign = create("foreign", {.life = kOther, .name = ""});
+  const Life now{.node = NodeId{1}, .epoch = Epoch{2}};
+  register_life(now);
+
+  EXPECT_EQ(refused(AdoptLife{kLife, now, {named, named}}), Verdict::invalid);
+  const AdoptLife piece{kLife, now, {named, foreign, StreamId{99}}};
+  EXPECT_EQ(run(piece).verdict, Verdict::applied);
+  EXPECT_EQ(row(named).owner, now);
+  EXPECT_EQ(row(left).owner, kLife);
+  EXPECT_EQ(row(foreign).owner, kOther);
+  EXPECT_EQ(refused(piece), Verdict::redundant);
+}
+
 TEST_F(ApplyTest, ANewLifeAdoptsWhatTheLastOneOwned) {
   const StreamId open_one = create_open("open");
   const StreamId closed_one = create("closed");

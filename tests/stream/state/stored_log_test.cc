@@ -305,6 +305,13 @@ TEST(StoredLogTest, CommandsAreReadAndWrittenAsTheyWereFirst) {
   EXPECT_EQ(decoded(stored), commands);
 }
 
+TEST(StoredLogTest, APieceOfAnAdoptionIsReadAndWrittenAsItWasFirst) {
+  const std::vector<Command> commands{AdoptLife{kLife, kNext, {StreamId{3}, StreamId{70'000}}}};
+  const std::string stored = tests::golden("commands_2_adoption.bin", file_of(commands));
+  EXPECT_EQ(stored, file_of(commands));
+  EXPECT_EQ(decoded(stored), commands);
+}
+
 TEST(StoredLogTest, WhatALevel3ClusterSaysIsReadAndWrittenAsItWas) {
   std::vector<Command> commands = one_of_each();
   commands.resize(kKindsOfTopics);
