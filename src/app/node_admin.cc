@@ -103,7 +103,7 @@ std::vector<std::string> NodeAdmin::damage() const {
   }
   for (const core::StreamId id : context().damaged_streams) {
     const drivers::ActiveStream* stream = context().active.find(id);
-    if (stream != nullptr && !stream->damage.empty()) found.push_back(stream->damage);
+    if (stream != nullptr && stream->damage) found.push_back(*stream->damage);
   }
   return found;
 }

@@ -47,8 +47,6 @@ struct ActiveStream {
   core::Offset durable = 0;       // End of what is acknowledged and readable: the tail.
   core::Offset uploaded = 0;      // End of what data objects hold, as committed.
   std::uint64_t dirty_bytes = 0;  // Of batches that are nowhere else.
-  bool has_producers = false;     // `producers` is complete; before, what the logs say of them.
-  bool end_committed = false;     // The log knows that the stream has ended.
   core::Rare<stream::StreamEnd> assigned_end;        // It ends there once all is durable.
   core::Rare<stream::StreamEnd> ended;               // It has ended.
   stream::ProducerTable producers;                   // After everything assigned.
@@ -57,9 +55,11 @@ struct ActiveStream {
   std::unique_ptr<std::vector<std::weak_ptr<TailListener>>> listeners;
   std::unique_ptr<ports::Signal> opened;  // While somebody opens it: the others wait here.
   std::unique_ptr<ports::Signal> moved;   // Waited on for entries to become durable, or to fail.
+  core::Rare<std::string> damage;         // Why some records cannot be told, and no more are taken.
   std::uint64_t submitted = 0;            // Entries ever handed to the write-ahead log...
-  std::uint64_t failures = 0;             // ...and how often some of them failed.
-  std::string damage;  // Why some records cannot be told, and no more are taken. Empty: fine.
+  std::uint32_t failures = 0;             // ...and how often some of them failed.
+  bool has_producers = false;    // `producers` is complete; before, what the logs say of them.
+  bool end_committed = false;    // The log knows that the stream has ended.
   bool is_set_aside = false;     // See ActiveStreams::set_aside.
   std::uint8_t passed_over = 0;  // Uploads that went by while its few new records waited.
 
@@ -67,5 +67,7 @@ struct ActiveStream {
   bool is_dirty() const { return uploaded < durable || (ended && !end_committed); }
   std::uint64_t completed() const { return submitted - (undo ? undo->size() : 0); }
 };
+
+static_assert(sizeof(ActiveStream) <= 144, "a million idle streams are to fit into a GiB");
 
 }  // namespace drivers

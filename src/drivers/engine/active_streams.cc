@@ -40,30 +40,32 @@ CachedBatch* batch_at(ActiveStream& stream, core::Offset base) {
 }  // namespace
 
 ActiveStream* ActiveStreams::find(core::StreamId id) {
-  const auto found = streams_.find(raw(id));
-  return found == streams_.end() ? nullptr : found->second.get();
+  return const_cast<ActiveStream*>(std::as_const(*this).find(id));
 }
 
 const ActiveStream* ActiveStreams::find(core::StreamId id) const {
-  const auto found = streams_.find(raw(id));
-  return found == streams_.end() ? nullptr : found->second.get();
+  const Shard& shard = shards_[raw(id) % kShards];
+  const auto found = shard.find(raw(id));
+  return found == shard.end() ? nullptr : &found->second;
 }
 
 ActiveStream& ActiveStreams::get(core::StreamId id, const stream::StreamRow& row) {
-  std::unique_ptr<ActiveStream>& slot = streams_[raw(id)];
-  if (slot) return *slot;
-  slot = std::make_unique<ActiveStream>(id);
-  slot->known = row.epoch;
-  slot->assigned = slot->durable = slot->uploaded = row.end;
-  slot->assigned_end = slot->ended = row.ended;
-  slot->end_committed = row.ended.has_value();
-  return *slot;
+  const auto [found, is_new] = shards_[raw(id) % kShards].try_emplace(raw(id), id);
+  ActiveStream& stream = found->second;
+  if (!is_new) return stream;
+  size_ += 1;
+  stream.known = row.epoch;
+  stream.assigned = stream.durable = stream.uploaded = row.end;
+  stream.assigned_end = stream.ended = row.ended;
+  stream.end_committed = row.ended.has_value();
+  return stream;
 }
 
 void ActiveStreams::erase(core::StreamId id) {
-  const auto found = streams_.find(raw(id));
-  if (found == streams_.end()) return;
-  ActiveStream& stream = *found->second;
+  Shard& shard = shards_[raw(id) % kShards];
+  const auto found = shard.find(raw(id));
+  if (found == shard.end()) return;
+  ActiveStream& stream = found->second;
   if (stream.batches) {
     for (CachedBatch& batch : *stream.batches) {
       if (!is_safe(batch, stream.uploaded, stream.end_committed)) release(stream, batch);
@@ -73,7 +75,8 @@ void ActiveStreams::erase(core::StreamId id) {
   if (stream.opened) stream.opened->notify_all();
   if (stream.moved) stream.moved->notify_all();
   dirty_.erase(id);
-  streams_.erase(found);
+  shard.erase(found);
+  size_ -= 1;
 }
 
 void ActiveStreams::add(ActiveStream& stream, CachedBatch batch) {
@@ -134,7 +137,7 @@ void ActiveStreams::set_aside(ActiveStream& stream, std::string reason) {
     }
   }
   stream.is_set_aside = true;
-  if (stream.damage.empty()) stream.damage = std::move(reason);
+  if (!stream.damage) stream.damage = std::move(reason);
   dirty_.erase(stream.id);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -56,7 +57,7 @@ class ActiveStreams {
   /// What those cost: their bytes, and for each batch what is remembered of it at least.
   std::uint64_t backlog() const { return dirty_bytes_ + kBatchCost * dirty_batches_; }
   std::uint64_t cached_bytes() const { return cached_bytes_; }
-  std::size_t size() const { return streams_.size(); }
+  std::size_t size() const { return size_; }
 
   /// The first WAL record of `life` that is still needed; none if none is.
   std::optional<std::uint64_t> first_needed(core::Life life) const;
@@ -66,13 +67,18 @@ class ActiveStreams {
 
   template <class Visit>
   void for_each(Visit visit) {
-    for (auto& [id, stream] : streams_) visit(*stream);
+    for (Shard& shard : shards_) {
+      for (auto& [id, stream] : shard) visit(stream);
+    }
   }
 
  private:
   using Record = std::pair<core::Life, std::uint64_t>;
+  using Shard = std::unordered_map<std::uint64_t, ActiveStream>;
 
   static constexpr std::uint64_t kBatchCost = 256;
+  /// A hash table that grows goes through all that it has: that must be over within a slice.
+  static constexpr std::size_t kShards = 256;
 
   void release(ActiveStream& stream, const CachedBatch& batch);
   void count_dirty(ActiveStream& stream, const CachedBatch& batch);
@@ -83,7 +89,8 @@ class ActiveStreams {
   bool is_held(const std::pair<core::StreamId, core::Offset>& name);
 
   std::size_t cache_limit_;
-  std::unordered_map<std::uint64_t, std::unique_ptr<ActiveStream>> streams_;
+  std::array<Shard, kShards> shards_;
+  std::size_t size_ = 0;
   std::set<core::StreamId> dirty_;
   std::uint64_t dirty_bytes_ = 0;
   std::uint64_t dirty_batches_ = 0;

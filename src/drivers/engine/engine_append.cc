@@ -287,7 +287,7 @@ ports::Task<core::Result<ActiveStream*>> Engine::writable(core::StreamId id) {
     }
     forget_if_stale(id, *row);
     ActiveStream& stream = context_.active.get(id, *row);
-    if (!stream.damage.empty()) co_return core::fail(core::Errc::corrupt, stream.damage);
+    if (stream.damage) co_return core::fail(core::Errc::corrupt, *stream.damage);
     if (stream.epoch != core::Epoch{} && stream.has_producers) co_return &stream;
     if (stream.opened) {
       co_await stream.opened->wait();  // Somebody opens it already.

@@ -189,7 +189,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::answer_existing(
   const ActiveStream& stream = context_.active.get(found.id, *found.row);
   const core::Offset first = found.row->fork ? found.row->fork->offset : 0;
   const bool is_unfinished = found.row->awaits_content && stream.assigned == first &&
-                             !stream.assigned_end && stream.damage.empty();
+                             !stream.assigned_end && !stream.damage;
   if (is_unfinished && !request.invalid_body.empty()) co_return invalid_body(request);
   if (is_unfinished) {
     // The node went down between creating the stream and writing its content, so nobody was told
@@ -261,7 +261,7 @@ ports::Task<core::Result<void>> Engine::store_up_to(stream::ForkPoint point) {
     if (row->end >= point.offset) co_return core::Result<void>{};
     const ActiveStream* stream = context_.active.find(point.parent);
     if (stream != nullptr && stream->is_set_aside) {
-      co_return core::fail(core::Errc::corrupt, stream->damage);
+      co_return core::fail(core::Errc::corrupt, *stream->damage);
     }
     CO_TRY_VOID(co_await uploader_->upload_now());
   }

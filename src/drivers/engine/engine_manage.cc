@@ -42,7 +42,7 @@ stream::StreamFacts Engine::facts_of(const Found& found) {
   const ActiveStream* stream = context_.active.find(found.id);
   facts.tail = stream != nullptr ? stream->durable : found.row->end;
   facts.closed = stream != nullptr ? stream->ended.has_value() : found.row->ended.has_value();
-  facts.damaged = stream != nullptr && !stream->damage.empty();
+  facts.damaged = stream != nullptr && stream->damage;
   return facts;
 }
 
@@ -58,7 +58,7 @@ ports::Task<core::Result<stream::StreamFacts>> Engine::facts(std::string name) {
   if (!found) co_return core::fail(core::Errc::not_found, "no stream named " + name);
   const stream::StreamFacts facts = facts_of(*found);
   if (!facts.damaged) co_return facts;
-  co_return core::fail(core::Errc::corrupt, context_.active.find(found->id)->damage);
+  co_return core::fail(core::Errc::corrupt, *context_.active.find(found->id)->damage);
 }
 
 ports::Task<core::Result<std::vector<ListedStream>>> Engine::list(ListRequest request) {
@@ -148,7 +148,7 @@ ports::Task<core::Result<TrimStatus>> Engine::trim(std::string name, core::Offse
       const ActiveStream* stream = context_.active.find(found->id);
       // What cannot be read back never gets there.
       if (stream != nullptr && stream->is_set_aside) {
-        co_return core::fail(core::Errc::corrupt, stream->damage);
+        co_return core::fail(core::Errc::corrupt, *stream->damage);
       }
       continue;
     }

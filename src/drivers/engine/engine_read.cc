@@ -123,7 +123,7 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest re
     if (reply.status != stream::ReadStatus::ok) co_return reply;
     if (reply.start == reply.facts.tail) {
       if (!reply.facts.damaged) co_return reply;
-      co_return core::fail(core::Errc::corrupt, context_.active.find(found->id)->damage);
+      co_return core::fail(core::Errc::corrupt, *context_.active.find(found->id)->damage);
     }
     const core::StreamId id = found->id;
     auto slices = co_await collect(id, reply.start, reply.facts.tail, request.max_bytes);

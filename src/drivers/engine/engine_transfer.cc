@@ -46,7 +46,7 @@ bool is_damage_all_that_is_left(EngineContext& context) {
   bool is_more_left = false;
   context.active.for_each([&](const ActiveStream& stream) {
     const CachedBatch* first = ActiveStreams::first_dirty(stream);
-    const bool waits = first != nullptr && first->life != context.life && stream.damage.empty();
+    const bool waits = first != nullptr && first->life != context.life && !stream.damage;
     is_more_left = is_more_left || waits;
   });
   return !is_more_left;
@@ -135,8 +135,8 @@ ports::Task<core::Result<void>> Engine::store_all_of(core::StreamId id) {
   for (;;) {
     const ActiveStream* stream = context_.active.find(id);
     if (stream == nullptr) co_return core::Result<void>{};
-    if (stream->is_set_aside || !stream->damage.empty()) {
-      co_return core::fail(core::Errc::corrupt, stream->damage);
+    if (stream->is_set_aside || stream->damage) {
+      co_return core::fail(core::Errc::corrupt, *stream->damage);
     }
     if (stream->completed() < stream->submitted) {
       (void)co_await settled(id);

@@ -141,7 +141,7 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   if (is_mark ? row->ended.has_value() : entry.end <= row->end) return true;  // Committed.
 
   ActiveStream& stream = context_.active.get(entry.stream, *row);
-  if (!stream.damage.empty()) return false;
+  if (stream.damage) return false;
   const std::string where = "stream " + row->name + ": ";
   if (!one.intact) {
     const std::uint64_t position = record.location.position + one.position;

@@ -95,7 +95,7 @@ core::Result<void> Takeover::nothing_is_lost() const {
                         std::to_string(raw(context_.of.node)) +
                         " are damaged, and none of its streams moves before an operator restores "
                         "the logs, or gives them up (clouduler admin abandon-wal): " +
-                        (stream == nullptr ? std::string() : stream->damage));
+                        (stream == nullptr || !stream->damage ? std::string() : *stream->damage));
 }
 
 /// S23. Everything that was acknowledged is committed now, so the log's ends are the streams' ends.
