@@ -40,6 +40,16 @@ TEST_F(ContainerNodeTest, WhatASilentNodeHadRunsElsewhereAndStaysThere) {
   EXPECT_EQ(find_two_writers(hosts_, world_.now()), "");
 }
 
+// C03.
+TEST_F(ContainerNodeTest, TheLeaderSchedulesAsSoonAsItsFlagIsInTheLog) {
+  start_all();
+  const NodeId silent{deploy_writer()};
+  net_.set_isolated(silent, true);
+  ASSERT_TRUE(wait([&] { return !view()->nodes.at(silent).is_reachable; }));
+  world_.run_for(milliseconds(100));  // Its next look would come after 250.
+  EXPECT_NE(view()->instances.at(kWriter).node, silent);
+}
+
 // C06, C07: too short for others to take over.
 TEST_F(ContainerNodeTest, AFencedNodeStartsItsContainersAgainOnceItHasAQuorum) {
   start_all();

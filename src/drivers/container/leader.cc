@@ -80,7 +80,9 @@ Task<void> Leader::listen(LeadPtr lead) {
 Task<void> Leader::rule(LeadPtr lead) {
   using namespace ports::asio::experimental::awaitable_operators;
   while (is_leader(lead->term) && proposer_.view()->lead.term == lead->term) {
-    co_await decide(lead);
+    // The wake-up that its own commands bring comes before it waits.
+    const bool has_changed = co_await decide(lead);
+    if (has_changed) continue;
     co_await (woken_.wait() ||
               ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
   }
@@ -132,8 +134,8 @@ Task<void> Leader::probe(LeadPtr lead, core::NodeId node, core::Time patience) {
 // ---- what follows from it --------------------------------------------------------------------
 
 /// One look at the view and all that follows from it now. What the log does not take is found
-/// missing with the next look.
-Task<void> Leader::decide(LeadPtr lead) {
+/// missing with the next look. True: something was applied, from which more may follow.
+Task<bool> Leader::decide(LeadPtr lead) {
   const StatePtr view = proposer_.view();
   const core::WallMs at_ms = ports_.timers.wall_now();
   std::vector<Command> commands;
@@ -162,6 +164,10 @@ Task<void> Leader::decide(LeadPtr lead) {
   change_group(*view, lead);
   const auto outcomes = co_await proposer_.propose_all(std::move(commands));
   if (!outcomes) lead->scheduled = {};
+  const auto is_applied = [](const cmdlog::Outcome& outcome) {
+    return outcome.verdict == cmdlog::Verdict::applied;
+  };
+  co_return outcomes&& std::any_of(outcomes->begin(), outcomes->end(), is_applied);
 }
 
 /// Rules Q26 and Q30. Without this term's own evidence nobody knows who was heard of.

@@ -74,7 +74,7 @@ class Leader {
   ports::Task<void> rule(LeadPtr lead);
   void probe_all(const LeadPtr& lead);
   ports::Task<void> probe(LeadPtr lead, core::NodeId node, core::Time patience);
-  ports::Task<void> decide(LeadPtr lead);
+  ports::Task<bool> decide(LeadPtr lead);
   std::vector<container::Command> plan_handovers(const container::State& view, Lead& lead);
   void change_group(const container::State& view, const LeadPtr& lead);
   ports::Task<void> carry_out(container::GroupChange change, LeadPtr lead);
