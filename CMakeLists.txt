@@ -63,6 +63,11 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/app/main.cc)
   add_executable(clouduler src/app/main.cc)
   target_link_libraries(clouduler PRIVATE app warnings allocator quick_to_compile)
   clouduler_pch(clouduler async)
+  if(MOLD OR LLD)
+    # What each file runs at the start lies together, as the GNU linker has it anyway. Strewn about,
+    # it brings all of the program into memory, also the service that does not run.
+    target_link_options(clouduler PRIVATE LINKER:-z,keep-text-section-prefix)
+  endif()
   set_target_properties(clouduler PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()
 

@@ -1,10 +1,36 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstring>
+#include <span>
+#include <utility>
 
 #include "adapters/raft/raft_io.h"
+#include "core/check.h"
 
 namespace adapters {
+namespace {
+
+/// Entries that were loaded lie in a copy of their whole file, the room for more included, and keep
+/// all of it. Those that share memory go on to share less.
+void shrink(std::span<raft_entry> entries) {
+  for (auto first = entries.begin(); first != entries.end();) {
+    void* const file = first->batch;
+    std::size_t bytes = 1;  // Never nothing.
+    auto end = first;
+    for (; end != entries.end() && end->batch == file; ++end) bytes += end->buf.len;
+    char* const batch = static_cast<char*>(raft_malloc(bytes));
+    CHECK(batch != nullptr);
+    for (char* at = batch; first != end; ++first) {
+      const char* const data = static_cast<char*>(std::exchange(first->buf.base, at));
+      at = std::copy_n(data, first->buf.len, at);
+      first->batch = batch;
+    }
+    raft_free(file);
+  }
+}
+
+}  // namespace
 
 // The storage half of RaftIo.
 
@@ -13,6 +39,7 @@ void RaftIo::connect_storage() {
                 raft_index* start, raft_entry** entries, std::size_t* count) {
     raft_io& disk = of(io).disk_;
     const int status = disk.load(&disk, term, voted_for, snapshot, start, entries, count);
+    if (status == 0) shrink({*entries, *count});
     std::memcpy(io->errmsg, disk.errmsg, sizeof io->errmsg);
     return status;
   };

@@ -16,6 +16,7 @@
 #include "adapters/files/file.h"
 #include "adapters/identity/join_token.h"
 #include "adapters/identity/keys.h"
+#include "app/allocator.h"
 #include "app/command.h"
 #include "app/command_line.h"
 #include "app/container/commands.h"
@@ -359,6 +360,7 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   api_ = std::make_unique<drivers::ContainerApi>(*node_, timers_, logic_.get_executor(),
                                                  std::move(api));
   door_->open(*api_, *node_, logic_.get_executor());
+  release_free_memory();  // What loading the log needed.
   spdlog::info("listening: API on {}, peers on {}", door_->text(), options_.config.address.text());
   spdlog::info("started: {} is node {}; it runs containers once it is sure of a quorum",
                options_.config.name, core::raw(identity_.node));
