@@ -139,14 +139,23 @@ std::string explain(const CLI::App& root, const CLI::App& at, const CLI::ParseEr
   return error.what();
 }
 
+/// Who comes from Kafka looks for users, and those are tokens (decision 31).
+std::vector<std::string> without_alias(std::vector<std::string> words) {
+  if (words.size() < 2 || words[0] != "admin" || words[1] != "user") return words;
+  words.erase(words.begin());
+  words.front() = "token";
+  return words;
+}
+
 }  // namespace
 
 Parsed parse_command_line(const std::vector<CommandSpec>& commands,
                           const std::vector<std::string>& words) {
   Tree tree;
   build(tree, commands);
+  const std::vector<std::string> meant = without_alias(words);
   try {
-    tree.root.parse(std::vector<std::string>(words.rbegin(), words.rend()));
+    tree.root.parse(std::vector<std::string>(meant.rbegin(), meant.rend()));
   } catch (const CLI::CallForHelp&) {
     Parsed parsed;
     parsed.output = deepest(tree.root)->help();

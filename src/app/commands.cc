@@ -11,7 +11,7 @@ const std::vector<GroupSpec>& groups() {
       {"stream", "Create, fill, read and follow streams"},
       {"topic", "Create, look at and delete topics of Kafka's protocol"},
       {"group", "Look at Kafka's groups of consumers, and where they are"},
-      {"token", "Say who may do what with streams, or with a container cluster"},
+      {"token", "Say who may do what with streams, or with a container cluster (also: admin user)"},
       {"admin", "Look at a stream node and its cluster, and help it when something is lost"},
       {"node", "Add, look at, empty and remove the nodes of a container cluster"},
       {"stack", "Run compose files on a container cluster"},

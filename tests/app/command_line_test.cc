@@ -26,6 +26,13 @@ TEST(CommandLineTest, WordsChooseACommandAndItsFlags) {
   EXPECT_EQ(parsed.given, (std::map<std::string, std::string>{{"offset", "x"}}));
 }
 
+TEST(CommandLineTest, KafkasUsersAreTokens) {
+  const Parsed parsed = parse({"admin", "user", "rm", "web"});
+  ASSERT_NE(parsed.command, nullptr);
+  EXPECT_EQ(parsed.command->path, "token rm");
+  EXPECT_EQ(parsed.arguments, std::vector<std::string>{"web"});
+}
+
 TEST(CommandLineTest, ASwitchTakesNoValue) {
   const Parsed parsed = parse({"serve", "--no-kafka", "--listen=127.0.0.1:0"});
   ASSERT_NE(parsed.command, nullptr);
