@@ -78,7 +78,11 @@ class ContainerHost {
   SimHostFiles& files() { return files_; }
   SimMemoryFiles& memory() { return memory_; }
   SimTimers& timers() { return timers_; }
-  EngineFaults& engine_faults() { return engine_faults_; }
+  /// Of this daemon's calls, and of those that come after it.
+  void set_engine_faults(const EngineFaults& faults) {
+    engine_faults_ = faults;
+    if (engine_) engine_->faults() = faults;
+  }
 
   /// Times in which its containers could not do anything, though they seemed to run.
   struct Pause {

@@ -193,6 +193,7 @@ void ContainerRun::heal() {
     host->restore_power();
     host->machine().start_engine();
     host->machine().resume();
+    host->set_engine_faults({});
     host->guard().start();
     host->resume_daemon();
     host->start_daemon();

@@ -93,7 +93,7 @@ void ContainerRun::make_host(std::size_t index) {
   machine.programs["job"].ends_after = milliseconds(700);
   machine.programs["crash"].ends_after = milliseconds(300);
   machine.programs["crash"].exit_code = 1;
-  host->engine_faults().lost_answers = options_.lost_engine_answers;
+  host->set_engine_faults({.lost_answers = options_.lost_engine_answers});
   host->log_line = [this, id](const std::string& line) {
     note(fmt::format("node {}: {}", core::raw(id), line));
   };
@@ -191,8 +191,7 @@ void ContainerRun::count_events() {
 
 std::string ContainerRun::settle() {
   heal();
-  // Engines that lose answers go on with it, and each such call costs its whole limit.
-  const core::Time end = world_.now() + kAtRest * (options_.lost_engine_answers > 0 ? 3 : 1);
+  const core::Time end = world_.now() + kAtRest;
   core::Time calm_since = world_.now();
   while (world_.now() < end && broken_.empty()) {
     // One that was being turned off when all was healed goes off after that.
