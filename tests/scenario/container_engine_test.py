@@ -47,7 +47,7 @@ def test_what_ended_with_docker_comes_back(cluster, how):  # Q37, Q43
         return instance["state"] == "running" and instance["container"] != before
     wait_for("it to run again", is_back, PATIENCE_SEC)
     assert cluster.first.instance(f"{how}.job.1")["state"] == "completed"
-    cluster.first.run("stack", "rm", how, "--api", cluster.first.url)
+    cluster.remove(how)
 
 
 def test_a_docker_that_does_not_come_back_costs_its_node_what_ended(cluster):  # Q10

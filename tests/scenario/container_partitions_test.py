@@ -5,7 +5,7 @@ import pytest
 
 from container_cluster import FAST, PATIENCE_SEC, ContainerCluster
 from conftest import wait_for
-from containers_test import away_from, cluster, healthy, next_writes, others  # noqa: F401 (fixtures)
+from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
 
 
 @pytest.fixture(autouse=True)
@@ -46,8 +46,8 @@ def test_a_link_that_flaps_never_makes_two_writers(cluster):  # noqa: F811; C11,
     cluster.remove("flap")
 
 
-def test_a_cut_between_the_two_timeouts_stops_a_writer_and_does_not_move_it(cluster):  # noqa: F811; C06, C07
-    cluster.first.put("/v1/settings/failover", {"node_timeout": "2m"})
+def test_a_cut_between_the_two_timeouts_stops_a_writer_and_does_not_move_it(cluster, patient):  # noqa: F811; C06, C07
+    cluster.first.put("/v1/settings/failover", {"fence_timeout": FAST["fence_timeout"]})
     id = cluster.deploy_writer("between")
     home = cluster.nodes[cluster.wait_running(id)]
     home.host.cut()
@@ -55,7 +55,6 @@ def test_a_cut_between_the_two_timeouts_stops_a_writer_and_does_not_move_it(clus
     home.host.heal()
     cluster.wait_healthy()
     next_writes(cluster, "between")
-    cluster.first.put("/v1/settings/failover", FAST)
     assert cluster.wait_running(id) == home.name
     assert cluster.check_one_writer("between") == 2
     cluster.remove("between")

@@ -4,9 +4,9 @@ import signal
 
 import pytest
 
-from container_cluster import FAST, PATIENCE_SEC
+from container_cluster import PATIENCE_SEC
 from conftest import wait_for
-from containers_test import away_from, cluster, healthy, next_writes, others  # noqa: F401 (fixtures)
+from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
 from docker_host import IMAGE
 from stuck_docker_proxy import StuckDockerProxy
 
@@ -22,15 +22,6 @@ services:
     stop_grace_period: 5s
     deploy: {replicas: 10}
 """ % IMAGE
-
-
-@pytest.fixture
-def patient(cluster):  # noqa: F811
-    """No timeout passes."""
-    cluster.first.put("/v1/settings/failover", {"node_timeout": "2m", "fence_timeout": "1m"})
-    yield
-    cluster.wait_healthy()
-    cluster.first.put("/v1/settings/failover", FAST)
 
 
 def guards(node):

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 import requests
 
-from container_cluster import PATIENCE_SEC, WRITER, ContainerCluster
+from container_cluster import FAST, PATIENCE_SEC, WRITER, ContainerCluster
 from conftest import BINARY, wait_for
 from docker_host import IMAGE, Network
 
@@ -57,6 +57,15 @@ def healthy(request, cluster):
     """Whatever the test before has broken is well again."""
     request.node.nodes = list(cluster.nodes.values())
     cluster.wait_healthy()
+
+
+@pytest.fixture
+def patient(cluster):
+    """No timeout passes."""
+    cluster.first.put("/v1/settings/failover", {"node_timeout": "2m", "fence_timeout": "1m"})
+    yield
+    cluster.wait_healthy()
+    cluster.first.put("/v1/settings/failover", FAST)
 
 
 def others(cluster, node):
@@ -142,7 +151,7 @@ def test_a_learner_that_is_cut_off_knows_that_it_is_alone(cluster):  # C07, C10,
         assert cluster.check_one_writer("learner") == 2
     finally:
         learner.host.heal()
-        cluster.first.run("stack", "rm", "learner", "--api", cluster.first.url)
+        cluster.remove("learner")
         cluster.first.run("node", "rm", "d", "--api", cluster.first.url)
         del cluster.nodes["d"]
         learner.power_off()
@@ -164,22 +173,18 @@ def test_a_leader_that_is_cut_off_gives_up_as_well(cluster):  # C05, C09, Q03
     cluster.check_one_writer("leader")
 
 
-def test_a_short_cut_stops_nothing(cluster):  # C11
-    cluster.first.put("/v1/settings/failover", {"node_timeout": "2m", "fence_timeout": "1m"})
-    try:
-        id = cluster.deploy_writer("short")
-        cut = cluster.nodes[cluster.wait_running(id)]
-        cluster.wait_at_rest()
-        before = cut.containers()
-        cut.host.cut()
-        wait_for("it to notice", lambda: not cut.ready_inside()["quorum"], PATIENCE_SEC)
-        cut.host.heal()
-        cut.wait_ready()
-        next_writes(cluster, "short")
-        assert cut.containers() == before
-        assert cluster.check_one_writer("short") == 1
-    finally:
-        cluster.first.put("/v1/settings/failover", {"node_timeout": "6s", "fence_timeout": "3s"})
+def test_a_short_cut_stops_nothing(cluster, patient):  # C11
+    id = cluster.deploy_writer("short")
+    cut = cluster.nodes[cluster.wait_running(id)]
+    cluster.wait_at_rest()
+    before = cut.containers()
+    cut.host.cut()
+    wait_for("it to notice", lambda: not cut.ready_inside()["quorum"], PATIENCE_SEC)
+    cut.host.heal()
+    cut.wait_ready()
+    next_writes(cluster, "short")
+    assert cut.containers() == before
+    assert cluster.check_one_writer("short") == 1
 
 
 # ---- a daemon that fails alone -------------------------------------------------------------------
@@ -206,23 +211,19 @@ def test_a_daemon_that_is_gone_leaves_no_writer_behind(cluster, how):  # Q07, Q2
     assert cluster.check_one_writer(how) == 2
 
 
-def test_daemons_are_replaced_under_their_containers(cluster):  # Q08, C12
-    cluster.first.put("/v1/settings/failover", {"node_timeout": "2m", "fence_timeout": "1m"})
-    try:
-        cluster.deploy_writer("upgrade")
-        cluster.wait_at_rest()
-        before = {name: node.containers() for name, node in cluster.nodes.items()}
-        for node in cluster.nodes.values():
-            assert node.terminate() == 0
-        for node in cluster.nodes.values():
-            node.start()
-        for node in cluster.nodes.values():
-            node.wait_ready()
-        next_writes(cluster, "upgrade")
-        assert {name: node.containers() for name, node in cluster.nodes.items()} == before
-        assert cluster.check_one_writer("upgrade") == 1
-    finally:
-        cluster.first.put("/v1/settings/failover", {"node_timeout": "6s", "fence_timeout": "3s"})
+def test_daemons_are_replaced_under_their_containers(cluster, patient):  # Q08, C12
+    cluster.deploy_writer("upgrade")
+    cluster.wait_at_rest()
+    before = {name: node.containers() for name, node in cluster.nodes.items()}
+    for node in cluster.nodes.values():
+        assert node.terminate() == 0
+    for node in cluster.nodes.values():
+        node.start()
+    for node in cluster.nodes.values():
+        node.wait_ready()
+    next_writes(cluster, "upgrade")
+    assert {name: node.containers() for name, node in cluster.nodes.items()} == before
+    assert cluster.check_one_writer("upgrade") == 1
 
 
 def test_an_old_copy_of_a_nodes_data_takes_no_part(cluster):  # Q31
@@ -263,7 +264,7 @@ def test_a_service_that_fits_nowhere_says_which_rule_fails(cluster):  # C03
     cluster.deploy("nowhere", WRITER.replace("drive:shared/", "drive:fast/") % (IMAGE, "nowhere"))
     why = wait_for("a reason", lambda: cluster.first.instance("nowhere.writer.1")["why"])
     assert "fast" in why
-    cluster.first.run("stack", "rm", "nowhere", "--api", cluster.first.url)
+    cluster.remove("nowhere")
 
 
 def test_settings_hold_at_once_or_not_at_all(cluster):  # C13, C14, C16, C17
@@ -290,7 +291,7 @@ def test_a_stack_comes_up_and_goes(cluster, tmp_path):
     assert sum(len(node.containers()) for node in cluster.nodes.values()) >= 3
     table = cluster.first.run("stack", "ps", "web", "--api", cluster.first.url)
     assert [line.split()[2] for line in table.splitlines()[1:4]] == ["running"] * 3
-    cluster.first.run("stack", "rm", "web", "--api", cluster.first.url)
+    cluster.remove("web")
     wait_for("its containers to go", lambda: not any(
         node.host.docker("ps", "-q", "--filter", "name=web") for node in cluster.nodes.values()), PATIENCE_SEC)
 
@@ -319,7 +320,7 @@ def test_a_secret_is_nowhere_but_in_the_memory_of_who_runs_it(cluster, tmp_path)
             found = subprocess.run(["grep", "-rlaF", "--devices=skip", secret, node.dir], capture_output=True, text=True)
             assert found.stdout == "", f"{node.name} has a secret on its disk"
 
-    cluster.first.run("stack", "rm", "vault", "--api", cluster.first.url)
+    cluster.remove("vault")
     wait_for("its files to go", lambda: home.host.run("sh", "-c", "ls /run/clouduler/*/files") == "", PATIENCE_SEC)
 
 
@@ -393,4 +394,4 @@ def test_a_deploy_replaces_one_instance_after_another(cluster, tmp_path):
     failing = cluster.first.host.popen(BINARY, *deploy, "--patience", "15", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     assert failing.wait(PATIENCE_SEC) == 1
     assert sum(instance["state"] == "running" for instance in instances()) == 2
-    cluster.first.run("stack", "rm", "rolling", "--api", cluster.first.url)
+    cluster.remove("rolling")

@@ -15,12 +15,6 @@ using testing::HasSubstr;
 
 class ContainerBackupTest : public ContainerNodeWorld {
  protected:
-  /// For hours of simulated time: three nodes would spend them on heartbeats.
-  void start_alone() {
-    host(1).start_daemon();
-    ASSERT_TRUE(wait([&] { return host(1).daemon()->life().has_value(); }));
-  }
-
   void set_up_backup() {
     propose(container::SetRecoveryKey{
         .key = {.public_key = "p", .sealing_key = "sealed", .authority_key = "a"}});

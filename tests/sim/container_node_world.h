@@ -67,10 +67,15 @@ class ContainerNodeWorld : public testing::Test {
     return world_.run_until(fact, std::chrono::seconds(60));
   }
 
-  /// All three have begun to work, the last two in this role.
-  void start_all(container::NodeRole role = container::NodeRole::voter) {
+  /// The first one. For hours of simulated time: three nodes would spend them on heartbeats.
+  void start_alone() {
     host(1).start_daemon();
     ASSERT_TRUE(wait([&] { return host(1).daemon()->life().has_value(); }));
+  }
+
+  /// All three have begun to work, the last two in this role.
+  void start_all(container::NodeRole role = container::NodeRole::voter) {
+    ASSERT_NO_FATAL_FAILURE(start_alone());
     for (std::uint32_t i = 2; i <= 3; ++i) {
       const std::string name = "n" + std::to_string(i);
       propose(container::IssueToken{.hash = name, .role = role, .expires_ms = 1'900'000'000'000});
