@@ -1,12 +1,14 @@
 """What a cluster of three container nodes takes: to go on when a machine loses power, and when nothing happens.
 
-    ./dev bench containers [ROUNDS]                # four rounds unless told, some three minutes; needs root
+    ./dev bench containers [ROUNDS]                # three rounds unless told, some three minutes; needs root
 
 Real daemons and a dockerd for each, on hosts that are namespaces of this machine (tests/support/docker_host.sh). A power-off is timed
-from outside: until another machine's Docker shows the container as running, and until a writer on a replicated drive writes there.
+from outside: until another machine has reported the container as running, and until a writer on a replicated drive writes there.
+The leader's is a case of its own: an election comes first, and the next leader waits a whole node timeout (C05).
 """
 import os
 import pathlib
+import random
 import statistics
 import sys
 import tempfile
@@ -14,10 +16,11 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/scenario"))
 
+from conftest import wait_for  # noqa: E402
 from container_cluster import ContainerCluster  # noqa: E402
 from docker_host import IMAGE, Network  # noqa: E402
 
-SETTINGS = {"probe_interval": "500ms", "fence_timeout": "2s", "node_timeout": "4s", "stop_grace": "1s"}
+SETTINGS = {"probe_interval": "1s", "fence_timeout": "2s", "node_timeout": "4s", "stop_grace": "1s"}
 PLAIN = """\
 services:
   api:
@@ -28,25 +31,38 @@ IDLE_SEC = 30
 LONGEST_SEC = 120
 
 
-def until(condition):
-    """Seconds until it holds."""
-    begun = time.monotonic()
-    while not condition():
-        if time.monotonic() - begun > LONGEST_SEC:
-            sys.exit(f"nothing after {LONGEST_SEC} s")
-        time.sleep(0.02)
-    return time.monotonic() - begun
+def reported_elsewhere(cluster, victim):
+    witness = next(node for node in cluster.nodes.values() if node is not victim)
+
+    def has_happened():
+        instance = witness.instance("plain.api.1")
+        return instance["state"] == "running" and instance["node"] != victim.name
+    return has_happened
 
 
-def power_off(cluster, stack, service, is_there):
-    """Seconds from the power-off of the machine that `service` runs on until it `is_there`, on another one."""
-    victim = cluster.nodes[cluster.wait_running(f"{stack}.{service}.1")]
-    others = [node for node in cluster.nodes.values() if node is not victim]
+def written_elsewhere(cluster, victim):
+    seen = set(cluster.writes("kept"))
+    return lambda: set(cluster.writes("kept")) - seen
+
+
+def power_off(cluster, id, victim, watch):
+    """Seconds from the power-off of `victim`, on which the instance runs, until what `watch` looks out for."""
+    if cluster.wait_running(id) != victim.name:
+        cluster.first.post(f"/v1/instances/{id}/move", {"to": victim.name})
+        cluster.wait_running(id, on={victim.name})
+    time.sleep(1 + random.random())  # Anywhere between two probes.
+    has_happened, begun = watch(cluster, victim), time.monotonic()
     victim.power_off()
-    took = until(lambda: is_there(others))
+    wait_for(f"{id} to go on", has_happened, LONGEST_SEC)
+    took = time.monotonic() - begun
     victim.power_on()
     cluster.wait_healthy()
     return took
+
+
+def power_offs(cluster, what, id, watch, rounds):
+    return {f"{what}, on {whom}": [power_off(cluster, id, choose(), watch) for _ in range(rounds)]
+            for whom, choose in (("a follower", lambda: cluster.followers()[0]), ("the leader", cluster.leader))}
 
 
 def cpu_seconds(pid):
@@ -61,20 +77,15 @@ def memory(pid):
 
 
 def main():
-    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 4
+    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 3
     network = Network()
     try:
         with tempfile.TemporaryDirectory(prefix="clouduler-bench-") as dir:
             cluster = ContainerCluster(network, pathlib.Path(dir) / "shared", settings=SETTINGS)
             cluster.deploy("plain", PLAIN)
-            plain = [power_off(cluster, "plain", "api", lambda others: any(node.containers() for node in others))
-                     for _ in range(rounds)]
-            cluster.first.run("stack", "rm", "plain", "--api", cluster.first.url)
-            cluster.deploy_writer("kept")
-            writer = []
-            for _ in range(rounds):
-                seen = set(cluster.writes("kept"))
-                writer.append(power_off(cluster, "kept", "writer", lambda others: set(cluster.writes("kept")) - seen))
+            times = power_offs(cluster, "a service", "plain.api.1", reported_elsewhere, rounds)
+            cluster.remove("plain")
+            times |= power_offs(cluster, "a writer on a replicated drive", cluster.deploy_writer("kept"), written_elsewhere, rounds)
             copies = cluster.check_one_writer("kept")
             pids = {name: node.daemon.pid for name, node in cluster.nodes.items()}
             leader = cluster.leader().name
@@ -83,7 +94,7 @@ def main():
             idle = {name: 100 * (cpu_seconds(pid) - before[name]) / IDLE_SEC for name, pid in pids.items()}
             print("settings: " + ", ".join(f"{name} {value}" for name, value in SETTINGS.items()) + f"; load {os.getloadavg()[0]:.1f}\n")
             print("| power-off until it goes on elsewhere | median, s | from | to |\n|---|---|---|---|")
-            for what, took in (("a service", plain), ("a writer on a replicated drive", writer)):
+            for what, took in times.items():
                 print(f"| {what} | {statistics.median(took):.1f} | {min(took):.1f} | {max(took):.1f} |")
             print(f"\nThe writer had {copies} copies one after the other, never two at once.\n")
             print("| idle daemon | % of a core | MiB in memory | of it its own |\n|---|---|---|---|")
