@@ -4,9 +4,8 @@ import os
 import subprocess
 
 from figures import Sample
-from servers import ROOT, request
+from servers import LOAD, ROOT, request
 
-LOAD = ROOT / "build/release/bench_load"
 LUA = ROOT / "bench/compare/append.lua"
 
 

@@ -1,7 +1,7 @@
 """The rows about appends and what happens at once after them."""
 from figures import Figure, Sample, median_rate, ratios
 from load import run_load, wrk_append, wrk_post
-from servers import Clouduler, Nginx, Reference
+from servers import BareLog, Clouduler, Nginx, Reference
 
 
 def alternate(servers, rounds, measure, warm_up=True):
@@ -47,17 +47,21 @@ def append_32(options):
 
 
 def append_64(options):
-    """Beside a server that does nothing at all: each has core 0 for itself, the load has core 1."""
-    ours, theirs = Clouduler(options.dir), Nginx(options.dir)
-    ours.cores = theirs.cores = {0}
+    """Beside a server that does nothing at all: each has core 0 for itself, the load has core 1. The bare log shows what of the
+    difference is the disk's."""
     load = {"connections": 64, "seconds": options.seconds, "cores": {1}}
 
     def measure(server, n):
-        if server is theirs:
-            return wrk_post(server, "/empty", streams=1, record_bytes=0, **load)
-        return wrk_append(server, f"beside-{n}-", streams=16, **load)
-    return [against(ours, theirs, options, "append-64", "appends of 100 bytes, 64 connections, 16 streams, one core, "
-                    "beside empty POSTs to nginx", "requests/s", 0.6, "0.6x nginx", measure)]
+        if isinstance(server, Clouduler):
+            return wrk_append(server, f"beside-{n}-", streams=16, **load)
+        return wrk_post(server, "/empty", streams=1, record_bytes=0 if isinstance(server, Nginx) else 100, **load)
+
+    def beside_nginx(ours, what):
+        theirs = Nginx(options.dir)
+        ours.cores = theirs.cores = {0}
+        return against(ours, theirs, options, "append-64", what, "requests/s", 0.6, "0.6x nginx", measure)
+    return [beside_nginx(Clouduler(options.dir), "appends of 100 bytes, 64 connections, 16 streams, one core, beside empty POSTs to nginx"),
+            beside_nginx(BareLog(options.dir), "the same to a server that only syncs, instead of a node")]
 
 
 def json_batch(options):

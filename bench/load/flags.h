@@ -28,4 +28,7 @@ void run_read(const Flags& flags);
 void run_fan_out(const Flags& flags);
 void run_idle_append(const Flags& flags);
 
+/// No load but a peer: serves until it is killed.
+void run_bare_log(const Flags& flags);
+
 }  // namespace load

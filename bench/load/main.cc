@@ -45,10 +45,11 @@ int main(int count, char** words) {
       {"create", load::run_create},
       {"read", load::run_read},
       {"fan-out", load::run_fan_out},
-      {"idle-append", load::run_idle_append}};
+      {"idle-append", load::run_idle_append},
+      {"bare-log", load::run_bare_log}};
   const auto found = commands.find(count > 1 ? words[1] : "");
   errno = 0;
-  if (found == commands.end()) load::fail("fill, create, read, fan-out or idle-append?");
+  if (found == commands.end()) load::fail("fill, create, read, fan-out, idle-append or bare-log?");
   found->second(load::Flags(count - 2, words + 2));
   return 0;
 }
