@@ -78,8 +78,8 @@ ports::Task<core::Result<stream::CreateReply>> CommittedStreams::create(
 
 ports::Task<core::Result<stream::AppendReply>> CommittedStreams::append(
     stream::AppendRequest request) {
-  const stream::ViewPtr view = engine_.context().view();
-  keep_to_topic(*view, request.name, request.at_ms, request.batch, request.invalid_body);
+  keep_to_topic(*engine_.context().view(), request.name, request.at_ms, request.batch,
+                request.invalid_body);
   co_return co_await engine_.append(std::move(request));
 }
 
