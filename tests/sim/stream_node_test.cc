@@ -255,6 +255,24 @@ TEST_F(StreamNodeTest, AStreamDoesNotGetMoreExtentsTheOlderItIs) {
   EXPECT_LT(store.names().size(), 50u);
 }
 
+TEST_F(StreamNodeTest, StreamsThatDoNotFitIntoOneObjectAreMergedOneAfterTheOther) {
+  node.options().engine.small_object_bytes = 0;
+  node.options().engine.object_bytes = 50'000;
+  node.options().engine.upload_interval = milliseconds(1);
+  node.options().engine.sweep_interval = seconds(60);
+  crash_and_restart();
+  for (const char* name : {"/a", "/b"}) {
+    ASSERT_TRUE(create(name));
+    for (int i = 0; i < 35; ++i) {
+      ASSERT_TRUE(append(name, std::string(1'000, 'x')));
+      world.run_for(milliseconds(200));
+    }
+  }
+  world.run_for(seconds(300));
+  for (const char* name : {"/a", "/b"}) EXPECT_EQ(view().find(name)->extents.size(), 1u);
+  for (const auto& [id, object] : view().objects) EXPECT_LE(object.bytes, 50'000u);
+}
+
 // SIM_SEED=101: the log of a later life was removed, because the stream took nothing from it.
 TEST_F(StreamNodeTest, WhatFollowsDamageInTheLogsIsKeptUntilItIsMended) {
   ASSERT_TRUE(create("/a"));

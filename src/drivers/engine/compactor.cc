@@ -72,16 +72,16 @@ ports::Task<std::vector<stream::StreamRewrite>> Compactor::find_fragmented() {
   for (; at != std::default_sentinel && looked < kRowsPerPass; ++at, ++looked) {
     const auto [id, row] = *at;
     if (slice_.is_full(1 + row.extents.size() / kExtentsPerStep)) co_await slice_.pause();
-    next_looked_at_ = core::StreamId{raw(id) + 1};
     stream::StreamRewrite run =
         stream::plan_defragmentation(id, row, context_.options.object_bytes);
     if (run.from.empty()) continue;
     for (const stream::Extent& extent : run.from) bytes += extent.bytes;
     extents += run.from.size();
+    const bool fits = bytes <= context_.options.object_bytes && extents <= limits().extents;
+    if (!fits && !found.empty()) break;
     found.push_back(std::move(run));
-    if (bytes >= context_.options.object_bytes || extents >= limits().extents) break;
   }
-  if (at == std::default_sentinel) next_looked_at_ = core::StreamId{};
+  next_looked_at_ = at == std::default_sentinel ? core::StreamId{} : (*at).key;
   co_return found;
 }
 
