@@ -15,6 +15,7 @@
 #include "adapters/clock/asio_timers.h"
 #include "adapters/files/directory_lock.h"
 #include "adapters/files/file.h"
+#include "adapters/files/write_steps.h"
 #include "core/crc32c.h"
 #include "tests/support/no_descriptors.h"
 #include "tests/support/place.h"
@@ -71,6 +72,20 @@ TEST_F(FileStoreTest, ObjectsOutliveTheStore) {
   auto store = open();
   EXPECT_EQ(get(*store, "a/b")->view(), "x");
   EXPECT_EQ(put(*store, "a/b", "y").error().code, Errc::conflict);
+}
+
+TEST_F(FileStoreTest, ALargeObjectIsWholeHoweverItsPartsLieToTheStepsOfItsWrite) {
+  std::vector<core::Bytes> parts;
+  std::string all;
+  const std::vector<std::size_t> sizes{WriteSteps::kLeast,     0, 7, WriteSteps::kWhole + 1,
+                                       WriteSteps::kLeast - 8, 1};
+  for (const std::size_t size : sizes) {
+    for (std::size_t i = 0; i < size; ++i) all += static_cast<char>(all.size() % 251);
+    parts.emplace_back(all.substr(all.size() - size));
+  }
+  auto store = open();
+  ASSERT_TRUE(place_.run(store->put_if_absent("a", parts)));
+  EXPECT_TRUE(place_.run(store->get_range("a", 0, 2 * all.size()))->view() == all);
 }
 
 TEST_F(FileStoreTest, ARangeComesWithItsChecksum) {

@@ -17,6 +17,7 @@
 
 #include "adapters/files/file.h"
 #include "adapters/files/worker_pool.h"
+#include "adapters/files/write_steps.h"
 #include "core/check.h"
 #include "core/crc32c.h"
 #include "ports/object_name.h"
@@ -168,14 +169,20 @@ core::Result<File> FileStore::make_temporary(std::string& path) const {
 
 core::Result<void> FileStore::write_temporary(const File& file, const std::string& path,
                                               const std::vector<core::Bytes>& parts) const {
-  if (const int error = write_all(file.fd(), parts); error != 0) {
-    return failed(failure("cannot write", path, error));
-  }
-  if (::fdatasync(file.fd()) != 0) {
-    // Nothing depends on the file yet, so a disk that finds out late that it is full is only full.
-    if (errno == ENOSPC || errno == EDQUOT) return failed(failure("cannot write", path, errno));
-    die_of_disk("cannot sync", path, errno);
-  }
+  WriteSteps steps(parts);
+  do {
+    if (const int error = write_all(file.fd(), steps.next()); error != 0) {
+      return failed(failure("cannot write", path, error));
+    }
+    const auto began = std::chrono::steady_clock::now();
+    if (::fdatasync(file.fd()) != 0) {
+      // Nothing depends on the file yet, so a disk that finds out late that it is full is only
+      // full.
+      if (errno == ENOSPC || errno == EDQUOT) return failed(failure("cannot write", path, errno));
+      die_of_disk("cannot sync", path, errno);
+    }
+    steps.on_synced(std::chrono::steady_clock::now() - began);
+  } while (!steps.is_done());
   return {};
 }
 
