@@ -79,15 +79,28 @@ class LifeJudge {
       std::optional<Mismatch> wrong;
       if (world.done.erase(call) == 0) {
         add_successors(world, call);
-        wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
+        wrong = step(world, call);
       }
       if (!wrong) next.add(std::move(world));
       if (!why) why = std::move(wrong);
     }
     std::erase(open_, call);
-    if (next.size() == 0) return why;
+    if (next.size() == 0) return explain(call, *why);
     worlds_ = std::move(next);
     return std::nullopt;
+  }
+
+  std::optional<Mismatch> step(World& world, std::size_t call) {
+    auto wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
+    if (wrong && wrong->fault == Fault::untrimmed) untrimmed_.emplace(call, *wrong);
+    return wrong;
+  }
+
+  /// A read that was under way when its stream went is not blamed for having seen the stream.
+  Mismatch explain(std::size_t call, Mismatch last) const {
+    const auto earlier = untrimmed_.find(call);
+    const bool is_gone = last.fault == Fault::undead || last.fault == Fault::phantom;
+    return is_gone && earlier != untrimmed_.end() ? earlier->second : last;
   }
 
   /// What `world` becomes by any one open call but `call`.
@@ -96,7 +109,7 @@ class LifeJudge {
       if (other == call || world.done.contains(other)) continue;
       World branch = world;
       branch.done.insert(other);
-      if (branch.model.step(history_.call_of(other), history_.reply_to(other))) continue;
+      if (step(branch, other)) continue;
       worlds_.add(std::move(branch));
     }
   }
@@ -138,6 +151,7 @@ class LifeJudge {
   std::vector<std::size_t> open_;
   std::vector<std::size_t> lost_;
   std::map<std::string, std::size_t> last_removals_;  // By stream.
+  std::map<std::size_t, Mismatch> untrimmed_;  // By call: what spoke against it at some moment.
 };
 
 /// Whether a call after `at` shows the record, or a tail beyond it: then it was there all the time.
