@@ -29,6 +29,7 @@ MemberSettings settings_of(const RaftOptions& options) {
 RaftThread::RaftThread(const RaftOptions& options, AppliedLog& log, RaftWorld world,
                        std::function<void()> changed)
     : options_(options),
+      log_(log),
       change_(options.directory),
       reserve_(options),
       changed_(std::move(changed)) {
@@ -87,12 +88,16 @@ void RaftThread::publish() {
   alive_at_ = AsioTimers().now().count();
   ports::Standing standing = member_->standing();
   std::vector<ports::Consensus::Progress> progress = member_->progress();
+  const core::Index last = log_.last();
+  bool is_news = std::exchange(told_last_, last) != last;
   {
     const std::lock_guard lock(mutex_);
+    is_news = is_news || standing != standing_;
     standing_ = std::move(standing);
     progress_ = std::move(progress);
   }
-  changed_();
+  // Most events are heartbeats, and to wake a thread costs more than they do.
+  if (is_news) changed_();
 }
 
 ports::Standing RaftThread::standing() const {

@@ -22,8 +22,8 @@ class RaftThread {
  public:
   using Job = std::function<void(RaftMember&)>;
 
-  /// `world` lacks what concerns the disk; `changed` is as RaftMember's. Both are called on the
-  /// thread.
+  /// `world` lacks what concerns the disk; `changed`: the standing is another, or `log` has grown.
+  /// Both are called on the thread.
   RaftThread(const RaftOptions& options, AppliedLog& log, RaftWorld world,
              std::function<void()> changed);
   RaftThread(const RaftThread&) = delete;
@@ -51,6 +51,8 @@ class RaftThread {
   void publish();
 
   RaftOptions options_;
+  const AppliedLog& log_;
+  core::Index told_last_{};  // Of the log, when `changed_` was called.
   LogChange change_;
   DiskReserve reserve_;
   std::function<void()> changed_;
