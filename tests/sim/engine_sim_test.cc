@@ -57,6 +57,12 @@ TEST(EngineSimTest, AnyRunKeepsItsPromises) {
   for (const auto& [what, times] : reached) std::cout << times << " " << what << "\n";
 }
 
+// P16: its first life cannot tell the log what time it is, and its second finds another clock.
+TEST(EngineSimTest, NothingThatExpiresIsMadeBeforeTheLogKnowsTheTime) {
+  Reached reached;
+  run_seed(802, reached);
+}
+
 TEST(EngineSimTest, EqualSeedsGiveEqualRuns) {
   RunOptions options = RunOptions::draw(7);
   options.length = std::chrono::milliseconds(1500);

@@ -112,6 +112,8 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
       co_return co_await answer_existing(*found, std::move(request));
     }
     if (!request.invalid_body.empty()) co_return invalid_body(request);
+    // A first start may not have got the time into the log: the next would believe any clock (P16).
+    if (has_lifetime(request.config) && context_.told_ms() == 0) CO_TRY_VOID(co_await has_begun());
     stream::CreateStream command;
     command.life = context_.life;
     command.name = request.name;
