@@ -28,6 +28,9 @@ constexpr std::size_t kPiece = std::size_t{64} << 10;
 constexpr std::string_view kXerial{"\x82SNAPPY\0", 8};
 constexpr std::size_t kXerialHeader = 16;
 
+// Three bytes of snappy become 64 at most.
+constexpr std::size_t kBestSnappy = 22;
+
 tl::unexpected<core::Error> bad(const char* codec) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("record batch: its {} records cannot be unpacked", codec));
@@ -117,6 +120,7 @@ core::Result<void> unpack_zstd(std::string_view packed, std::string& out) {
 core::Result<void> unpack_block(std::string_view block, std::string& out) {
   std::size_t size = 0;
   if (!snappy::GetUncompressedLength(block.data(), block.size(), &size)) return bad("snappy");
+  if (size > kBestSnappy * block.size()) return bad("snappy");  // Before room is made for a lie.
   if (out.size() + size > kMostUnpacked) return too_much();
   const std::size_t at = out.size();
   out.resize(at + size);

@@ -118,6 +118,20 @@ TEST_P(UnpackBatchTest, ALittleThatBecomesTooMuchIsRefused) {
   EXPECT_EQ(unpack_batch(packed(batch, GetParam())).error().code, core::Errc::limit);
 }
 
+std::string framed(std::string_view value) {
+  return frame_batch(std::vector{value}, 77).bytes;
+}
+
+TEST(UnpackSnappyTest, ASizeThatItsBytesCannotComeToIsDamage) {
+  const Codec lying{"snappy", 2, [](auto) { return std::string("\xff\xff\xff\xff\x07"); }};
+  EXPECT_EQ(unpack_batch(packed(framed("a"), lying)).error().code, core::Errc::corrupt);
+}
+
+TEST(UnpackSnappyTest, WhatPacksBestIsNoLie) {
+  const std::string zeros(1 << 20, '\0');
+  EXPECT_TRUE(unpack_batch(packed(framed(zeros), Codec{"snappy", 2, raw_snappy})));
+}
+
 INSTANTIATE_TEST_SUITE_P(, UnpackBatchTest,
                          testing::Values(Codec{"gzip", 1, gzip}, Codec{"snappy", 2, raw_snappy},
                                          Codec{"xerial", 2, xerial}, Codec{"lz4", 3, lz4},
