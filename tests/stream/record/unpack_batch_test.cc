@@ -54,14 +54,13 @@ std::string packed(const std::string& batch, const Codec& codec) {
   return with_records(batch, codec.number, codec.pack(batch.substr(kBatchHeaderSize)));
 }
 
-class UnpackBatchTest : public testing::TestWithParam<Codec> {
- protected:
-  static std::string batch_of(const std::vector<std::string_view>& values) {
-    std::string bytes = frame_batch(values, 77).bytes;
-    set_place(bytes, 10, core::Epoch{3});
-    return bytes;
-  }
-};
+std::string batch_of(const std::vector<std::string_view>& values) {
+  std::string bytes = frame_batch(values, 77).bytes;
+  set_place(bytes, 10, core::Epoch{3});
+  return bytes;
+}
+
+class UnpackBatchTest : public testing::TestWithParam<Codec> {};
 
 TEST_P(UnpackBatchTest, WhatWasPackedComesBackAsTheBatchThatItWas) {
   const std::string large(300'000, 'x');
@@ -118,18 +117,14 @@ TEST_P(UnpackBatchTest, ALittleThatBecomesTooMuchIsRefused) {
   EXPECT_EQ(unpack_batch(packed(batch, GetParam())).error().code, core::Errc::limit);
 }
 
-std::string framed(std::string_view value) {
-  return frame_batch(std::vector{value}, 77).bytes;
-}
-
 TEST(UnpackSnappyTest, ASizeThatItsBytesCannotComeToIsDamage) {
   const Codec lying{"snappy", 2, [](auto) { return std::string("\xff\xff\xff\xff\x07"); }};
-  EXPECT_EQ(unpack_batch(packed(framed("a"), lying)).error().code, core::Errc::corrupt);
+  EXPECT_EQ(unpack_batch(packed(batch_of({"a"}), lying)).error().code, core::Errc::corrupt);
 }
 
 TEST(UnpackSnappyTest, WhatPacksBestIsNoLie) {
   const std::string zeros(1 << 20, '\0');
-  EXPECT_TRUE(unpack_batch(packed(framed(zeros), Codec{"snappy", 2, raw_snappy})));
+  EXPECT_TRUE(unpack_batch(packed(batch_of({zeros}), Codec{"snappy", 2, raw_snappy})));
 }
 
 INSTANTIATE_TEST_SUITE_P(, UnpackBatchTest,
