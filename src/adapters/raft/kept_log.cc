@@ -16,6 +16,13 @@ core::Result<KeptLog> read_kept_log(const RaftOptions& options) {
   TRY(const DirectoryLock lock, DirectoryLock::take(options.directory));
   TRY_VOID(LogChange(options.directory).finish_after_crash());
   TRY(auto newest, load_log_snapshot(options.directory));
+  return read_kept_log(std::move(newest), [&options](const auto& snapshot, const auto& command) {
+    return RaftDisk::read(options.directory, options.self, snapshot, command);
+  });
+}
+
+core::Result<KeptLog> read_kept_log(std::optional<ports::LogSnapshot> newest,
+                                    const ReadStored& read) {
   AppliedLog log;
   if (newest) log.keep_snapshot(std::move(*newest));
   const auto restore = [&log](std::string_view content) { return log.restore(content); };
@@ -25,7 +32,7 @@ core::Result<KeptLog> read_kept_log(const RaftOptions& options) {
     return {};
   };
   KeptLog kept;
-  TRY(kept.term, RaftDisk::read(options.directory, options.self, restore, apply));
+  TRY(kept.term, read(restore, apply));
   kept.snapshot = log.snapshot();
   TRY(kept.entries, log.read(log.snapshot_index(), std::numeric_limits<std::size_t>::max()));
   return kept;

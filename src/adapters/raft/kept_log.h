@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/raft/raft_options.h"
@@ -25,6 +27,15 @@ struct KeptLog {
 
 /// not_found, conflict, corrupt: as RaftLog::open.
 core::Result<KeptLog> read_kept_log(const RaftOptions& options);
+
+/// The same of whatever disk. `read` hands out the content of raft's snapshot, if there is one,
+/// then each command behind it, and answers the newest term; `newest` is the command log's own
+/// snapshot.
+using TakeStored = std::function<core::Result<void>(std::string_view)>;
+using ReadStored = std::function<core::Result<std::uint64_t>(const TakeStored& snapshot,
+                                                             const TakeStored& command)>;
+core::Result<KeptLog> read_kept_log(std::optional<ports::LogSnapshot> newest,
+                                    const ReadStored& read);
 
 /// Makes the directory of a new group with this member alone, which votes. Its command log begins
 /// behind `snapshot`. Whole or not at all. conflict: there is one already.

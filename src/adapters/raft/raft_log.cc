@@ -8,6 +8,7 @@
 
 #include "adapters/files/directory_lock.h"
 #include "adapters/raft/raft_parts.h"
+#include "adapters/raft/raft_thread.h"
 
 namespace adapters {
 namespace {
@@ -52,21 +53,25 @@ core::Result<std::unique_ptr<RaftLog>> RaftLog::open(ports::asio::any_io_executo
     return core::fail(Errc::invalid, fmt::format("the path {} is longer than {} bytes",
                                                  options.directory, kLongestPath));
   }
-  if (!options.on_fatal) options.on_fatal = end_process;
   TRY_VOID(check_raft_directory(options));
   TRY_VOID(check_not_retired(options.directory));
   TRY(DirectoryLock lock, DirectoryLock::take(options.directory));
-  TRY(auto snapshot, load_log_snapshot(options.directory));
+  auto thread = std::make_unique<RaftThread>(options, std::move(lock));
+  return open(std::move(executor), peers, timers, std::move(options), std::move(thread));
+}
+
+core::Result<std::unique_ptr<RaftLog>> RaftLog::open(ports::asio::any_io_executor executor,
+                                                     ports::Peers& peers, ports::Timers& timers,
+                                                     RaftOptions options,
+                                                     std::unique_ptr<RaftRunner> runner) {
+  if (!options.on_fatal) options.on_fatal = end_process;
   auto parts = std::make_unique<Parts>(std::move(executor), peers, timers, std::move(options),
-                                       std::move(lock));
-  if (snapshot) parts->log.keep_snapshot(std::move(*snapshot));
-  TRY_VOID(parts->thread.start());
+                                       std::move(runner));
+  TRY_VOID(parts->start());
   return std::unique_ptr<RaftLog>(new RaftLog(std::move(parts)));
 }
 
-RaftLog::RaftLog(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {
-  parts_->listen();
-}
+RaftLog::RaftLog(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
 RaftLog::~RaftLog() = default;
 
@@ -81,7 +86,7 @@ Task<core::Result<Index>> RaftLog::append(std::vector<std::string> batch, ports:
                                                   "at once",
                                                   encoded.size(), kLongestBatch));
   }
-  const ports::Standing standing = parts_->thread.standing();
+  const ports::Standing standing = parts_->bulletin.standing();
   if (!standing.leader) {
     co_return core::fail(Errc::unavailable, "this node knows of no leader of the log");
   }
@@ -111,13 +116,7 @@ Task<core::Result<std::optional<ports::LogSnapshot>>> RaftLog::load_snapshot() {
 }
 
 Task<core::Result<void>> RaftLog::store_snapshot(ports::LogSnapshot snapshot) {
-  auto work = [parts = parts_.get(), taken = std::move(snapshot)]() -> core::Result<void> {
-    if (parts->log.snapshot_index() >= taken.index) return {};
-    TRY_VOID(store_log_snapshot(parts->options.directory, taken));
-    parts->log.keep_snapshot(taken);
-    return {};
-  };
-  return parts_->files.run(std::move(work));
+  return parts_->runner->store(std::move(snapshot));
 }
 
 Task<core::Result<void>> RaftLog::truncate(Index upto) {
@@ -127,14 +126,13 @@ Task<core::Result<void>> RaftLog::truncate(Index upto) {
 // ---- the group -------------------------------------------------------------------------------
 
 ports::Standing RaftLog::standing() const {
-  ports::Standing standing = parts_->thread.standing();
-  standing.committed = parts_->log.last();
-  standing.alive_at = parts_->thread.alive_at();
+  ports::Standing standing = parts_->bulletin.standing();
+  standing.committed = parts_->log.last();  // An append is answered before the event has ended.
   return standing;
 }
 
 std::vector<ports::Consensus::Progress> RaftLog::progress() const {
-  return parts_->thread.progress();
+  return parts_->bulletin.progress();
 }
 
 void RaftLog::on_change(std::function<void()> listener) {

@@ -15,6 +15,8 @@
 
 namespace adapters {
 
+class RaftRunner;
+
 /// The command log of a cluster whose nodes keep it themselves, by majority: docs/raft.md.
 ///
 /// Works on every member: what is appended at a follower goes to the leader. `read` gives what is
@@ -39,6 +41,12 @@ class RaftLog final : public ports::CommandLog, public ports::Consensus {
   static core::Result<std::unique_ptr<RaftLog>> open(ports::asio::any_io_executor executor,
                                                      ports::Peers& peers, ports::Timers& timers,
                                                      RaftOptions options);
+
+  /// The same wherever `runner` has the member run and store.
+  static core::Result<std::unique_ptr<RaftLog>> open(ports::asio::any_io_executor executor,
+                                                     ports::Peers& peers, ports::Timers& timers,
+                                                     RaftOptions options,
+                                                     std::unique_ptr<RaftRunner> runner);
   ~RaftLog() override;
 
   // ports::CommandLog. `limit`: too much waits for the leader already.

@@ -19,7 +19,20 @@ constexpr std::size_t kMostQueuedBytes = std::size_t{64} << 20;
 constexpr std::size_t kMostInFlight = 1'000;
 constexpr std::size_t kMostBytesInFlight = std::size_t{8} << 20;
 
+unsigned milliseconds(core::Time time) {
+  return static_cast<unsigned>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+}
+
 }  // namespace
+
+MemberSettings settings_of(const RaftOptions& options) {
+  return {.self = options.self,
+          .election_ms = milliseconds(options.election_timeout),
+          .heartbeat_ms = milliseconds(options.heartbeat),
+          .snapshot_entries = options.snapshot_entries,
+          .kept_entries = options.kept_entries,
+          .seed = options.seed};
+}
 
 core::Error RaftMember::error_of(int status) {
   switch (status) {

@@ -9,6 +9,7 @@
 #include "adapters/raft/applied_log.h"
 #include "adapters/raft/raft_io.h"
 #include "adapters/raft/raft_library.h"
+#include "adapters/raft/raft_options.h"
 #include "core/result.h"
 #include "ports/consensus.h"
 
@@ -22,6 +23,8 @@ struct MemberSettings {
   unsigned kept_entries = 1024;
   std::uint64_t seed = 1;
 };
+
+MemberSettings settings_of(const RaftOptions& options);
 
 /// One member of a raft group: the library with a log to apply to, and what is asked of it. Knows
 /// neither threads nor sockets; everything happens inside of its calls and of `disk`'s callbacks.

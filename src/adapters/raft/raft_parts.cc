@@ -9,6 +9,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "adapters/files/worker_pool.h"
 #include "core/fixed.h"
 
 namespace adapters {
@@ -21,21 +22,26 @@ using ports::PeerTopic;
 using ports::Task;
 
 RaftLog::Parts::Parts(asio::any_io_executor logic, ports::Peers& others, ports::Timers& clock,
-                      RaftOptions chosen, DirectoryLock taken)
+                      RaftOptions chosen, std::unique_ptr<RaftRunner> place)
     : executor(std::move(logic)),
       peers(others),
       timers(clock),
       options(std::move(chosen)),
-      lock(std::move(taken)),
       grown(executor),
       door(std::make_shared<Door>(Door{this})),
-      thread(options, log, world(), [this] { tell_logic(); }) {}
+      runner(std::move(place)) {}
 
 RaftLog::Parts::~Parts() {
   peers.on_post(PeerTopic::raft, {});
   peers.on_ask(PeerTopic::proposal, {});
   peers.on_ask(PeerTopic::snapshot, {});
   door->parts = nullptr;
+}
+
+core::Result<void> RaftLog::Parts::start() {
+  TRY_VOID(runner->start(log, world(), [this](const RaftMember& member) { publish(member); }));
+  listen();
+  return {};
 }
 
 // ---- from the member's thread ----------------------------------------------------------------
@@ -58,8 +64,9 @@ RaftWorld RaftLog::Parts::world() {
   return made;
 }
 
-/// Once until it was heard: events come by the thousand.
-void RaftLog::Parts::tell_logic() {
+void RaftLog::Parts::publish(const RaftMember& member) {
+  if (!bulletin.publish(member, log.last(), timers.now())) return;
+  // Once until it was heard: events come by the thousand.
   if (is_telling.exchange(true)) return;
   asio::post(executor, [open = door] {
     if (open->parts) open->parts->notice();
@@ -69,7 +76,9 @@ void RaftLog::Parts::tell_logic() {
 void RaftLog::Parts::notice() {
   is_telling = false;
   grown.notify_all();
-  ports::Standing standing = thread.standing();
+  ports::Standing standing = bulletin.standing();
+  standing.committed = {};
+  standing.alive_at = {};
   if (standing == told) return;
   told = std::move(standing);
   if (listener) listener();
@@ -85,7 +94,7 @@ Task<core::Result<T>> RaftLog::Parts::ask_member(Begin begin) {
         // Shared, because a std::function can be copied; answered once.
         auto waiter = std::make_shared<std::shared_ptr<Waiter<Outcome>>>(
             Waiter<Outcome>::make(std::move(handler)));
-        thread.post([waiter, taken = std::move(taken)](RaftMember& member) mutable {
+        runner->post([waiter, taken = std::move(taken)](RaftMember& member) mutable {
           taken(member, [waiter](Outcome outcome) {
             Waiter<Outcome>::answer(std::move(*waiter), std::move(outcome));
           });
@@ -95,9 +104,9 @@ Task<core::Result<T>> RaftLog::Parts::ask_member(Begin begin) {
 }
 
 Task<core::Result<Index>> RaftLog::Parts::propose(std::string batch, ports::LogSpace space) {
-  auto begin = [this, batch = std::move(batch), space](RaftMember& member,
-                                                       RaftMember::Answer<Index> answer) mutable {
-    if (space == ports::LogSpace::ordinary && !thread.has_room()) {
+  auto begin = [this, batch = std::move(batch), space, place = runner.get()](
+                   RaftMember& member, RaftMember::Answer<Index> answer) mutable {
+    if (space == ports::LogSpace::ordinary && !place->has_room()) {
       return answer(core::fail(
           Errc::full, fmt::format("the disk of {} has little space left: free some, it goes on by "
                                   "itself",
@@ -160,7 +169,7 @@ void RaftLog::Parts::listen() {
   peers.on_post(PeerTopic::raft, [this](NodeId from, const std::string& bytes) {
     auto message = decode_raft_message(bytes);
     if (!message) return;  // Of a newer version, say; raft does without any message.
-    thread.post([from, message = std::move(*message)](RaftMember& member) {
+    runner->post([from, message = std::move(*message)](RaftMember& member) {
       member.receive(from, message);
     });
   });
@@ -181,7 +190,7 @@ Task<core::Result<std::string>> RaftLog::Parts::answer_piece(NodeId from, std::s
   if (!follows) co_return core::fail(Errc::conflict, "this piece does not follow the last one");
   found->second.bytes += piece.bytes;
   if (found->second.bytes.size() < piece.head.size) co_return std::string();
-  thread.post([from, whole = std::move(found->second)](RaftMember& member) mutable {
+  runner->post([from, whole = std::move(found->second)](RaftMember& member) mutable {
     member.receive_snapshot(from, std::move(whole.head), std::move(whole.bytes));
   });
   incoming.erase(found);
@@ -192,7 +201,7 @@ Task<void> RaftLog::Parts::send_snapshot(std::shared_ptr<Door> door, NodeId to, 
                                          std::string bytes, std::function<void(bool)> done) {
   const bool arrived = co_await send_pieces(door, to, std::move(head), std::move(bytes));
   if (!door->parts) co_return;
-  door->parts->thread.post([done = std::move(done), arrived](RaftMember&) { done(arrived); });
+  door->parts->runner->post([done = std::move(done), arrived](RaftMember&) { done(arrived); });
 }
 
 Task<bool> RaftLog::Parts::send_pieces(std::shared_ptr<Door> door, NodeId to, SnapshotHead head,

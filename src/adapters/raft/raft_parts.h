@@ -6,11 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "adapters/files/directory_lock.h"
-#include "adapters/files/worker_pool.h"
 #include "adapters/raft/applied_log.h"
+#include "adapters/raft/raft_bulletin.h"
 #include "adapters/raft/raft_log.h"
-#include "adapters/raft/raft_thread.h"
+#include "adapters/raft/raft_runner.h"
 #include "ports/signal.h"
 
 namespace adapters {
@@ -19,11 +18,11 @@ namespace adapters {
 /// and the other nodes.
 struct RaftLog::Parts {
   Parts(ports::asio::any_io_executor executor, ports::Peers& peers, ports::Timers& timers,
-        RaftOptions options, DirectoryLock lock);
+        RaftOptions options, std::unique_ptr<RaftRunner> runner);
   ~Parts();
 
-  /// Hears the other members from now on.
-  void listen();
+  /// The member takes part, and hears the others, from now on.
+  core::Result<void> start();
 
   /// Appends here, where the leader is.
   ports::Task<core::Result<core::Index>> propose(std::string batch, ports::LogSpace space);
@@ -46,8 +45,9 @@ struct RaftLog::Parts {
   };
 
   RaftWorld world();
-  void tell_logic();
+  void publish(const RaftMember& member);
   void notice();
+  void listen();
   ports::Task<core::Result<std::string>> answer_proposal(std::string question);
   ports::Task<core::Result<std::string>> answer_piece(core::NodeId from, std::string question);
   static ports::Task<void> send_snapshot(std::shared_ptr<Door> door, core::NodeId to,
@@ -60,9 +60,9 @@ struct RaftLog::Parts {
   ports::Peers& peers;
   ports::Timers& timers;
   RaftOptions options;
-  DirectoryLock lock;
 
   AppliedLog log;
+  RaftBulletin bulletin;
   ports::Signal grown;
   std::function<void()> listener;
   ports::Standing told;  // What the listener knows.
@@ -75,8 +75,7 @@ struct RaftLog::Parts {
   std::map<core::NodeId, Incoming> incoming;  // Snapshots that are not whole yet.
 
   std::shared_ptr<Door> door;
-  WorkerPool files{1};
-  RaftThread thread;  // The last: it uses what is above.
+  std::unique_ptr<RaftRunner> runner;  // The last: it uses what is above.
 };
 
 }  // namespace adapters
