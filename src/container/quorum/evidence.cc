@@ -28,6 +28,7 @@ void remember(std::deque<std::pair<std::uint64_t, core::Time>>& sent, std::uint6
 }  // namespace
 
 std::uint64_t LeaderEvidence::begin_beat(core::Time now) {
+  if (last_number_ == 0) began_ = now;
   remember(beats_, ++last_number_, now);
   return last_number_;
 }

@@ -40,8 +40,11 @@ class LeaderEvidence {
   std::uint64_t echo(core::NodeId node) const;
 
   /// When the newest counter of each node came: nothing can have given it newer evidence. E of rule
-  /// Q26; who is not in it has not been heard of in this term.
+  /// Q26; who is not in it has not been heard of since `began`.
   std::map<core::NodeId, core::Time> contacts() const;
+  /// When its first beats left. A leader may begin anew in the middle of a term, and knows nothing
+  /// of what it echoed before.
+  core::Time began() const { return began_; }
 
   std::uint64_t term() const { return term_; }
 
@@ -55,6 +58,7 @@ class LeaderEvidence {
 
   const core::NodeId self_;
   const std::uint64_t term_;
+  core::Time began_{};
   std::uint64_t last_number_ = 0;
   std::deque<std::pair<std::uint64_t, core::Time>> beats_;  // Number, and when it left.
   std::map<core::NodeId, Heard> heard_;

@@ -175,7 +175,8 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
   handovers_.clear();
   const container::LeaderEvidence* evidence = pulse_.leading();
   if (evidence == nullptr || evidence->term() != lead.term) return {};
-  container::Contacts contacts{.began = lead.began, .heard = evidence->contacts(), .unsure = {}};
+  container::Contacts contacts{
+      .began = evidence->began(), .heard = evidence->contacts(), .unsure = {}};
   // It hears itself: what a leader whose machine goes off still runs is not over yet.
   contacts.heard[options_.node] = ports_.timers.now();
   for (const auto* nodes : {&view.nodes, &view.removed}) {

@@ -53,9 +53,8 @@ class Leader {
   /// Of one lead: what is still under way when it ends must not touch the next one's.
   struct Lead {
     Lead(std::uint64_t of, const ContainerNodePorts& ports)
-        : term(of), began(ports.timers.now()), tracker(began), fences(ports) {}
+        : term(of), tracker(ports.timers.now()), fences(ports) {}
     const std::uint64_t term;
-    const core::Time began;
     container::ProbeTracker tracker;
     std::optional<core::Time> probed;
     core::Index scheduled{};   // The view that was last planned from.
