@@ -3,9 +3,10 @@ import time
 
 import pytest
 
-from container_cluster import FAST, PATIENCE_SEC, ContainerCluster
+from container_cluster import FAST, PATIENCE_SEC, WRITER, ContainerCluster
 from conftest import wait_for
 from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
+from docker_host import IMAGE
 
 
 @pytest.fixture(autouse=True)
@@ -93,3 +94,19 @@ def test_a_follower_beside_the_old_leader_of_five_gives_up_with_it(cluster, requ
     five.wait_healthy()
     next_writes(five, "five")
     assert five.check_one_writer("five") > before
+
+
+def test_a_node_that_was_removed_and_is_elected_all_the_same_makes_way(cluster, request, tmp_path):  # noqa: F811; Q17, Q47
+    two = ContainerCluster(cluster.network, tmp_path / "shared", names="rs", learners="s", settings=FAST | {"node_timeout": "1m"})
+    request.node.nodes = [removed, heir] = list(two.nodes.values())
+    heir.host.cut()  # It gets its vote in the roster, and not yet in the log's group.
+    removed.run("node", "promote", heir.name, "--api", removed.url)
+    removed.run("node", "rm", removed.name, "--api", removed.url)
+    removed.kill9()
+    heir.host.heal()
+    removed.start()
+    wait_for("its heir to lead", lambda: "leads, in term" in heir.output(), PATIENCE_SEC)
+    two.deploy("heir", WRITER % (IMAGE, "heir"), at=heir)
+    two.wait_running("heir.writer.1", on={heir.name}, at=heir)
+    removed.power_off()
+    heir.run("stack", "rm", "heir", "--api", heir.url)

@@ -13,9 +13,10 @@ class Membership {
       : state_(state), members_(members), self_(self) {}
 
   std::optional<GroupChange> next() const {
+    if (was_removed(state_, self_)) return find_way_out();
     // Who adds voters comes before who takes them away, so that there are never fewer than needed.
     if (auto change = find_newcomer()) return change;
-    if (auto change = find_promotion()) return change;
+    if (auto change = find_promotion(true)) return change;
     if (auto change = find_leaver([this](core::NodeId id) { return id != self_; })) return change;
     return find_leaver([this](core::NodeId id) { return id == self_; });
   }
@@ -31,6 +32,20 @@ class Membership {
     return id == self_ || (row != nullptr && row->is_reachable);
   }
 
+  /// A leader that was removed may be unable to say anything in the log, so that nobody is called
+  /// silent, or reachable again, before it has gone.
+  std::optional<GroupChange> find_way_out() const {
+    const auto may_succeed = [this](const GroupMember& member) {
+      return member.is_voter && row_of(member.node) != nullptr;
+    };
+    if (std::any_of(members_.begin(), members_.end(), may_succeed)) {
+      return GroupChange{GroupChange::Kind::remove, self_, ""};
+    }
+    if (auto change = find_newcomer()) return change;
+    if (auto change = find_promotion(true)) return change;
+    return find_promotion(false);
+  }
+
   std::optional<GroupChange> find_newcomer() const {
     for (const auto& [id, row] : state_.nodes) {
       if (is_left_behind(state_, row)) continue;
@@ -41,11 +56,12 @@ class Membership {
     return std::nullopt;
   }
 
-  std::optional<GroupChange> find_promotion() const {
+  std::optional<GroupChange> find_promotion(bool is_reachable) const {
     for (const GroupMember& member : members_) {
       const NodeRow* row = row_of(member.node);
-      const bool may_vote = row != nullptr && row->role == NodeRole::voter && row->is_reachable &&
-                            row->epoch != core::Epoch{} && member.behind <= kMostBehind;
+      const bool may_vote = row != nullptr && row->role == NodeRole::voter &&
+                            row->is_reachable == is_reachable && row->epoch != core::Epoch{} &&
+                            member.behind <= kMostBehind;
       if (may_vote && !member.is_voter) {
         return GroupChange{GroupChange::Kind::promote, member.node, ""};
       }
@@ -85,6 +101,10 @@ class Membership {
 };
 
 }  // namespace
+
+bool was_removed(const State& state, core::NodeId node) {
+  return core::raw(node) <= state.last_node && !state.nodes.contains(node);
+}
 
 std::optional<GroupChange> plan_membership(const State& state,
                                            const std::vector<GroupMember>& members,

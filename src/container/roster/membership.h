@@ -30,9 +30,13 @@ struct GroupChange {
 /// its vote would be missing (rule Q47).
 constexpr std::uint64_t kMostBehind = 100;
 
+/// It was in the roster, and never will be again. The log's group may still have it, and even make
+/// it its leader.
+bool was_removed(const State& state, core::NodeId node);
+
 /// The next change that brings the group closer to the roles that the state gives to its nodes;
 /// none: it is as it should be, or has to wait: for a learner to catch up, or for voters to answer.
-/// `self` leads, and goes last.
+/// `self` leads, and goes last; if it was removed, as soon as it can have a successor.
 std::optional<GroupChange> plan_membership(const State& state,
                                            const std::vector<GroupMember>& members,
                                            core::NodeId self);

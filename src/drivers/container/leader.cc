@@ -48,7 +48,10 @@ Task<void> Leader::run() {
   using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const ports::Standing standing = ports_.consensus.standing();
-    if (standing.is_leader && options_.life()) {
+    if (standing.is_leader && was_removed(*proposer_.view(), options_.node)) {
+      // The log takes no lead of its own any more, and nobody else can have one before it goes.
+      if (auto change = next_change()) co_await carry_out(std::move(*change));
+    } else if (standing.is_leader && options_.life()) {
       co_await lead(standing.term);
       lead_.reset();
       handovers_.clear();
@@ -161,7 +164,10 @@ Task<bool> Leader::decide(LeadPtr lead) {
   }
   // The rest follows from the view that has these.
   if (commands.size() > kMostCommands) commands.resize(kMostCommands);
-  change_group(*view, lead);
+  if (auto change = next_change(); change && !std::exchange(lead->is_changing_group, true)) {
+    ports::asio::co_spawn(ports_.executor, change_group(std::move(*change), lead),
+                          ports::asio::detached);
+  }
   const auto outcomes = co_await proposer_.propose_all(std::move(commands));
   if (!outcomes) lead->scheduled = {};
   const auto is_applied = [](const cmdlog::Outcome& outcome) {
@@ -200,9 +206,7 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
 
 // ---- the log's group -------------------------------------------------------------------------
 
-/// One change at a time, and beside all else: a promotion may take long (rule Q47).
-void Leader::change_group(const container::State& view, const LeadPtr& lead) {
-  if (lead->is_changing_group) return;
+std::optional<container::GroupChange> Leader::next_change() const {
   std::vector<container::GroupMember> members;
   const auto progress = ports_.consensus.progress();
   for (const ports::Member& member : ports_.consensus.standing().members) {
@@ -212,14 +216,16 @@ void Leader::change_group(const container::State& view, const LeadPtr& lead) {
     }
     members.push_back(known);
   }
-  auto change = plan_membership(view, members, options_.node);
-  if (!change) return;
-  lead->is_changing_group = true;
-  ports::asio::co_spawn(ports_.executor, carry_out(std::move(*change), lead),
-                        ports::asio::detached);
+  return plan_membership(*proposer_.view(), members, options_.node);
 }
 
-Task<void> Leader::carry_out(container::GroupChange change, LeadPtr lead) {
+/// One change at a time, and beside all else: a promotion may take long (rule Q47).
+Task<void> Leader::change_group(container::GroupChange change, LeadPtr lead) {
+  co_await carry_out(std::move(change));
+  lead->is_changing_group = false;
+}
+
+Task<void> Leader::carry_out(container::GroupChange change) {
   using Kind = container::GroupChange::Kind;
   core::Result<void> done;
   switch (change.kind) {
@@ -235,7 +241,6 @@ Task<void> Leader::carry_out(container::GroupChange change, LeadPtr lead) {
   } else if (change.kind == Kind::promote) {
     log_line(fmt::format("node {} has caught up and votes", core::raw(change.node)));
   }
-  lead->is_changing_group = false;
 }
 
 // ---- what others are told --------------------------------------------------------------------

@@ -75,8 +75,9 @@ class Leader {
   ports::Task<void> probe(LeadPtr lead, core::NodeId node, core::Time patience);
   ports::Task<bool> decide(LeadPtr lead);
   std::vector<container::Command> plan_handovers(const container::State& view, Lead& lead);
-  void change_group(const container::State& view, const LeadPtr& lead);
-  ports::Task<void> carry_out(container::GroupChange change, LeadPtr lead);
+  std::optional<container::GroupChange> next_change() const;
+  ports::Task<void> change_group(container::GroupChange change, LeadPtr lead);
+  ports::Task<void> carry_out(container::GroupChange change);
 
   const ContainerNodePorts& ports_;
   ContainerProposer& proposer_;

@@ -66,5 +66,24 @@ TEST(MembershipTest, TheLeaderItselfGoesLast) {
             (GroupChange{Kind::demote, kA, ""}));
 }
 
+TEST(MembershipTest, ALeaderThatWasRemovedGoesFirstAndWhoeverIsCalledSilent) {
+  ContainerWorld world(3);
+  world.apply(RemoveNode{.node = kA});
+  world.set_reachable(3, false);
+  const GroupChange goes{Kind::remove, kA, ""};
+  EXPECT_EQ(plan_membership(world.state(), {kVoterA, kVoterB, kVoterC}, kA), goes);
+  EXPECT_EQ(plan_membership(world.state(), {kVoterA, {kB, false}, kVoterC}, kA), goes);
+}
+
+TEST(MembershipTest, ALeaderThatWasRemovedMakesASuccessorIfItVotesAlone) {
+  ContainerWorld world(3);
+  world.apply(RemoveNode{.node = kA});
+  world.set_reachable(2, false);
+  const std::vector<GroupMember> members{kVoterA, {kB, false}, {kC, false}};
+  EXPECT_EQ(plan_membership(world.state(), members, kA), (GroupChange{Kind::promote, kC, ""}));
+  world.set_reachable(3, false);
+  EXPECT_EQ(plan_membership(world.state(), members, kA), (GroupChange{Kind::promote, kB, ""}));
+}
+
 }  // namespace
 }  // namespace container
