@@ -56,7 +56,7 @@ set_source_files_properties(${PROJECT_SOURCE_DIR}/src/app/web/page_files.cc PROP
   COMPILE_DEFINITIONS CLOUDULER_PAGE="${page}" SKIP_PRECOMPILE_HEADERS ON
   OBJECT_DEPENDS "${page}/index.html;${page}/page.js;${page}/page.css")
 clouduler_library(sim ROOT ${PROJECT_SOURCE_DIR}/sim
-  DEPS core log cluster stream durable container kafka ports drivers guard
+  DEPS core log cluster stream durable container kafka ports adapters drivers guard
   LIBS asio)
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/app/main.cc)

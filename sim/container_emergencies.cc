@@ -29,6 +29,20 @@ ports::LogSnapshot snapshot_of(container::State state) {
   return snapshot;
 }
 
+/// With the entries that may never have been committed.
+core::Result<StatePtr> state_kept_by(ContainerHost& host) {
+  TRY(const adapters::KeptLog log, host.raft().read_kept_log());
+  cmdlog::Replica<container::Machine> replica;
+  if (log.snapshot) {
+    TRY_VOID(replica.install(log.snapshot->index, log.snapshot->checksum, log.snapshot->parts));
+  }
+  for (const ports::LogEntry& entry : log.entries) {
+    TRY_VOID(replica.apply(entry.index, entry.payload, entry.checksum));
+  }
+  replica.publish();
+  return replica.state();
+}
+
 /// As an operator does who has a token from there: the node may join again.
 ports::Task<void> let_in(drivers::ContainerNode& node, container::AddNode again,
                          container::IssueToken token) {
@@ -37,11 +51,6 @@ ports::Task<void> let_in(drivers::ContainerNode& node, container::AddNode again,
 }
 
 }  // namespace
-
-void ContainerRun::for_each_group(const std::function<void(SimGroup&)>& change) {
-  change(group_);
-  for (const auto& [number, generation] : generations_) change(generation->group);
-}
 
 /// The worst that an operator can do: all others may be well, and only this node does not know.
 void ContainerRun::emergency_mishap(ContainerHost& host, core::Time for_) {
@@ -54,7 +63,9 @@ void ContainerRun::emergency_mishap(ContainerHost& host, core::Time for_) {
 /// `clouduler emergency`, and a start of the daemon.
 void ContainerRun::take_over(ContainerHost& host) {
   if (host.daemon() == nullptr || host.is_suspended()) return;
-  const StatePtr view = host.daemon()->view();
+  const auto kept = state_kept_by(host);
+  CHECK(kept);
+  const StatePtr& view = *kept;
   std::vector<Witness> witnesses;
   std::map<core::NodeId, std::string> members;
   for (const auto& other : hosts_) {
@@ -76,11 +87,8 @@ void ContainerRun::take_over(ContainerHost& host) {
   note(fmt::format("{}: an operator has it take the cluster over, into generation {}",
                    name_of(host), number));
   count("emergency");
-  auto& next = generations_[number];
-  CHECK(!next);  // No two emergencies begin the same one.
-  next = std::make_unique<Generation>(world_, net_);
-  next->group.begin_from(host.id(), snapshot_of(std::move(state)));
-  host.enter(next->group, number, std::move(members));
+  CHECK(generations_.insert(number).second);  // No two emergencies begin the same one.
+  host.enter(number, std::move(members), snapshot_of(std::move(state)));
   host.start_daemon();
 }
 
@@ -129,7 +137,7 @@ void ContainerRun::follow(ContainerHost& host, std::uint64_t generation) {
   host.kill_daemon();
   std::map<core::NodeId, std::string> members;
   for (const auto& other : hosts_) members[other->id()] = name_of(*other);
-  host.enter(generations_.at(generation)->group, generation, std::move(members));
+  host.enter(generation, std::move(members), std::nullopt);
   host.start_daemon();
 }
 

@@ -3,6 +3,11 @@
 #include <utility>
 
 namespace sim {
+namespace {
+
+constexpr core::Time kRestartAfter = std::chrono::seconds(1);  // As packaging/ has it.
+
+}  // namespace
 
 ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNodeOptions options,
                              bool has_guard)
@@ -13,13 +18,23 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       guard_(shared.world, machine_),
       files_(shared.world, shared.marks),
       memory_(shared.world),
-      has_guard_(has_guard),
-      group_(&shared.group) {}
+      raft_(shared.world, shared.judge, options_.node),
+      has_guard_(has_guard) {
+  raft_.options.on_fatal = [this](const std::string& why) {
+    on_log_fatal(why);
+    restart_soon(why);
+  };
+  if (options_.founding) raft_.bootstrap(options_.facts.address);
+}
 
-void ContainerHost::enter(SimGroup& group, std::uint64_t generation,
-                          std::map<core::NodeId, std::string> members) {
+void ContainerHost::enter(std::uint64_t generation, std::map<core::NodeId, std::string> members,
+                          std::optional<ports::LogSnapshot> snapshot) {
   CHECK(!daemon_);
-  group_ = &group;
+  if (snapshot) {
+    raft_.begin_group(generation, options_.facts.address, std::move(*snapshot));
+  } else {
+    raft_.prepare_to_join(generation);
+  }
   options_.generation = generation;
   options_.founding.reset();
   options_.first_peers = std::move(members);
@@ -32,15 +47,16 @@ void ContainerHost::start_daemon() {
   starts_ += 1;
   is_paused_ = false;
   const asio::any_io_executor executor = shared_.world.executor(id());
-  group_->set_paused(id(), false);
   peers_ = std::make_unique<SimPeers>(shared_.net, id(), executor);
-  consensus_ = std::make_unique<SimConsensus>(*group_, id(), executor);
+  auto opened = raft_.open(executor, *peers_, timers_);
+  if (!opened) return on_fatal(opened.error());
+  log_ = std::move(*opened);
   engine_ = std::make_unique<SimEngine>(shared_.world, machine_, executor);
   engine_->faults() = engine_faults_;
   if (has_guard_) guard_link_ = std::make_unique<SimGuard>(shared_.world, guard_);
   drivers::ContainerNodePorts ports{.executor = executor,
-                                    .log = *consensus_,
-                                    .consensus = *consensus_,
+                                    .log = *log_,
+                                    .consensus = *log_,
                                     .peers = *peers_,
                                     .engine = *engine_,
                                     .files = files_,
@@ -53,23 +69,28 @@ void ContainerHost::start_daemon() {
                                     .storage = shared_.storage};
   daemon_ = std::make_unique<drivers::ContainerNode>(std::move(ports), options_);
   daemon_->log_line = [this](const std::string& line) { log_line(line); };
-  daemon_->on_fatal = [this](const core::Error& error) { end_soon(error); };
+  daemon_->on_fatal = [this](const core::Error& error) { fail(error); };
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
 }
 
 ports::Task<void> ContainerHost::run_start() {
   const auto started = co_await daemon_->start();
-  if (!started) end_soon(started.error());
+  if (!started) fail(started.error());
+}
+
+void ContainerHost::fail(const core::Error& why) {
+  on_fatal(why);
+  restart_soon(why.context);
 }
 
 /// Called from within the process that ends: it is buried once it has returned to the world.
-void ContainerHost::end_soon(const core::Error& why) {
-  log_line("ends: " + why.context);
-  on_fatal(why);
+void ContainerHost::restart_soon(const std::string& why) {
+  log_line("ends: " + why);
   shared_.world.at(shared_.world.now(), [this, mine = starts_] {
     if (starts_ == mine) kill_daemon();
   });
+  shared_.world.at(shared_.world.now() + kRestartAfter, [this] { start_daemon(); });
 }
 
 void ContainerHost::kill_daemon() {
@@ -78,7 +99,7 @@ void ContainerHost::kill_daemon() {
   daemon_.reset();
   guard_link_.reset();
   engine_.reset();
-  consensus_.reset();
+  log_.reset();
   peers_.reset();
 }
 
@@ -86,14 +107,14 @@ void ContainerHost::pause_daemon() {
   if (!daemon_) return;
   is_paused_ = true;
   shared_.world.pause(id());
-  group_->set_paused(id(), true);
+  raft_.set_paused(true);
 }
 
 void ContainerHost::resume_daemon() {
   if (is_suspended()) return;
   is_paused_ = false;
   shared_.world.resume(id());
-  group_->set_paused(id(), false);
+  raft_.set_paused(false);
 }
 
 void ContainerHost::suspend() {
@@ -109,10 +130,15 @@ void ContainerHost::suspend() {
 void ContainerHost::wake_up() {
   if (!is_suspended()) return;
   pauses_.push_back({*suspended_, shared_.world.now()});
+  raft_.leave_out(shared_.world.now() - *suspended_);
   suspended_.reset();
   guard_.start();
   machine_.resume();
   resume_daemon();
+}
+
+std::string ContainerHost::describe_log() const {
+  return log_ ? describe(log_->standing()) : "away";
 }
 
 std::vector<ContainerHost::Pause> ContainerHost::pauses() const {

@@ -11,13 +11,13 @@
 
 #include "drivers/container/node.h"
 #include "sim/backup_remote.h"
-#include "sim/consensus.h"
 #include "sim/engine.h"
 #include "sim/guard.h"
 #include "sim/host_files.h"
 #include "sim/machine.h"
 #include "sim/memory_files.h"
 #include "sim/peers.h"
+#include "sim/raft.h"
 #include "sim/storage_fence.h"
 #include "sim/timers.h"
 #include "sim/world.h"
@@ -31,7 +31,7 @@ constexpr std::string_view kSealingKey = "simulated";
 struct ContainerWorld {
   SimWorld& world;
   PeerNet& net;
-  SimGroup& group;  // Of the first generation.
+  RaftJudge& judge;
   DriveMarks* marks = nullptr;
   SimBackupRemote* backups = nullptr;
   SimStorageFence* storage = nullptr;
@@ -46,15 +46,18 @@ class ContainerHost {
   ~ContainerHost() { kill_daemon(); }
 
   void start_daemon();
-  /// Belongs to a later generation of the cluster from the next start on, with these members.
-  void enter(SimGroup& group, std::uint64_t generation,
-             std::map<core::NodeId, std::string> members);
+  /// Belongs to a later generation of the cluster from the next start on, with these members. It
+  /// begins that generation's log with `snapshot`, if there is one.
+  void enter(std::uint64_t generation, std::map<core::NodeId, std::string> members,
+             std::optional<ports::LogSnapshot> snapshot);
   std::uint64_t generation() const { return options_.generation; }
   /// Containers and guard live on.
   void kill_daemon();
   /// SIGSTOP, and its end.
   void pause_daemon();
   void resume_daemon();
+  /// The same for the thread of its log alone; `resume_daemon` ends that, too.
+  void pause_log() { raft_.set_paused(true); }
 
   /// The whole machine stands still, and no clock but those that count that: rule Q06.
   void suspend();
@@ -72,7 +75,10 @@ class ContainerHost {
   bool is_awake() const { return daemon_ && !is_paused_ && !is_suspended(); }
   /// Null while it is down.
   drivers::ContainerNode* daemon() { return daemon_.get(); }
-  SimConsensus& consensus() { return *consensus_; }
+  ports::Consensus& consensus() { return *log_; }
+  SimRaft& raft() { return raft_; }
+  /// How it stands in its group, for people.
+  std::string describe_log() const;
   SimMachine& machine() { return machine_; }
   SimGuardProcess& guard() { return guard_; }
   SimHostFiles& files() { return files_; }
@@ -92,12 +98,15 @@ class ContainerHost {
   std::vector<Pause> pauses() const;
 
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  /// The node cannot go on, or its log: the daemon ends, and is started again as its unit would.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
+  std::function<void(const std::string&)> on_log_fatal = [](const std::string&) {};
 
  private:
   ports::Task<void> run_start();
   ports::Task<void> run_shut_down();
-  void end_soon(const core::Error& why);
+  void fail(const core::Error& why);
+  void restart_soon(const std::string& why);
 
   const ContainerWorld shared_;
   drivers::ContainerNodeOptions options_;
@@ -106,6 +115,7 @@ class ContainerHost {
   SimGuardProcess guard_;
   SimHostFiles files_;
   SimMemoryFiles memory_;
+  SimRaft raft_;
   EngineFaults engine_faults_;
   const bool has_guard_;
   bool has_power_ = true;
@@ -113,11 +123,10 @@ class ContainerHost {
   std::vector<Pause> pauses_;
   std::uint64_t starts_ = 0;
   bool is_paused_ = false;
-  SimGroup* group_;
 
   // Of one process.
   std::unique_ptr<SimPeers> peers_;
-  std::unique_ptr<SimConsensus> consensus_;
+  std::unique_ptr<adapters::RaftLog> log_;
   std::unique_ptr<SimEngine> engine_;
   std::unique_ptr<SimGuard> guard_link_;
   std::unique_ptr<drivers::ContainerNode> daemon_;

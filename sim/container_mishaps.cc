@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/container_run.h"
 #include "sim/draw.h"
 
@@ -14,19 +16,17 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   constexpr std::size_t kSizes[] = {1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6};
   run.nodes = kSizes[random.below(std::size(kSizes))];
   run.voters = run.nodes < 5 || random.chance(50) ? std::min<std::size_t>(run.nodes, 3) : 5;
+  if (random.chance(15)) run.voters = 1;  // Its lead outlasts all but its process.
   run.without_guard = random.chance(20) ? 1 : 0;
   run.most_calm = draw_time(random, seconds(1), seconds(8));
   run.settings.probe_interval_ms = 300 + random.below(900);
   run.settings.fence_timeout_ms = run.settings.probe_interval_ms + 700 + random.below(2000);
   run.settings.node_timeout_ms = run.settings.fence_timeout_ms + 100 + random.below(3000);
   run.settings.stop_grace_ms = 100 + random.below(3000);
-  if (random.chance(50)) {
-    run.log.unavailable = random.below(8);
-    run.log.lost_answers = random.below(8);
-    run.log.late = random.below(8);
-  }
-  run.leaders_give_up = random.chance(60);
-  if (random.chance(60)) run.most_catch_up = draw_time(random, milliseconds(100), seconds(5));
+  if (random.chance(40)) run.first_election_timeout = draw_time(random, seconds(1), seconds(10));
+  if (random.chance(50)) run.answer_timeout = draw_time(random, milliseconds(200), seconds(2));
+  if (random.chance(30)) run.longest_write = draw_time(random, milliseconds(5), milliseconds(50));
+  if (random.chance(30)) run.doubled_messages = random.below(10);
   if (random.chance(30)) run.lost_messages = random.below(10);
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
@@ -48,20 +48,31 @@ void ContainerRun::after(core::Time pause, std::function<void()> event) {
   });
 }
 
+/// Most that is subtle needs two mishaps, one of them the leader's.
+ContainerHost& ContainerRun::victim() {
+  const auto leads = [](const auto& host) {
+    return host->daemon() != nullptr && host->consensus().standing().is_leader;
+  };
+  const auto leader = std::find_if(hosts_.begin(), hosts_.end(), leads);
+  return leader != hosts_.end() && chance_.chance(25) ? **leader : any();
+}
+
 void ContainerRun::mishap() {
   const core::Time timeout = milliseconds(options_.settings.node_timeout_ms);
   // Often short, and often so long that others take over.
   const core::Time for_ = chance_.chance(50) ? draw_time(chance_, milliseconds(10), timeout / 2)
                                              : draw_time(chance_, timeout, timeout * 3);
-  ContainerHost& host = any();
+  ContainerHost& host = victim();
   if (options_.has_emergencies && chance_.chance(15)) return emergency_mishap(host, for_);
-  const std::uint64_t kind = chance_.below(100);
+  const std::uint64_t kind = chance_.below(120);
   if (kind < 35) {
     process_mishap(host, kind, for_);
   } else if (kind < 55) {
     machine_mishap(host, kind - 35, for_);
-  } else {
+  } else if (kind < 100) {
     link_mishap(host, kind - 55, for_);
+  } else {
+    log_mishap(host, kind - 100, for_);
   }
 }
 
@@ -179,16 +190,33 @@ void ContainerRun::link_mishap(ContainerHost& host, std::uint64_t kind, core::Ti
   }
 }
 
+void ContainerRun::log_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_) {
+  if (kind < 12) {
+    // It hears of its leader at once, and of what was decided much later.
+    const core::Time slow = draw_time(chance_, milliseconds(100), seconds(5));
+    note(fmt::format("{}: its disk takes up to {} ms", name_of(host), slow / milliseconds(1)));
+    count("slow disk");
+    host.raft().longest_write = slow;
+    after(2 * for_, [this, &host] { host.raft().longest_write = options_.longest_write; });
+  } else if (kind < 16) {
+    note(name_of(host) + ": its next write fails");
+    host.raft().set_next_write_fails(true);
+  } else {
+    note(name_of(host) + ": the thread of its log hangs");
+    count("log hangs");
+    host.pause_log();
+    after(for_, [&host] { host.resume_daemon(); });
+  }
+}
+
 void ContainerRun::heal() {
   note("all is well again");
   is_healing_ = true;
-  for_each_group([](SimGroup& group) {
-    group.faults() = ConsensusFaults{};
-    group.most_catch_up = {};
-  });
   for (const auto& host : hosts_) {
     for (const auto& peer : hosts_) net_.faults(host->id(), peer->id()) = PeerFaults{};
     net_.set_isolated(host->id(), false);
+    host->raft().longest_write = options_.longest_write;
+    host->raft().set_next_write_fails(false);
     host->wake_up();
     host->restore_power();
     host->machine().start_engine();

@@ -34,11 +34,7 @@ ports::Task<bool> propose_on(drivers::ContainerNode& node, container::Command co
 }  // namespace
 
 ContainerRun::ContainerRun(std::uint64_t seed, const ContainerRunOptions& options)
-    : world_(seed),
-      options_(options),
-      chance_(seed + 1),
-      net_(timers_, world_.random()),
-      group_(world_, net_, log_) {
+    : world_(seed), options_(options), chance_(seed + 1), net_(timers_, world_.random()) {
   for (std::size_t i = 0; i < options_.nodes; ++i) make_host(i);
 }
 
@@ -68,7 +64,8 @@ void ContainerRun::make_host(std::size_t index) {
   node.facts.address = fmt::format("node-{}:8421", index + 1);
   node.facts.labels["zone"] = index % 2 == 0 ? "a" : "b";
   node.first_peers[core::NodeId{1}] = "node-1:8421";
-  node.proposer.snapshot_entries = 50 + chance_.below(500);
+  node.proposer.snapshot_entries = 10 + chance_.below(200);
+  node.proposer.kept_entries = chance_.below(50);
   node.proposer.seed = chance_.next();
   if (index == 0) {
     node.founding = container::FoundCluster{.identity = identity_,
@@ -80,7 +77,7 @@ void ContainerRun::make_host(std::size_t index) {
                                             .format_level = container::kNewestFormat};
   }
   const bool has_guard = index + options_.without_guard < options_.nodes || index == 0;
-  auto host = std::make_unique<ContainerHost>(ContainerWorld{world_, net_, group_, &marks_},
+  auto host = std::make_unique<ContainerHost>(ContainerWorld{world_, net_, raft_judge_, &marks_},
                                               std::move(node), has_guard);
   auto& drives = drives_[id];
   if (index < 4) drives["shared"] = {.path = "/replicated", .is_replicated = true, .id = "s1"};
@@ -98,9 +95,26 @@ void ContainerRun::make_host(std::size_t index) {
     note(fmt::format("node {}: {}", core::raw(id), line));
   };
   host->on_fatal = [this, id](const core::Error& error) {
+    if (unwanted_.contains(id) && !newest_view()->nodes.contains(id)) return;
     broken_ = fmt::format("node {} cannot go on: {}", core::raw(id), error.context);
   };
+  tune_log(*host);
   hosts_.push_back(std::move(host));
+}
+
+/// With snapshots every few entries, so that who was away needs one.
+void ContainerRun::tune_log(ContainerHost& host) {
+  adapters::RaftOptions& raft = host.raft().options;
+  raft.snapshot_entries = static_cast<unsigned>(5 + chance_.below(100));
+  raft.kept_entries = static_cast<unsigned>(1 + chance_.below(20));
+  raft.answer_timeout = options_.answer_timeout;
+  if (hosts_.empty()) raft.election_timeout = options_.first_election_timeout;
+  host.raft().longest_write = options_.longest_write;
+  host.on_log_fatal = [this, &host](const std::string& why) {
+    if (why.find("I/O error") != std::string::npos) return count("write failed");
+    if (why.find("was taken back") != std::string::npos) return count("change taken back");
+    broken_ = fmt::format("the log of {} cannot go on: {}", name_of(host), why);
+  };
 }
 
 bool ContainerRun::propose_now(container::Command command) {
@@ -110,7 +124,6 @@ bool ContainerRun::propose_now(container::Command command) {
 
 /// As `init` and `join` do, while all is well.
 void ContainerRun::found_cluster() {
-  group_.begin(core::NodeId{1});
   hosts_.front()->start_daemon();
   const auto is_up = [this](std::size_t index) {
     const auto view = hosts_.front()->daemon()->view();
@@ -148,11 +161,11 @@ std::string ContainerRun::run() {
   if (!broken_.empty()) return broken_;
   world_.run_for(seconds(5));
   for (const auto& from : hosts_) {
-    for (const auto& to : hosts_) net_.faults(from->id(), to->id()).lost = options_.lost_messages;
+    for (const auto& to : hosts_) {
+      net_.faults(from->id(), to->id()).lost = options_.lost_messages;
+      net_.faults(from->id(), to->id()).doubled = options_.doubled_messages;
+    }
   }
-  group_.faults() = options_.log;
-  group_.leaders_give_up = options_.leaders_give_up;
-  group_.most_catch_up = options_.most_catch_up;
   schedule_mishap();
   schedule_wish();
   look_for_later_generations();
@@ -160,12 +173,18 @@ std::string ContainerRun::run() {
   while (world_.now() < end && broken_.empty()) {
     world_.run_for(seconds(1));
     count_events();
-    broken_ = find_two_writers(hosts_, world_.now());
+    judge();
   }
   if (broken_.empty()) broken_ = settle();
-  if (broken_.empty()) broken_ = find_two_writers(hosts_, world_.now());
-  for_each_group([this](SimGroup& group) { reached_["election"] += group.elections(); });
+  judge();
+  reached_["election"] += raft_judge_.elections() - 1;
+  reached_["snapshot installed"] += raft_judge_.installations();
   return broken_;
+}
+
+void ContainerRun::judge() {
+  if (broken_.empty()) broken_ = raft_judge_.breach();
+  if (broken_.empty()) broken_ = find_two_writers(hosts_, world_.now());
 }
 
 StatePtr ContainerRun::newest_view() {
@@ -204,17 +223,20 @@ std::string ContainerRun::settle() {
                                          .availability = container::Availability::active,
                                          .at_ms = timers_.wall_now()});
     }
+    vouch_for_removed(*view);
     world_.run_for(milliseconds(500));
     if (!unrest().empty()) calm_since = world_.now();
     if (world_.now() - calm_since >= seconds(3)) return container::check_state(*newest_view());
   }
+  for (const auto& host : hosts_) note(name_of(*host) + ": " + host->describe_log());
   return broken_.empty() ? "not at rest: " + unrest() : broken_;
 }
 
 std::string ContainerRun::unrest() {
   const StatePtr view = newest_view();
-  if (view->nodes.size() < hosts_.size()) return "nobody knows all nodes";
+  if (view->last_node < hosts_.size()) return "nobody knows all nodes";
   for (const auto& host : hosts_) {
+    if (unwanted_.contains(host->id()) && !view->nodes.contains(host->id())) continue;
     if (host->daemon() == nullptr) return name_of(*host) + " is down";
     const auto& fence = host->daemon()->reconciler().fence();
     if (fence.state() != container::FenceState::open) {
@@ -224,11 +246,23 @@ std::string ContainerRun::unrest() {
     if (!row.is_reachable) return name_of(*host) + " counts as unreachable";
     if (row.availability != container::Availability::active) return name_of(*host) + " is drained";
     if (row.settings != view->settings_version) return name_of(*host) + " keeps to old settings";
+    if (std::string vote = find_unsettled_vote(*host, *view); !vote.empty()) return vote;
   }
   if (!view->leaving.empty()) {
     return text_of(view->leaving.begin()->first.instance) + " is still leaving";
   }
   return find_unplaced(*view);
+}
+
+/// Each member has to know the log's group as the roster has it.
+std::string ContainerRun::find_unsettled_vote(ContainerHost& host, const container::State& view) {
+  std::map<core::NodeId, bool> wanted;
+  std::map<core::NodeId, bool> known;
+  for (const auto& [id, row] : view.nodes) wanted[id] = row.role == container::NodeRole::voter;
+  for (const ports::Member& member : host.consensus().standing().members) {
+    known[member.node] = member.is_voter;
+  }
+  return known == wanted ? "" : name_of(host) + " knows other voters than the roster has";
 }
 
 /// Exactly what the view says has to run, on exactly those machines.

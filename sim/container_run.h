@@ -10,7 +10,6 @@
 #include "container/spec/service_spec.h"
 #include "container/state/settings.h"
 #include "core/random.h"
-#include "sim/consensus.h"
 #include "sim/container_host.h"
 #include "sim/container_judge.h"
 
@@ -25,10 +24,13 @@ struct ContainerRunOptions {
   core::Time most_calm = std::chrono::seconds(4);            // Between two mishaps.
   core::Time most_between_wishes = std::chrono::seconds(8);  // Of operators.
   container::FailoverSettings settings;
-  ConsensusFaults log;
-  bool leaders_give_up = true;
-  core::Time most_catch_up{0};      // Of a member that was away.
-  std::uint64_t lost_messages = 0;  // Percent, on all links.
+  /// Of the first node, which leads first. Raft's leaders give up once they hear of no majority for
+  /// so long; nothing may hang on that.
+  core::Time first_election_timeout = adapters::RaftOptions().election_timeout;
+  core::Time answer_timeout = adapters::RaftOptions().answer_timeout;
+  core::Time longest_write = std::chrono::milliseconds(2);  // Of a disk that is well.
+  std::uint64_t lost_messages = 0;                          // Percent, on all links.
+  std::uint64_t doubled_messages = 0;
   std::uint64_t lost_engine_answers = 0;
   bool has_emergencies = false;  // Operators who have a node that is cut off take the cluster over.
   bool prints = false;           // Every line, to stderr.
@@ -55,15 +57,18 @@ class ContainerRun {
  private:
   void found_cluster();
   void make_host(std::size_t index);
+  void tune_log(ContainerHost& host);
   void note(const std::string& line);
   void count(const std::string& what) { reached_[what] += 1; }
 
   // What goes wrong, container_mishaps.cc.
   void schedule_mishap();
+  ContainerHost& victim();
   void mishap();
   void process_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
   void machine_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
   void link_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
+  void log_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
   void after(core::Time pause, std::function<void()> event);
 
   // What makes a second cluster of one, container_emergencies.cc.
@@ -72,12 +77,14 @@ class ContainerRun {
   void look_for_later_generations();
   void meet(ContainerHost& host, ContainerHost& later);
   void follow(ContainerHost& host, std::uint64_t generation);
-  void for_each_group(const std::function<void(SimGroup&)>& change);
   void heal();
 
   // What operators want, container_wishes.cc.
   void schedule_wish();
   void wish();
+  void wish_role(core::NodeId node);
+  void wish_removal(ContainerHost& host);
+  void vouch_for_removed(const container::State& view);
   container::StackSpec draw_stack(const std::string& name);
   void propose(container::Command command);
   /// Through any daemon that runs; false: none took it.
@@ -87,8 +94,10 @@ class ContainerRun {
   std::string settle();
   /// Why the cluster is not at rest; empty: it is.
   std::string unrest();
+  std::string find_unsettled_vote(ContainerHost& host, const container::State& view);
   std::string find_unplaced(const container::State& view);
   void count_events();
+  void judge();
   container::StatePtr newest_view();
   ContainerHost& any() { return *hosts_[chance_.below(hosts_.size())]; }
   std::string name_of(const ContainerHost& host) const;
@@ -98,15 +107,9 @@ class ContainerRun {
   core::Random chance_;
   SimTimers timers_{world_};
   PeerNet net_;
-  SimLogStore log_;
-  SimGroup group_;
-  /// One that an emergency began.
-  struct Generation {
-    Generation(SimWorld& world, PeerNet& net) : group(world, net, log) {}
-    SimLogStore log;
-    SimGroup group;
-  };
-  std::map<std::uint64_t, std::unique_ptr<Generation>> generations_;
+  RaftJudge raft_judge_;
+  std::set<std::uint64_t> generations_;  // That emergencies began.
+  std::set<core::NodeId> unwanted_;      // That an operator has tried to remove.
   std::set<core::NodeId> on_their_way_;  // Into a later generation.
   DriveMarks marks_;
   const core::ClusterIdentity identity_{1, 2};

@@ -91,11 +91,44 @@ void ContainerRun::schedule_wish() {
   });
 }
 
+void ContainerRun::wish_role(core::NodeId node) {
+  const bool votes = chance_.chance(50);
+  note(fmt::format("an operator {} node {}", votes ? "promotes" : "demotes", core::raw(node)));
+  count(votes ? "promote" : "demote");
+  propose(container::SetRole{
+      .node = node, .role = votes ? container::NodeRole::voter : container::NodeRole::learner});
+}
+
+/// Whether or not it runs, and whatever it runs. Not one with a drive of its own, for which an
+/// instance would wait for ever.
+void ContainerRun::wish_removal(ContainerHost& host) {
+  if (options_.has_emergencies || drives_.at(host.id()).contains("fast")) return;
+  note("an operator removes " + name_of(host));
+  unwanted_.insert(host.id());
+  propose(container::RemoveNode{.node = host.id(), .at_ms = timers_.wall_now()});
+}
+
+/// Rule Q27: nobody can wait for a node that had no guard at last, and this one never comes back.
+void ContainerRun::vouch_for_removed(const container::State& view) {
+  for (const auto& [id, row] : view.removed) {
+    if (row.facts.has_guard && !row.facts.has_stuck_run) continue;
+    hosts_.at(core::raw(id) - 1)->cut_power();
+    propose(
+        container::ConfirmDown{.node = id, .flagged = row.flagged, .at_ms = timers_.wall_now()});
+  }
+}
+
 void ContainerRun::wish() {
   const container::StatePtr view = newest_view();
   const core::WallMs at_ms = timers_.wall_now();
-  const std::uint64_t kind = chance_.below(100);
   const core::NodeId node = any().id();
+  // A leader that has to go waits for a successor as if all had its own election timeout.
+  const bool may_change_members =
+      options_.first_election_timeout == adapters::RaftOptions().election_timeout;
+  if (may_change_members && chance_.chance(30)) {
+    return chance_.chance(70) ? wish_role(node) : wish_removal(any());
+  }
+  const std::uint64_t kind = chance_.below(100);
   if (kind < 30) {
     note("an operator deploys");
     count("deploy");

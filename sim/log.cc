@@ -18,12 +18,6 @@ const ports::LogEntry* SimLogStore::find(core::Index index) const {
   return number > truncated_ && index <= last() ? &entries_[number - truncated_ - 1] : nullptr;
 }
 
-void SimLogStore::begin_after(const ports::LogSnapshot& snapshot) {
-  CHECK(entries_.empty());
-  truncated_ = core::raw(snapshot.index);
-  checksum_ = snapshot.checksum;
-}
-
 core::Index SimLogStore::append(const std::vector<std::string>& batch) {
   const core::Index first = next(last());
   for (const std::string& payload : batch) {

@@ -24,9 +24,6 @@ class SimLogStore {
 
   core::Index append(const std::vector<std::string>& batch);
 
-  /// An empty one goes on behind that snapshot, which others keep.
-  void begin_after(const ports::LogSnapshot& snapshot);
-
   /// Hears of each entry when it comes to be there. For checkers.
   std::function<void(const ports::LogEntry&)> on_entry = [](const ports::LogEntry&) {};
 

@@ -27,6 +27,8 @@ BELOW = {
 }
 MAY_INCLUDE = {name: {name, *deps.split()} for name, deps in BELOW.items()}
 PURE = {"core", "permit", "log", "cluster", "stream", "durable", "container", "kafka"}
+# The consensus that ships is the one that is simulated (rule Q16, decision 39).
+ALSO = {"sim": "adapters/raft/"}
 # One contract test of a port runs over its real and its simulated implementation.
 REAL_AND_SIMULATED = {"ports", "adapters", "drivers"}
 
@@ -106,10 +108,10 @@ def breaches_of_code(name, text):
     code = without_comments(text)
     if not is_test and folder not in BELOW:
         yield f"{name}: tools/tidy.py does not know the folder {folder}"
-    for hit in re.finditer(r'#include "(\w+)/', code):
-        if hit[1] not in allowed(folder, is_test):
+    for hit in re.finditer(r'#include "((\w+)/[^"]*)', code):
+        if hit[2] not in allowed(folder, is_test) and not (folder in ALSO and hit[1].startswith(ALSO[folder])):
             line = code.count("\n", 0, hit.start()) + 1
-            yield f"{name}:{line}: {name.parts[0]}/{folder} may not include {hit[1]}/"
+            yield f"{name}:{line}: {name.parts[0]}/{folder} may not include {hit[2]}/"
     kinds = {"all"} | ({"tests"} if is_test else {"pure"} if folder in PURE else set())
     if folder == "bench":
         kinds = {"all"}  # what it measures may be an idle server

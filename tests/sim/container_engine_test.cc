@@ -171,7 +171,7 @@ TEST_F(ContainerEngineTest, ALeaderWhoseMachineGoesOffIsWaitedForAsWell) {
   start_all();
   for (const auto& one : hosts_) one->machine().programs["good"].ignores_signals = true;
   deploy_writer(8000);
-  const auto leader = static_cast<std::uint32_t>(raw(*group_.leader()));
+  const std::uint32_t leader = this->leader();
   if (leader != 2) {
     propose(container::MoveInstance{
         .instance = kWriter, .epoch = view()->instances.at(kWriter).epoch, .to = NodeId{leader}});

@@ -73,15 +73,13 @@ TEST_F(ContainerNodeTest, ANodeThatIsHeardByNobodyFencesAlthoughItHearsAll) {
 
 // Q03: the leader and a learner on one side, its other voters on the other.
 TEST_F(ContainerNodeTest, WhoHearsOnlyALeaderWithoutAMajorityFencesWithIt) {
+  host(1).raft().options.election_timeout = std::chrono::hours(1);  // It does not give up.
   start_all();
-  const std::uint32_t leader = static_cast<std::uint32_t>(raw(*group_.leader()));
-  const std::uint32_t beside = other_than(leader);
-  propose(container::SetRole{.node = NodeId{beside}, .role = container::NodeRole::learner});
-  ASSERT_TRUE(wait([&] { return !votes(beside); }));
-  const std::uint32_t away = 6 - leader - beside;
-  group_.leaders_give_up = false;
-  net_.set_isolated(NodeId{away}, true);
-  EXPECT_TRUE(wait([&] { return !is_open(leader) && !is_open(beside); }));
+  propose(container::SetRole{.node = NodeId{2}, .role = container::NodeRole::learner});
+  ASSERT_TRUE(wait([&] { return !votes(2) && is_open(2); }));
+  net_.set_isolated(NodeId{3}, true);
+  EXPECT_TRUE(wait([&] { return !is_open(1) && !is_open(2); }));
+  EXPECT_TRUE(host(1).consensus().standing().is_leader);
 }
 
 // Q06: nobody else votes, so it leads as soon as it goes on.
@@ -93,6 +91,21 @@ TEST_F(ContainerNodeTest, ALeaderThatStoodStillHasNotSeenOthersSilent) {
   ASSERT_TRUE(wait([&] { return is_open(1) && is_open(2) && is_open(3); }));
   world_.run_for(seconds(10));
   EXPECT_EQ(count_events("node-unreachable", 1), 0u);
+}
+
+// Q17, Q47: it led for ever, and nobody probed or scheduled. Simulated seeds 581 and 733.
+TEST_F(ContainerNodeTest, ANodeThatWasRemovedAndIsElectedAllTheSameMakesWay) {
+  start_all(container::NodeRole::learner);
+  net_.set_isolated(NodeId{2}, true);  // It gets its vote in the roster, and not yet in the group.
+  propose(container::SetRole{.node = NodeId{2}, .role = container::NodeRole::voter});
+  ASSERT_TRUE(propose(container::RemoveNode{.node = NodeId{1}}).holds());
+  host(1).kill_daemon();
+  net_.set_isolated(NodeId{2}, false);
+  host(1).start_daemon();
+  ASSERT_TRUE(wait([&] { return host(2).consensus().standing().members.size() == 2; }));
+  host(1).cut_power();
+  host(3).cut_power();
+  EXPECT_TRUE(wait([&] { return !view(2)->nodes.at(NodeId{3}).is_reachable; }));
 }
 
 // Q08.
@@ -221,6 +234,22 @@ TEST_F(ContainerNodeTest, AWriterThatTakesAllOfItsGraceIsWaitedFor) {
   EXPECT_EQ(find_two_writers(hosts_, world_.now()), "");
 }
 
+// Q26, Q41: it had forgotten whom it heard, and counted from when it began to lead. Simulated seed
+// 1703.
+TEST_F(ContainerNodeTest, ALeaderWhoseLogStoodStillWaitsForAWriterAllTheSame) {
+  start_all(container::NodeRole::learner);
+  for (const auto& one : hosts_) one->machine().programs["good"].ignores_signals = true;
+  const std::uint32_t before = deploy_writer(8000);
+  world_.run_for(seconds(30));
+  net_.set_isolated(NodeId{before}, true);
+  ASSERT_TRUE(wait([&] { return !view()->nodes.at(NodeId{before}).is_reachable; }));
+  host(1).pause_log();
+  world_.run_for(seconds(2));
+  host(1).resume_daemon();
+  EXPECT_TRUE(wait([&] { return runs(1) || runs(3); }));
+  EXPECT_FALSE(runs(before));
+}
+
 // Q30.
 TEST_F(ContainerNodeTest, WhereTheStorageCanShutANodeOutItDoesBeforeOthersWrite) {
   storage_.drives = {"shared"};
@@ -253,7 +282,7 @@ TEST_F(ContainerNodeTest, ALeaderWithoutTheFenceCommandOfOthersHandsNoWriterOver
   start_all();
   const std::uint32_t before = deploy_writer();
   ASSERT_TRUE(wait([&] { return can_be_fenced(*view(), "shared"); }));
-  ASSERT_EQ(group_.leader(), NodeId{1});
+  ASSERT_EQ(leader(), 1u);
   host(before).cut_power();
   world_.run_for(std::chrono::minutes(2));
   EXPECT_EQ(where(), 0u);

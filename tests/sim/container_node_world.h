@@ -23,9 +23,10 @@ inline const container::InstanceKey kWriter{"shop", "writer", 1};
 class ContainerNodeWorld : public testing::Test {
  protected:
   ContainerNodeWorld() {
-    group_.begin(core::NodeId{1});
     for (std::uint32_t i = 1; i <= 3; ++i) make_host(i);
   }
+
+  void TearDown() override { EXPECT_EQ(judge_.breach(), ""); }
 
   /// In place of the one that there is, before it starts. Without the command that has the storage
   /// shut others out, if `is_blind`.
@@ -43,7 +44,7 @@ class ContainerNodeWorld : public testing::Test {
                                               .key = "k1",
                                               .format_level = container::kNewestFormat};
     }
-    ContainerWorld shared{world_, net_, group_};
+    ContainerWorld shared{world_, net_, judge_};
     shared.backups = &remote_;
     if (!is_blind) shared.storage = &storage_;
     hosts_.resize(std::max<std::size_t>(hosts_.size(), number));
@@ -91,6 +92,11 @@ class ContainerNodeWorld : public testing::Test {
     fast.node_timeout_ms = 4000;
     fast.stop_grace_ms = 500;
     propose(container::SetFailoverSettings{.settings = fast});
+  }
+
+  /// As the first node knows it.
+  std::uint32_t leader() {
+    return static_cast<std::uint32_t>(host(1).consensus().standing().leader.value());
   }
 
   bool votes(std::uint32_t number) {
@@ -158,8 +164,7 @@ class ContainerNodeWorld : public testing::Test {
   SimWorld world_{1};
   SimTimers timers_{world_};
   PeerNet net_{timers_, world_.random()};
-  SimLogStore log_;
-  SimGroup group_{world_, net_, log_};
+  RaftJudge judge_;
   SimBackupRemote remote_{world_};
   SimStorageFence storage_{world_};
   ContainerHosts hosts_;

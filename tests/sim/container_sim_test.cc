@@ -49,13 +49,13 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
   }
   if (count < kEnoughToReachAll) return;
   for (const char* what :
-       {"daemon killed",  "daemon paused",   "engine hangs",     "engine gone",
-        "guard killed",   "power cut",       "suspend",          "clock step",
-        "drive gone",     "cut off",         "one way cut",      "link cut",
-        "slow link",      "election",        "deploy",           "move",
-        "drain",          "settings",        "node-unreachable", "node-reachable",
-        "run-given-up",   "instance-placed", "emergency",        "followed",
-        "drive-reclaimed"}) {
+       {"daemon killed", "daemon paused",   "engine hangs", "engine gone",        "guard killed",
+        "power cut",     "suspend",         "clock step",   "drive gone",         "cut off",
+        "one way cut",   "link cut",        "slow link",    "election",           "deploy",
+        "move",          "drain",           "settings",     "node-unreachable",   "node-reachable",
+        "run-given-up",  "instance-placed", "emergency",    "followed",           "drive-reclaimed",
+        "slow disk",     "write failed",    "log hangs",    "snapshot installed", "promote",
+        "demote",        "node-removed"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
 }

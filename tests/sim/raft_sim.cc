@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/check.h"
+#include "sim/raft_judge.h"
 
 namespace tests {
 
@@ -33,8 +34,8 @@ RaftSim::RaftSim(std::uint64_t seed, int voters, int members) : random_(seed) {
   }
   nodes_.resize(static_cast<std::size_t>(members));
   for (int member = 1; member <= members; ++member) {
-    node(member).disk = std::make_unique<MemoryDisk>([this] { return now_ms_; },
-                                                     [this, member] { write_later(member); });
+    node(member).disk = std::make_unique<sim::MemoryDisk>([this] { return now_ms_; },
+                                                          [this, member] { write_later(member); });
     if (member <= voters) node(member).disk->bootstrap(founders);
     start(member);
   }
@@ -240,12 +241,9 @@ std::string RaftSim::describe() const {
       all += "away";
       continue;
     }
-    const ports::Standing own = standing(member);
-    all += fmt::format("term {}, {} entries, follows {}{}, members", own.term, committed(member),
-                       own.leader ? core::raw(*own.leader) : 0, own.is_settled ? " (settled)" : "");
-    for (const ports::Member& other : own.members) {
-      all += fmt::format(" {}{}", core::raw(other.node), other.is_voter ? "" : "-");
-    }
+    ports::Standing own = standing(member);
+    own.committed = node(member).log->last();
+    all += sim::describe(own);
   }
   return all;
 }

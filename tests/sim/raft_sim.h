@@ -12,7 +12,7 @@
 
 #include "adapters/raft/raft_member.h"
 #include "core/random.h"
-#include "tests/sim/memory_disk.h"
+#include "sim/memory_disk.h"
 
 namespace tests {
 
@@ -39,7 +39,7 @@ class RaftSim {
   void crash(int member) { crash(member, random_.below(4)); }
   /// The same, with so many of the writes that its disk was told.
   void crash(int member, std::size_t written);
-  MemoryDisk& disk(int member) { return *node(member).disk; }
+  sim::MemoryDisk& disk(int member) { return *node(member).disk; }
   /// Its writes take that long.
   void set_disk_ms(int member, std::uint64_t ms) { node(member).disk_ms = ms; }
 
@@ -74,7 +74,7 @@ class RaftSim {
 
  private:
   struct Node {
-    std::unique_ptr<MemoryDisk> disk;
+    std::unique_ptr<sim::MemoryDisk> disk;
     std::unique_ptr<adapters::AppliedLog> log;
     std::unique_ptr<adapters::RaftMember> member;
     std::uint64_t life = 0;

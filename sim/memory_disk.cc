@@ -1,4 +1,4 @@
-#include "tests/sim/memory_disk.h"
+#include "sim/memory_disk.h"
 
 #include <algorithm>
 #include <cstring>
@@ -6,7 +6,7 @@
 
 #include "core/check.h"
 
-namespace tests {
+namespace sim {
 
 using adapters::RaftEntry;
 using adapters::RaftServer;
@@ -112,13 +112,22 @@ void MemoryDisk::connect() {
 }
 
 void MemoryDisk::bootstrap(const std::vector<RaftServer>& members) {
-  raft_configuration configuration = tests::to_library(members);
+  raft_configuration configuration = sim::to_library(members);
   raft_buffer encoded{};
   CHECK(raft_configuration_encode(&configuration, &encoded) == 0);
   entries_.push_back({1, RAFT_CHANGE, bytes_of(encoded)});
   term_ = 1;
   raft_free(encoded.base);
   raft_configuration_close(&configuration);
+}
+
+void MemoryDisk::bootstrap_from(const std::vector<RaftServer>& members, std::string content) {
+  bootstrap(members);
+  snapshot_ = {.index = 1,
+               .term = 1,
+               .configuration_index = 1,
+               .servers = members,
+               .bytes = std::move(content)};
 }
 
 void MemoryDisk::enqueue(std::function<void()> write, std::function<void(int)> answer) {
@@ -158,6 +167,18 @@ std::function<void()> MemoryDisk::copy() {
   };
 }
 
+core::Result<std::uint64_t> MemoryDisk::read(const adapters::TakeStored& snapshot,
+                                             const adapters::TakeStored& command) const {
+  const Snapshot none;
+  const Snapshot& base = snapshot_ ? *snapshot_ : none;
+  if (snapshot_) TRY_VOID(snapshot(base.bytes));
+  std::uint64_t index = before_;
+  for (const RaftEntry& entry : entries_) {
+    if (++index > base.index && entry.kind == RAFT_COMMAND) TRY_VOID(command(entry.data));
+  }
+  return entries_.empty() ? base.term : entries_.back().term;
+}
+
 void MemoryDisk::append(std::uint64_t first, std::vector<RaftEntry> entries) {
   CHECK(first == before_ + entries_.size() + 1);
   for (RaftEntry& entry : entries) entries_.push_back(std::move(entry));
@@ -185,7 +206,7 @@ raft_snapshot* MemoryDisk::to_library(const Snapshot& snapshot) const {
   made->index = snapshot.index;
   made->term = snapshot.term;
   made->configuration_index = snapshot.configuration_index;
-  made->configuration = tests::to_library(snapshot.servers);
+  made->configuration = sim::to_library(snapshot.servers);
   made->bufs = static_cast<raft_buffer*>(raft_malloc(sizeof(raft_buffer)));
   made->bufs[0] = buffer_of(snapshot.bytes);
   made->n_bufs = 1;
@@ -210,4 +231,4 @@ int MemoryDisk::load(raft_term* term, raft_id* vote, raft_snapshot** snapshot, r
   return 0;
 }
 
-}  // namespace tests
+}  // namespace sim

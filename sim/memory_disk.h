@@ -7,10 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "adapters/raft/kept_log.h"
 #include "adapters/raft/raft_library.h"
 #include "adapters/raft/raft_message.h"
 
-namespace tests {
+namespace sim {
 
 /// The disk of a simulated raft member. What it was told to write is durable, and said to be so,
 /// only when `finish_one` is called; what a crash finds unwritten may be there or not.
@@ -25,12 +26,18 @@ class MemoryDisk {
 
   /// Before the first life: a group of these members.
   void bootstrap(const std::vector<adapters::RaftServer>& members);
+  /// The same, whose log begins with a snapshot of this content.
+  void bootstrap_from(const std::vector<adapters::RaftServer>& members, std::string content);
 
   /// The next life begins. Of what was not finished the first `kept` requests are durable.
   void crash(std::size_t kept);
 
   /// Copies what is durable. The result, called between two lives, puts the copy in its place.
   std::function<void()> copy();
+
+  /// What is durable, as adapters::ReadStored.
+  core::Result<std::uint64_t> read(const adapters::TakeStored& snapshot,
+                                   const adapters::TakeStored& command) const;
 
   bool is_busy() const { return !requests_.empty(); }
   void finish_one();
@@ -79,4 +86,4 @@ class MemoryDisk {
   std::deque<Request> requests_;
 };
 
-}  // namespace tests
+}  // namespace sim
