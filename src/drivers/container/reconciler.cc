@@ -250,7 +250,8 @@ Task<void> Reconciler::carry_out(container::Step step) {
     is_list_wanted_ = true;
     list_wanted_.notify_all();
   }
-  wake();
+  // After any other step it is busy until the next list, and that plans for all who wait for it.
+  if (is_pull || !done) wake();
 }
 
 /// Something is done about them, or was since the newest list that is known had begun.
