@@ -64,8 +64,10 @@ def patient(cluster):
     """No timeout passes."""
     cluster.first.put("/v1/settings/failover", {"node_timeout": "2m", "fence_timeout": "1m"})
     yield
-    cluster.wait_healthy()
-    cluster.first.put("/v1/settings/failover", FAST)
+    try:
+        cluster.wait_healthy()
+    finally:
+        cluster.first.put("/v1/settings/failover", FAST)
 
 
 def others(cluster, node):
