@@ -73,6 +73,8 @@ ClusterOptions ClusterOptions::draw(std::uint64_t seed) {
   run.nodes = draw_size(random);
   draw_engine(random, run.node.engine);
   run.node.engine.transfer_patience = seconds(2);
+  run.node.engine.least_slack_ms =
+      50 + static_cast<std::uint32_t>(seed % 8) * 100;  // TTLs are seconds.
   draw_beats(random, run.node);
   run.node.proposer.snapshot_entries = 50 + random.below(500);
   run.node.proposer.kept_entries = random.below(100);

@@ -31,7 +31,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 WORK = ROOT / "build" / "mutants"
 # By folder below tests/mutants: the program and the tests that have to notice, and in how many runs.
 NOTICED_BY = {
-    "mutants": ("sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*", 60),
+    "mutants": ("sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*:ClusterExpiryTest.*", 60),
     "cluster": ("sim_test", "ClusterSimTest.AnyCluster*", 1000),
     "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerSimTest.AnyContainers*", 300),
     "raft": ("sim_test", "RaftSimTest.*", 100),

@@ -13,6 +13,11 @@ ClockComparison::Word ClockComparison::judge(core::WallMs late, Word before, boo
 }
 
 bool ClockComparison::look(const Nodes& nodes, core::WallMs now) {
+  for (const auto& [id, heard] : heard_) {
+    const NodeRow* row = nodes.find(id);
+    const bool is_last_word = row != nullptr && row->fenced && row->told_ms == heard.told_ms;
+    if (is_last_word && heard.word == Word::same) agreed_to_the_end_[id] = row->epoch;
+  }
   bool changes = std::erase_if(heard_, [&](const auto& one) {
                    const NodeRow* row = nodes.find(one.first);
                    return row == nullptr || row->fenced;
@@ -32,6 +37,11 @@ bool ClockComparison::look(const Nodes& nodes, core::WallMs now) {
 bool ClockComparison::is_agreed() const {
   return std::all_of(heard_.begin(), heard_.end(),
                      [](const auto& one) { return one.second.word == Word::same; });
+}
+
+bool ClockComparison::has_agreed(core::Life ended) const {
+  const auto found = agreed_to_the_end_.find(ended.node);
+  return found != agreed_to_the_end_.end() && found->second == ended.epoch;
 }
 
 std::string ClockComparison::apart() const {

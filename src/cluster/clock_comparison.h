@@ -32,6 +32,9 @@ class ClockComparison {
   /// Nodes whose time is another one, for people. Empty: none is known to have another.
   std::string apart() const;
 
+  /// Whether that life, which is fenced, had the same time as this node until then.
+  bool has_agreed(core::Life ended) const;
+
   /// Whether some other live node told the time `wall` within the last moments.
   static bool is_confirmed(const Nodes& nodes, core::NodeId self, core::WallMs wall);
 
@@ -46,6 +49,7 @@ class ClockComparison {
 
   core::NodeId self_;
   std::map<core::NodeId, Heard> heard_;
+  std::map<core::NodeId, core::Epoch> agreed_to_the_end_;
 };
 
 }  // namespace cluster

@@ -6,6 +6,7 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <set>
 #include <utility>
 
 #include "stream/plan/failover_plan.h"
@@ -39,12 +40,14 @@ Failover::Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, Lease
       options_(std::move(options)),
       reservations_(std::move(reservations)),
       clock_(self.node),
+      clocks_(self.node),
       ended_(ports_.executor) {
   observe(*view());
 }
 
 void Failover::observe(const stream::View& view) {
   clock_.observe(view.nodes);
+  (void)clocks_.look(view.nodes, ports_.timers.wall_now());
   const auto is_fenced = [](const auto& row) { return row.second.fenced; };
   const auto fenced = static_cast<std::size_t>(
       std::count_if(view.nodes.rows.begin(), view.nodes.rows.end(), is_fenced));
@@ -72,7 +75,13 @@ ports::Task<void> Failover::look() {
   co_await fence(std::move(plan.fences));
   for (const core::Life of : plan.recoveries) recover(of);
   const bool is_stuck_here = is_stuck(plan.recoveries) && has_another_live(now->nodes, self_.node);
-  if (!plan.placements.empty()) co_await place(std::move(plan.placements));
+  std::vector<Placement> placements;
+  for (const core::Life of : plan.placements) {
+    const auto effort = efforts_.find(of.node);
+    placements.push_back(
+        {.of = of, .leaves_ttls = effort != efforts_.end() && !effort->second.has_failed});
+  }
+  if (!placements.empty()) co_await place(std::move(placements));
   if (!is_stuck_here) co_return;
   log_line("a takeover comes no further here: the lease goes to another node");
   co_await lease_.hand_on();
@@ -140,6 +149,7 @@ ports::Task<void> Failover::take_over(core::Life of) {
   }
   Effort& effort = efforts_.at(of.node);
   effort.is_running = false;
+  effort.has_failed = !done;
   effort.needs_operator = !done && done.error().code == core::Errc::corrupt;
   if (done) efforts_.erase(of.node);
   if (is_news) log_line(name_of(of) + " is not recovered yet: " + kept.failure);
@@ -169,18 +179,31 @@ ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, Failover
   efforts_.at(of.node).under_way = nullptr;
   CO_TRY_VOID(taken);
   report.takeover = takeover.report();
-  std::vector<core::Life> lives{of};
-  co_await place(std::move(lives));
+  std::vector<Placement> rest{{.of = of, .least_slack_ms = least_slack_after(takeover)}};
+  co_await place(std::move(rest));
   co_await takeover.remove_logs();
   co_return core::Result<void>{};
 }
 
+/// 0: any use of the node's streams may be unknown. Those that the command log knows were dated by
+/// that node's clock, and no deletion rests on one (rule P16).
+std::uint32_t Failover::least_slack_after(const Takeover& takeover) const {
+  const bool is_sure = takeover.has_kept_to_slack() && clocks_.has_agreed(takeover.report().of);
+  const bool is_understood = view()->nodes.cluster.format_level >= stream::kSlackFormat;
+  return is_sure && is_understood ? options_.engine.least_slack_ms : 0;
+}
+
 /// Closed streams of nodes that are fenced (S17).
-ports::Task<void> Failover::place(std::vector<core::Life> lives) {
+ports::Task<void> Failover::place(std::vector<Placement> placements) {
   std::map<core::NodeId, stream::PlaceStreams> commands;
-  for (const core::Life of : lives) {
-    commands[of.node] = stream::PlaceStreams{
-        .life = self_, .of = of, .streams = {}, .at_ms = ports_.timers.wall_now()};
+  std::set<core::NodeId> keep_ttls;
+  for (const Placement& one : placements) {
+    commands[one.of.node] = stream::PlaceStreams{.life = self_,
+                                                 .of = one.of,
+                                                 .streams = {},
+                                                 .at_ms = ports_.timers.wall_now(),
+                                                 .least_slack_ms = one.least_slack_ms};
+    if (one.leaves_ttls) keep_ttls.insert(one.of.node);
   }
   std::vector<stream::Command> ready;
   const auto flush = [&](stream::PlaceStreams& command) {
@@ -193,6 +216,7 @@ ports::Task<void> Failover::place(std::vector<core::Life> lives) {
     if (++rows % kRowsPerSlice == 0) co_await asio::post(ports_.executor, asio::use_awaitable);
     const auto command = row.open ? commands.end() : commands.find(row.owner.node);
     if (command == commands.end()) continue;
+    if (row.config.ttl_s && keep_ttls.contains(row.owner.node)) continue;
     command->second.streams.push_back(id);
     if (command->second.streams.size() >= kStreamsPerCommand) flush(command->second);
   }

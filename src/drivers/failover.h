@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/clock_comparison.h"
 #include "cluster/heartbeat_clock.h"
 #include "drivers/engine/context.h"
 #include "drivers/engine/takeover.h"
@@ -75,7 +76,15 @@ class Failover {
     const EngineContext* under_way =
         nullptr;  // None: between two tries, or before the logs are open.
     bool is_running = false;
+    bool has_failed = false;
     bool needs_operator = false;  // Another node would come no further.
+  };
+
+  /// Of one fenced node's closed streams.
+  struct Placement {
+    core::Life of;
+    std::uint32_t least_slack_ms = 0;  // As in stream::PlaceStreams.
+    bool leaves_ttls = false;          // To a takeover that is about to know more of their uses.
   };
 
   ports::Task<void> look();
@@ -84,7 +93,8 @@ class Failover {
   void recover(core::Life of);
   ports::Task<void> take_over(core::Life of);
   ports::Task<core::Result<void>> take_over_from(core::Life of, FailoverReport& report);
-  ports::Task<void> place(std::vector<core::Life> lives);
+  std::uint32_t least_slack_after(const Takeover& takeover) const;
+  ports::Task<void> place(std::vector<Placement> placements);
   FailoverReport& report_of(core::Life of);
   stream::ViewPtr view() const { return ports_.proposer.view(); }
 
@@ -95,8 +105,9 @@ class Failover {
   FailoverOptions options_;
   std::shared_ptr<Reservations> reservations_;
   cluster::HeartbeatClock clock_;
-  std::size_t fenced_ = 0;  // Nodes, as last seen.
-  ports::Signal ended_;     // One of them is so since.
+  cluster::ClockComparison clocks_;  // With the wall clock, by which placements are dated.
+  std::size_t fenced_ = 0;           // Nodes, as last seen.
+  ports::Signal ended_;              // One of them is so since.
   std::map<core::NodeId, Effort> efforts_;
   std::deque<FailoverReport> reports_;  // Oldest first.
   TakeoverTotals totals_;

@@ -22,6 +22,13 @@ constexpr core::Time kLongestStart = std::chrono::minutes(5);
 // What the command log may take for a heartbeat before this node counts as cut off.
 constexpr core::Time kLateBeat = std::chrono::seconds(1);
 
+/// The node's last one, if that stopped in order. The next registration forgets it.
+std::optional<core::Life> life_that_left(const cluster::Nodes& nodes, core::NodeId node) {
+  const cluster::NodeRow* row = nodes.find(node);
+  if (row == nullptr || !row->left) return std::nullopt;
+  return core::Life{node, row->epoch};
+}
+
 }  // namespace
 
 Node::Node(NodePorts ports, NodeOptions options)
@@ -50,12 +57,13 @@ ports::Task<core::Result<void>> Node::start() {
   wal_place_ = admitted.wal_place;
   make_heartbeat();
   const core::Time asked = ports_.timers.now();
+  const std::optional<core::Life> left = life_that_left(proposer_->view()->nodes, options_.node);
   CO_TRY_VOID(co_await heartbeat_->register_node());
   make_engine(admitted, asked);
   loops_.spawn(run_heartbeat());
   const auto has_started = std::make_shared<bool>(false);
   if (ports_.lease != nullptr) loops_.spawn(watch_start(has_started));
-  CO_TRY_VOID(co_await engine_->start());
+  CO_TRY_VOID(co_await engine_->start(left && next(left->epoch) == life().epoch));
   *has_started = true;
   loops_.spawn(run_retention());
   loops_.spawn(run_markers());

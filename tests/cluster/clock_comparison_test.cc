@@ -29,6 +29,17 @@ TEST(ClockComparisonTest, ClocksAgreeOnceAllOthersHaveToldTheSameTime) {
   EXPECT_TRUE(clocks.is_agreed()) << "nobody told anything since";
 }
 
+TEST(ClockComparisonTest, ItIsRememberedWhoAgreedUntilItWasFenced) {
+  ClockComparison clocks(kSelf);
+  Nodes nodes = told(kNow, kNow - 3'600'000);
+  clocks.look(nodes, kNow);
+  for (const NodeId id : {NodeId{2}, NodeId{3}}) nodes.rows[id].fenced = true;
+  clocks.look(nodes, kNow + 7'000);
+  EXPECT_TRUE(clocks.has_agreed({NodeId{2}, core::Epoch{}}));
+  EXPECT_FALSE(clocks.has_agreed({NodeId{2}, core::Epoch{1}})) << "another life";
+  EXPECT_FALSE(clocks.has_agreed({NodeId{3}, core::Epoch{}}));
+}
+
 TEST(ClockComparisonTest, AClockThatIsAheadIsNamedAtOnce) {
   ClockComparison clocks(kSelf);
   clocks.look(told(kNow), kNow);

@@ -6,6 +6,7 @@ namespace drivers {
 namespace {
 
 constexpr core::StreamId kId{1};
+constexpr core::WallMs kLeastSlack = 60'000;
 constexpr core::Life kLife{core::NodeId{1}, core::Epoch{2}};
 
 stream::StreamRow row_with_ttl(std::uint64_t ttl_s, core::WallMs touched_ms) {
@@ -31,12 +32,12 @@ stream::TouchStreams all_unsaved(const Expiry& expiry, const stream::View& view)
 }
 
 TEST(ExpiryTest, AStreamWithoutALifetimeNeverExpires) {
-  const Expiry expiry;
+  const Expiry expiry(kLeastSlack);
   EXPECT_FALSE(expiry.is_expired(kId, stream::StreamRow{}, core::WallMs{1} << 60));
 }
 
 TEST(ExpiryTest, ATtlRunsFromTheLastUse) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(10, 1'000);
   EXPECT_FALSE(expiry.is_expired(kId, row, 10'999));
   EXPECT_TRUE(expiry.is_expired(kId, row, 11'000));
@@ -46,14 +47,14 @@ TEST(ExpiryTest, ATtlRunsFromTheLastUse) {
 }
 
 TEST(ExpiryTest, AUseByAClockThatWentBackShortensNothing) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(10, 8'000);
   expiry.touch(kId, row, 2'000);
   EXPECT_FALSE(expiry.is_expired(kId, row, 17'999));
 }
 
 TEST(ExpiryTest, AfterACrashEveryStreamCountsAsUsedAtTheStart) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(10, 1'000);
   expiry.assume_used(50'000);
   EXPECT_FALSE(expiry.is_expired(kId, row, 59'999));
@@ -61,7 +62,7 @@ TEST(ExpiryTest, AfterACrashEveryStreamCountsAsUsedAtTheStart) {
 }
 
 TEST(ExpiryTest, IfTheLogHeardOfEachSlackAStreamOutlivesACrashByOne) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   expiry.assume_slack(900'000);
   const stream::StreamRow row = row_with_ttl(1'000, 1'000);
   EXPECT_FALSE(expiry.is_expired(kId, row, 1'100'999));
@@ -72,7 +73,7 @@ TEST(ExpiryTest, IfTheLogHeardOfEachSlackAStreamOutlivesACrashByOne) {
 }
 
 TEST(ExpiryTest, AUseThatIsASlackYoungerThanWhatTheLogKnowsMustBeToldFirst) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   EXPECT_FALSE(expiry.touch(kId, row_with_ttl(1'000, 1'000), 101'000));
   EXPECT_TRUE(expiry.touch(kId, row_with_ttl(1'000, 1'000), 101'001));
   EXPECT_FALSE(expiry.touch(kId, row_with_ttl(1'000, 101'001), 101'002));
@@ -81,7 +82,7 @@ TEST(ExpiryTest, AUseThatIsASlackYoungerThanWhatTheLogKnowsMustBeToldFirst) {
 }
 
 TEST(ExpiryTest, AnExpiryTimeIsFixed) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   stream::StreamRow row;
   row.config.expires_at_ms = 5'000;
   expiry.watch(kId, row);
@@ -91,13 +92,13 @@ TEST(ExpiryTest, AnExpiryTimeIsFixed) {
 }
 
 TEST(ExpiryTest, TheLargestTtlDoesNotOverflow) {
-  const Expiry expiry;
+  const Expiry expiry(kLeastSlack);
   EXPECT_FALSE(
       expiry.is_expired(kId, row_with_ttl(~std::uint64_t{0}, 1'000), core::WallMs{1} << 40));
 }
 
 TEST(ExpiryTest, WatchedStreamsAreDueOnceTheirTimeIsUp) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(10, 1'000);
   const stream::View view = view_of(row);
   EXPECT_TRUE(expiry.due(view, 20'000, 10).empty());  // Nobody watches it.
@@ -109,7 +110,7 @@ TEST(ExpiryTest, WatchedStreamsAreDueOnceTheirTimeIsUp) {
 }
 
 TEST(ExpiryTest, WhatIsStillThereIsDueAgainASecondLater) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(10, 1'000);
   const stream::View view = view_of(row);
   expiry.watch(kId, row);
@@ -123,7 +124,7 @@ TEST(ExpiryTest, WhatIsStillThereIsDueAgainASecondLater) {
 }
 
 TEST(ExpiryTest, ManyAreDueInPortions) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   stream::View view;
   for (std::uint64_t id = 1; id <= 5; ++id) {
     view.streams.put(core::StreamId{id}, row_with_ttl(10, 1'000));
@@ -135,7 +136,7 @@ TEST(ExpiryTest, ManyAreDueInPortions) {
 }
 
 TEST(ExpiryTest, AUseIsSavedOnceTheLogIsFarEnoughBehind) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(100, 1'000);  // A slack of 10 s.
   const stream::View view = view_of(row);
   expiry.touch(kId, row, 5'999);
@@ -149,7 +150,7 @@ TEST(ExpiryTest, AUseIsSavedOnceTheLogIsFarEnoughBehind) {
 }
 
 TEST(ExpiryTest, AllUsesAreSavedInPortions) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   stream::View view;
   for (std::uint64_t id = 1; id <= 5; ++id) {
     view.streams.put(core::StreamId{id}, row_with_ttl(100, 1'000));
@@ -163,7 +164,7 @@ TEST(ExpiryTest, AllUsesAreSavedInPortions) {
 }
 
 TEST(ExpiryTest, ACleanStopSavesWhatACrashLeftUnknown) {
-  Expiry expiry;
+  Expiry expiry(kLeastSlack);
   const stream::StreamRow row = row_with_ttl(100, 1'000);
   const stream::View view = view_of(row);
   expiry.assume_used(50'000);

@@ -69,7 +69,7 @@ class StreamSlicesTest : public StreamNodeWorld {
 
 TEST_F(StreamSlicesTest, APassOfTheCaretakerTakesThemASliceAtATime) {
   drivers::EngineContext& context = node.engine()->context();
-  drivers::UseKeeper uses(context, [this] { return node.engine()->prove_wal(); });
+  drivers::UseKeeper uses(context, nullptr);  // The log is there: no mark.
   drivers::Caretaker caretaker(context, uses, [](const stream::View&, core::StreamId) {});
   steps_of(pass(caretaker));  // The first one tells the log what time it is.
   const std::uint64_t idle = steps_of(pass(caretaker));
@@ -84,7 +84,7 @@ TEST_F(StreamSlicesTest, AsDoesWhoLooksForUsesThatTheLogLacks) {
   add_many();
   crash_and_restart();
   drivers::EngineContext& context = node.engine()->context();
-  drivers::UseKeeper uses(context, [this] { return node.engine()->prove_wal(); });
+  drivers::UseKeeper uses(context, nullptr);  // The log is there: no mark.
   const auto save = [](drivers::UseKeeper& keeper) -> ports::Task<bool> {
     co_return (co_await keeper.save_all()).has_value();
   };

@@ -191,6 +191,7 @@ class Proposer {
 
   Command place() {
     stream::PlaceStreams command{.life = life(), .of = life(), .streams = {}, .at_ms = time()};
+    command.least_slack_ms = small(3) * 1000;
     for (std::uint32_t i = small(6) + 1; i > 0; --i) command.streams.push_back(stream());
     return command;
   }

@@ -71,6 +71,7 @@ struct EngineContext {
         blocks(
             ports.executor, ports.store, [this](core::ObjectId id) { return data_object(id); },
             how.block_cache_bytes, how.readahead_blocks),
+        expiry(how.least_slack_ms),
         clock(ports.timers.now(), ports.timers.wall_now(), told_ms()),
         clocks(who.node),
         upload_wanted(ports.executor),
@@ -96,6 +97,11 @@ struct EngineContext {
 
   /// By which streams expire.
   core::WallMs now_ms() { return clock.look(ports.timers.now(), ports.timers.wall_now()); }
+  /// Any use so far may be one that nobody knows of.
+  void assume_all_used() {
+    expiry.assume_used(now_ms());
+    lacks_uses = true;
+  }
   /// When this node, in an earlier life, said last what time it was; 0: never.
   core::WallMs told_ms() const {
     const cluster::NodeRow* row = view()->nodes.find(life.node);
@@ -129,8 +135,11 @@ struct EngineContext {
   std::map<core::StreamId, Doubt> in_doubt;
   std::set<core::StreamId> damaged_streams;  // ActiveStream::damage says what they lost.
   /// The command log may lack uses of streams with a TTL that only the write-ahead logs tell of, by
-  /// a record without entries: so they stay. See UseKeeper.
+  /// a record without entries. See UseKeeper.
   bool lacks_uses = false;
+  /// Meanwhile: this life's log has such a mark at this sequence or behind it, which has to stay.
+  /// None: all of the logs has to.
+  std::optional<std::uint64_t> mark;
   bool is_stopping = false;
   core::Time alive_at{0};  // When the newest heartbeat was sent that the log took.
   /// Whether this node does what one node does for all; see ports::Lease.

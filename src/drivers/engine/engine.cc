@@ -32,7 +32,7 @@ bool may_pass(core::Errc code) {
 Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options)
     : context_(std::move(ports), life, options),
       uploader_(std::make_unique<Uploader>(context_)),
-      uses_(std::make_unique<UseKeeper>(context_, [this] { return prove_wal(); })),
+      uses_(std::make_unique<UseKeeper>(context_, [this] { return leave_mark(); })),
       wal_proof_(context_.ports.executor, context_.ports.timers, kProofPause,
                  [this] { return write_proof(); }),
       log_end_(context_.ports.executor, context_.ports.timers, core::Time::zero(),
@@ -43,7 +43,7 @@ Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options)
 
 Engine::~Engine() = default;
 
-ports::Task<core::Result<void>> Engine::start() {
+ports::Task<core::Result<void>> Engine::start(bool has_left) {
   const PhaseHold recovering(context_.options.phases, Phase::recovery);
   Recovery recovery(context_);
   CO_TRY(const std::vector<core::Life> earlier, co_await recovery.run());
@@ -52,10 +52,8 @@ ports::Task<core::Result<void>> Engine::start() {
   // Everything that earlier lives owned, whether or not their logs had anything.
   std::vector<stream::Command> adoptions =
       stream::plan_adoption(*context_.view(), context_.life, context_.options.is_log_shared);
-  // In a cluster another node may have recovered the log, and knows as little of uses as this one.
-  const bool is_recovered = context_.options.is_log_shared && !adoptions.empty();
-  assume_uses(!earlier.empty() || is_recovered);
   if (!adoptions.empty()) {
+    assume_uses(recovery, has_left);
     CO_TRY(const std::vector<cmdlog::Outcome> outcomes,
            co_await context_.ports.proposer.propose_all(std::move(adoptions)));
     for (const cmdlog::Outcome& outcome : outcomes) {
@@ -70,21 +68,21 @@ ports::Task<core::Result<void>> Engine::start() {
     const stream::StreamRow* row = adopted->find(stream.id);
     if (row != nullptr && context_.owns(*row)) stream.known = row->epoch;
   });
+  caretaker_ = std::make_unique<Caretaker>(
+      context_, *uses_,
+      [this](const stream::View& before, core::StreamId id) { forget_gone(before, id); });
+  co_await caretaker_->watch_streams();
   auto wal = co_await open_wal();
   if (!wal && !may_pass(wal.error().code)) co_return tl::unexpected<core::Error>(wal.error());
   if (wal) {
     begin_writing(std::move(*wal));
-    if (context_.lacks_uses) co_await uses_->keep();
+    (void)co_await uses_->mark();
   } else {
     wal_missing_ = wal.error();
     is_opening_wal_ = true;
     context_.log_line("no appends before there is a write-ahead log: " + wal.error().context);
     asio::co_spawn(context_.ports.executor, open_wal_later(), asio::detached);
   }
-  caretaker_ = std::make_unique<Caretaker>(
-      context_, *uses_,
-      [this](const stream::View& before, core::StreamId id) { forget_gone(before, id); });
-  co_await caretaker_->watch_streams();
   asio::co_spawn(context_.ports.executor, uploader_->run(), asio::detached);
   asio::co_spawn(context_.ports.executor, caretaker_->run(), asio::detached);
   is_moving_ = true;
@@ -92,14 +90,19 @@ ports::Task<core::Result<void>> Engine::start() {
   co_return core::Result<void>{};
 }
 
-/// A clean stop leaves no log behind. After anything else uses of streams with a TTL may be unknown
-/// to the command log: as long ago as a slack, or, if a life could not tell it of them, any.
-void Engine::assume_uses(bool has_earlier_logs) {
-  if (!did_last_life_write()) context_.lacks_uses = !context_.options.is_log_shared;
-  if (!has_earlier_logs && did_last_life_write()) return;
-  const core::WallMs now = context_.now_ms();
-  const bool is_any_unheard = context_.lacks_uses || context_.options.is_log_shared;
-  is_any_unheard ? context_.expiry.assume_used(now) : context_.expiry.assume_slack(now);
+/// A clean stop tells the command log all uses of streams with a TTL. After anything else it may
+/// lack those within a slack, if the last life's own log vouches for that, or any.
+void Engine::assume_uses(const Recovery& recovery, bool has_left) {
+  if (has_left && did_last_life_write()) return;
+  const core::Life last{context_.life.node, core::Epoch{raw(context_.life.epoch) - 1}};
+  if (!recovery.has_kept_to_slack(last)) return context_.assume_all_used();
+  context_.expiry.assume_slack(context_.now_ms());
+}
+
+ports::Task<core::Result<std::uint64_t>> Engine::leave_mark() {
+  const std::uint64_t sequence = uploader_->next_sequence();
+  CO_TRY_VOID(co_await prove_wal());
+  co_return sequence;
 }
 
 /// A life that never had a write-ahead log leaves none behind, however it ended.
@@ -112,6 +115,11 @@ bool Engine::did_last_life_write() const {
 /// The command log hears of the write-ahead log before anything is acknowledged that is only there.
 ports::Task<core::Result<std::unique_ptr<ports::Wal>>> Engine::open_wal() {
   CO_TRY_VOID(co_await has_begun());
+  // Whoever takes over goes by this life's log alone, which begins without a mark.
+  if (context_.options.is_log_shared && context_.lacks_uses) {
+    const auto saved = co_await uses_->save_all();
+    if (!saved) co_return core::fail(core::Errc::unavailable, saved.error().context);
+  }
   const auto [index, checksum] = context_.ports.proposer.position();
   const ports::WalOrigin origin{context_.cluster(), context_.life, index, checksum};
   CO_TRY(std::unique_ptr<ports::Wal> wal, co_await context_.ports.wals.create(origin));
@@ -160,7 +168,7 @@ ports::Task<void> Engine::open_wal_later() {
     auto wal = co_await open_wal();
     if (wal) {
       begin_writing(std::move(*wal));
-      if (context_.lacks_uses) co_await uses_->keep();
+      (void)co_await uses_->mark();
       context_.log_line("there is a write-ahead log now: appends go on");
     } else if (may_pass(wal.error().code)) {
       wal_missing_ = wal.error();

@@ -20,6 +20,7 @@ namespace drivers {
 
 class Caretaker;
 class Uploader;
+class Recovery;
 class UseKeeper;
 
 /// The stream engine of one life of one node: everything between a protocol's request and the
@@ -37,8 +38,9 @@ class Engine final : public StreamService, private WalWriterEvents {
   ~Engine() override;
 
   /// Replays what earlier lives of this node left in their write-ahead logs, makes their streams
-  /// its own, opens a log for this life, and starts the background loops.
-  ports::Task<core::Result<void>> start();
+  /// its own, opens a log for this life, and starts the background loops. `has_left`: the life
+  /// before this one stopped in order.
+  ports::Task<core::Result<void>> start(bool has_left);
 
   /// Refuses new appends, waits for those under way, uploads everything, closes the streams and
   /// removes the empty logs. With `unavailable` it may be called again.
@@ -107,7 +109,8 @@ class Engine final : public StreamService, private WalWriterEvents {
   ports::Task<void> open_wal_later();
   core::Result<void> can_write() const;
   bool did_last_life_write() const;
-  void assume_uses(bool has_earlier_logs);
+  void assume_uses(const Recovery& recovery, bool has_left);
+  ports::Task<core::Result<std::uint64_t>> leave_mark();
 
   // Finding streams. Before anybody is told that an expired stream is gone, `expire` it: a crash
   // must not bring it back.

@@ -82,7 +82,7 @@ ports::Task<core::Result<stream::AppendReply>> Engine::find_and_append(
       continue;
     }
     if (use(*found)) {
-      co_await uses_->keep();
+      CO_TRY_VOID(co_await uses_->keep());
       continue;
     }
     const core::StreamId id = found->id;

@@ -19,7 +19,7 @@ void Engine::observe(const stream::View& view) {
   const std::string apart = context_.clocks.apart();
   context_.expiry.hold(!context_.clocks.is_agreed(), !apart.empty());
   if (apart == before) return;
-  context_.expiry.assume_used(context_.now_ms());
+  context_.assume_all_used();
   context_.log_line(apart.empty() ? std::string("the clocks of all nodes agree again")
                                   : "this node's clock and that of node " + apart +
                                         " do not agree: no stream expires before they do");

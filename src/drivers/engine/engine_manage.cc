@@ -48,8 +48,7 @@ stream::StreamFacts Engine::facts_of(const Found& found) {
 
 bool Engine::use(const Found& found) {
   const bool is_unheard = context_.expiry.touch(found.id, *found.row, context_.now_ms());
-  // Of a node of several the next owner takes all streams for used (PlaceStreams).
-  return is_unheard && !context_.options.is_log_shared && !uses_->is_marked();
+  return is_unheard && !uses_->is_marked();
 }
 
 ports::Task<core::Result<stream::StreamFacts>> Engine::facts(std::string name) {

@@ -115,7 +115,7 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest re
       co_return reply;
     }
     if (use(*found)) {
-      co_await uses_->keep();
+      CO_TRY_VOID(co_await uses_->keep());
       continue;
     }
     reply.facts = facts_of(*found);

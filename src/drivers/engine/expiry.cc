@@ -2,20 +2,13 @@
 
 #include <algorithm>
 
+#include "stream/state/lifetime.h"
+
 namespace drivers {
 namespace {
 
 // How long a stream that was due and is still there is left alone.
 constexpr core::WallMs kAgain = 1'000;
-
-// Nobody minds a minute, and a slack is what saves the log from hearing of each use.
-constexpr core::WallMs kLeastSlack = 60'000;
-
-core::WallMs ttl_ms(const stream::StreamRow& row) {
-  // 2^40 seconds is beyond any calendar and keeps the sums below in range.
-  constexpr std::uint64_t kForever = std::uint64_t{1} << 40;
-  return static_cast<core::WallMs>(std::min(*row.config.ttl_s, kForever) * 1000);
-}
 
 /// How far the log's knowledge of a stream's last use lags behind before it is told.
 core::WallMs lag_ms(const stream::StreamRow& row) {
@@ -23,10 +16,6 @@ core::WallMs lag_ms(const stream::StreamRow& row) {
 }
 
 }  // namespace
-
-core::WallMs Expiry::slack_ms(const stream::StreamRow& row) {
-  return std::max(ttl_ms(row) / 10, kLeastSlack);
-}
 
 void Expiry::place(core::StreamId id, Watch& watch, core::WallMs due) {
   by_due_.erase({watch.due, id});
@@ -48,23 +37,25 @@ void Expiry::forget(core::StreamId id) {
 }
 
 bool Expiry::touch(core::StreamId id, const stream::StreamRow& row, core::WallMs now) {
-  if (!row.config.ttl_s || is_wrong_) return false;
+  if (!row.config.ttl_s) return false;
+  if (is_wrong_) return true;
   watch(id, row);
   Watch& watch = watched_.at(id);
   watch.last = std::max(watch.last, now);
   const core::WallMs behind = watch.last - row.touched_ms;
-  if (!watch.is_queued && behind >= lag_ms(row)) {
+  const bool is_beyond_slack = behind > stream::slack_ms(row, least_slack_ms_);
+  if (!watch.is_queued && (behind >= lag_ms(row) || is_beyond_slack)) {
     watch.is_queued = true;
     to_save_.push_back(id);
   }
-  return behind > slack_ms(row);
+  return is_beyond_slack;
 }
 
 core::WallMs Expiry::last_use(core::StreamId id, const stream::StreamRow& row) const {
   const auto found = watched_.find(id);
   const core::WallMs here = found != watched_.end() ? found->second.last : 0;
   const core::WallMs unheard =
-      row.config.ttl_s ? std::min(slack_until_, row.touched_ms + slack_ms(row)) : 0;
+      row.config.ttl_s ? stream::last_unheard_use(row, least_slack_ms_, slack_until_) : 0;
   return std::max({here, row.touched_ms, least_, unheard});
 }
 

@@ -22,8 +22,7 @@ class Expiry {
  public:
   static constexpr core::StreamId kNoMore{0};
 
-  /// By how much a stream may outlive its TTL after a crash.
-  static core::WallMs slack_ms(const stream::StreamRow& row);
+  explicit Expiry(core::WallMs least_slack_ms) : least_slack_ms_(least_slack_ms) {}
 
   /// Begins to watch a stream that has a TTL or an expiry time; others are ignored.
   void watch(core::StreamId id, const stream::StreamRow& row);
@@ -41,7 +40,7 @@ class Expiry {
     is_wrong_ = is_wrong;
   }
 
-  /// A read or a write restarts a sliding TTL. True: the log has to know before it is answered.
+  /// A read or a write restarts a sliding TTL. True: to be kept before it is answered.
   bool touch(core::StreamId id, const stream::StreamRow& row, core::WallMs now);
 
   bool is_expired(core::StreamId id, const stream::StreamRow& row, core::WallMs now) const;
@@ -74,6 +73,7 @@ class Expiry {
   core::WallMs deadline(core::StreamId id, const stream::StreamRow& row) const;
   void place(core::StreamId id, Watch& watch, core::WallMs due);
 
+  const core::WallMs least_slack_ms_;
   std::map<core::StreamId, Watch> watched_;
   std::set<std::pair<core::WallMs, core::StreamId>> by_due_;
   std::vector<core::StreamId> to_save_;

@@ -34,6 +34,9 @@ struct EngineOptions {
   std::size_t compact_count = 8;
   /// A producer that has not appended to a stream for so long is forgotten there.
   std::chrono::milliseconds producer_expiry{std::chrono::hours(7 * 24)};
+  /// By so much, or by a tenth of its TTL, a stream may outlive that after a crash. Nobody minds a
+  /// minute, and it saves the command log from hearing of each use. The same on all nodes.
+  std::uint32_t least_slack_ms = 60'000;
   std::chrono::milliseconds sweep_interval{1'000};
   /// How often the store is searched for objects that nothing refers to: a request may arrive there
   /// long after its sender gave it up.

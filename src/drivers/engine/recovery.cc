@@ -57,6 +57,12 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
     CO_TRY_VOID(co_await context_.ports.wals.take_over(life));
     CO_TRY_VOID(co_await replay(life));
   }
+  if (!earlier.empty() && !context_.lacks_uses) {
+    // In a cluster earlier builds answered whether or not the command log had heard of a use.
+    const bool is_earlier_build =
+        view->nodes.find(earlier.back())->newest_format < stream::kSlackFormat;
+    if (!is_earlier_build || !context_.options.is_log_shared) kept_to_slack_ = earlier.back();
+  }
   CO_TRY_VOID(co_await remove_leftovers());
   co_return earlier;
 }
@@ -119,8 +125,9 @@ core::Result<void> Recovery::take_in(core::Life life, const ports::WalRecord& re
     context_.log_line(record.damage);
     context_.active.keep_for_ever(life, record.sequence);
   }
-  // Its writer could not tell the command log when streams were used; see UseKeeper.
-  if (parsed->entries.empty() && !context_.options.is_log_shared) context_.lacks_uses = true;
+  // Its writer could not tell the command log when streams were used (UseKeeper), or wanted a proof
+  // (rule P06): mostly both, since both come of an outage of that log.
+  if (parsed->entries.empty()) context_.lacks_uses = true;
   for (const stream::ParsedWalEntry& one : parsed->entries) {
     // What follows damage is whole again with it, and may be nowhere else.
     if (!take_in(life, record, one)) context_.active.keep_for_ever(life, record.sequence);

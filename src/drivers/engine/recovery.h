@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "drivers/engine/context.h"
@@ -22,6 +23,10 @@ class Recovery {
   /// one that lost records of any stream; the line says what is wrong and what an operator can do.
   ports::Task<core::Result<std::vector<core::Life>>> run();
 
+  /// After `run`: whether the log of `life` was among them, and says that the command log knows the
+  /// uses of its streams with a TTL but for a slack (UseKeeper).
+  bool has_kept_to_slack(core::Life life) const { return kept_to_slack_ == life; }
+
  private:
   ports::Task<core::Result<void>> remove_leftovers();
   ports::Task<core::Result<void>> replay(core::Life life);
@@ -30,6 +35,7 @@ class Recovery {
   void damage(ActiveStream& stream, const std::string& reason);
 
   EngineContext& context_;
+  std::optional<core::Life> kept_to_slack_;
 };
 
 }  // namespace drivers

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "drivers/engine/recovery.h"
-
 namespace drivers {
 namespace {
 
@@ -42,8 +40,7 @@ Takeover::Takeover(EnginePorts ports, core::Life self, core::Life of, const Engi
 ports::Task<core::Result<void>> Takeover::run() {
   report_.began = now();
   const PhaseHold recovering(context_.options.phases, Phase::recovery);
-  Recovery recovery(context_);
-  CO_TRY(const std::vector<core::Life> lives, co_await recovery.run());
+  CO_TRY(const std::vector<core::Life> lives, co_await recovery_.run());
   report_.replayed = now();
   report_.records = context_.stats.replayed_records;
   report_.bytes = context_.stats.replayed_bytes;

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "drivers/engine/context.h"
+#include "drivers/engine/recovery.h"
 #include "drivers/engine/uploader.h"
 
 namespace drivers {
@@ -40,6 +41,9 @@ class Takeover {
   /// stays is removed when the node starts again.
   ports::Task<void> remove_logs();
 
+  /// After `run`: see Recovery.
+  bool has_kept_to_slack() const { return recovery_.has_kept_to_slack(context_.of); }
+
   EngineContext& context() { return context_; }
   const TakeoverReport& report() const { return report_; }
 
@@ -51,6 +55,7 @@ class Takeover {
   core::Time now() const { return context_.ports.timers.now(); }
 
   EngineContext context_;
+  Recovery recovery_{context_};
   Uploader uploader_;
   TakeoverReport report_;
   std::vector<core::Life> recovered_;

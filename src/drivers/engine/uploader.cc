@@ -248,7 +248,7 @@ void Uploader::forget_producers(ActiveStream& stream) {
 }
 
 ports::Task<void> Uploader::trim_logs() {
-  if (context_.lacks_uses) co_return;
+  if (context_.lacks_uses && !context_.mark) co_return;
   std::vector<core::Life> done;
   for (const core::Life life : earlier_) {
     if (!context_.active.first_needed(life)) done.push_back(life);
@@ -261,7 +261,8 @@ ports::Task<void> Uploader::trim_logs() {
     ports::asio::co_spawn(context_.ports.executor, remove_log(life), ports::asio::detached);
   }
   while (removals_ > 0) co_await finished_.wait();
-  const std::uint64_t first = context_.active.first_needed(context_.life).value_or(next_sequence_);
+  std::uint64_t first = context_.active.first_needed(context_.life).value_or(next_sequence_);
+  if (context_.lacks_uses) first = std::min(first, context_.mark.value_or(0));
   if (wal_ == nullptr || first <= trimmed_) co_return;
   const PhaseHold trimming(context_.options.phases, Phase::trim);
   if (co_await wal_->trim(first)) trimmed_ = first;

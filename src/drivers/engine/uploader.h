@@ -41,6 +41,8 @@ class Uploader {
   void add_earlier_life(core::Life life) { earlier_.push_back(life); }
   /// Logs of earlier lives that are not removed yet.
   std::size_t earlier_lives() const { return earlier_.size(); }
+  /// After the last durable record of this life's log.
+  std::uint64_t next_sequence() const { return next_sequence_; }
   void note_durable(std::uint64_t sequence) { next_sequence_ = sequence + 1; }
 
  private:
@@ -87,7 +89,7 @@ class Uploader {
   EngineContext& context_;
   ports::Wal* wal_ = nullptr;
   std::vector<core::Life> earlier_;
-  std::uint64_t next_sequence_ = 0;      // After the last durable record of this life's log.
+  std::uint64_t next_sequence_ = 0;
   std::uint64_t uploaded_sequence_ = 0;  // What it was when the last upload began.
   std::uint64_t trimmed_ = 0;
   int removals_ = 0;  // Of earlier lives' logs, under way.

@@ -16,34 +16,52 @@ using namespace ports::asio::experimental::awaitable_operators;
 constexpr std::size_t kStreamsPerRound = 1'024;
 // Readers wait so long for a command log that does not answer, once.
 constexpr core::Time kPatience = std::chrono::seconds(1);
+// Clocks may be apart for days, and the write-ahead log is trimmed only up to its newest mark.
+constexpr core::Time kMarkAgain = std::chrono::seconds(10);
 
 }  // namespace
 
-UseKeeper::UseKeeper(EngineContext& context, Rounds::Question mark)
+UseKeeper::UseKeeper(EngineContext& context, Mark mark)
     : context_(context),
       mark_(std::move(mark)),
       saves_(context.ports.executor, context.ports.timers, core::Time::zero(),
              [this] { return save_some(); }) {}
 
-ports::Task<void> UseKeeper::keep() {
+ports::Task<core::Result<void>> UseKeeper::keep() {
   if (!context_.lacks_uses) {
     const auto saved = co_await saves_.ask();
-    if (saved) co_return;
+    if (saved) co_return saved;
   }
   context_.lacks_uses = true;
-  if (is_marked_) co_return;
-  const auto marked = co_await mark_();
-  if (!marked && !is_marked_) {
+  if (is_marked()) co_return core::Result<void>{};
+  const auto marked = co_await mark();
+  if (marked) co_return marked;
+  if (context_.options.is_log_shared) {
+    co_return core::fail(core::Errc::unavailable,
+                         "no log hears that the stream is used: " + marked.error().context);
+  }
+  if (context_.lacks_uses && !std::exchange(has_given_up_, true)) {
     context_.log_line("uses of streams with a TTL are known to this process alone: " +
                       marked.error().context);
   }
-  is_marked_ = true;
+  co_return core::Result<void>{};
+}
+
+ports::Task<core::Result<void>> UseKeeper::mark() {
+  if (!context_.lacks_uses) co_return core::Result<void>{};
+  CO_TRY(const std::uint64_t sequence, co_await mark_());
+  marked_at_ = context_.ports.timers.now();
+  if (context_.lacks_uses) context_.mark = sequence;  // Else the log has heard of all meanwhile.
+  co_return core::Result<void>{};
 }
 
 ports::Task<void> UseKeeper::save() {
   if (context_.lacks_uses && context_.clocks.apart().empty()) {
     co_await save_all();
     co_return;
+  }
+  if (!context_.mark || context_.ports.timers.now() - marked_at_ >= kMarkAgain) {
+    (void)co_await mark();
   }
   // Others must know this node's clock before anything expires.
   const bool is_first = context_.options.is_log_shared && !has_told_;
@@ -84,7 +102,9 @@ ports::Task<core::Result<void>> UseKeeper::save_all() {
   }
   // What was used meanwhile.
   while (context_.lacks_uses && context_.expiry.has_unsaved()) CO_TRY_VOID(co_await saves_.ask());
-  is_marked_ = false;
+  if (!context_.clocks.apart().empty()) co_return core::Result<void>{};  // More go unnoted.
+  context_.mark.reset();
+  has_given_up_ = false;
   if (std::exchange(context_.lacks_uses, false)) context_.upload_wanted.notify_all();
   co_return core::Result<void>{};
 }

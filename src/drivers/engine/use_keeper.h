@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 
 #include "drivers/engine/context.h"
@@ -7,25 +8,31 @@
 
 namespace drivers {
 
-/// Has the command log hear when streams with a TTL were used, so that after a crash none of them
-/// lives shorter than it should, nor much longer (decision 13).
+/// Has the command log hear when streams with a TTL were used, so that after a crash or a takeover
+/// none of them lives shorter than it should, nor much longer (decision 13).
 ///
 ///     use ──> Expiry::touch ──> soon after, many at once ──────────────> command log
 ///                 └──> before it is answered, if the log is far behind ─┘
-///                             └──> the log is away: a mark in the write-ahead log
+///                             └──> the log is away, or clocks are apart: a mark in the WAL
 ///
-/// As long as there are marks the write-ahead logs stay, and whoever replays one takes all streams
-/// for used until then.
+/// The newest mark stays until the command log has heard of all, and whoever replays one takes all
+/// streams for used until then.
 class UseKeeper {
  public:
-  /// `mark` leaves a record without entries in the write-ahead log.
-  UseKeeper(EngineContext& context, Rounds::Question mark);
+  /// Leaves a record without entries in the write-ahead log, at the sequence that it answers or
+  /// behind it.
+  using Mark = std::function<ports::Task<core::Result<std::uint64_t>>()>;
 
-  /// Returns once a crash forgets no use that was noted before. Where neither log takes anything it
-  /// returns as well: reads go on.
-  ports::Task<void> keep();
-  /// Whether `keep` has done all that it can until the command log is back.
-  bool is_marked() const { return context_.lacks_uses && is_marked_; }
+  UseKeeper(EngineContext& context, Mark mark);
+
+  /// Returns once a crash forgets no use that was noted before. Where neither log takes anything, a
+  /// node that is alone returns as well: reads go on. unavailable: one of several does not.
+  ports::Task<core::Result<void>> keep();
+  /// Whether `keep` has done all that it can until the command log hears of uses again.
+  bool is_marked() const { return context_.lacks_uses && (context_.mark || has_given_up_); }
+
+  /// A new mark, if the command log lacks uses.
+  ports::Task<core::Result<void>> mark();
 
   /// Now and then: tells the command log of uses, and what time it is, if that is due.
   ports::Task<void> save();
@@ -38,10 +45,11 @@ class UseKeeper {
   ports::Task<core::Result<void>> tell(stream::TouchStreams uses);
 
   EngineContext& context_;
-  Rounds::Question mark_;
+  Mark mark_;
   Rounds saves_;
-  bool is_marked_ = false;
-  bool has_told_ = false;  // What time it is, in this life.
+  core::Time marked_at_{0};
+  bool has_given_up_ = false;  // On a mark.
+  bool has_told_ = false;      // What time it is, in this life.
 };
 
 }  // namespace drivers

@@ -5,6 +5,7 @@
 
 #include "cluster/apply.h"
 #include "stream/state/apply_areas.h"
+#include "stream/state/lifetime.h"
 #include "stream/state/ownership.h"
 #include "stream/state/retention.h"
 
@@ -58,6 +59,16 @@ void close_stream(View& state, core::StreamId id) {
   if (!row.transfer) return;
   if (const auto target = live_life(state, *row.transfer)) return give_open(state, id, *target);
   if (state.nodes.is_live(row.owner)) set_transfer(state, id, std::nullopt);
+}
+
+/// A use that its last owner did not tell of must not shorten its TTL.
+void assume_use(View& state, core::StreamId id, const PlaceStreams& placing) {
+  const StreamRow& row = *state.find(id);
+  if (!row.config.ttl_s) return;
+  const core::WallMs used_ms = placing.least_slack_ms == 0
+                                   ? placing.at_ms
+                                   : last_unheard_use(row, placing.least_slack_ms, placing.at_ms);
+  if (row.touched_ms < used_ms) state.streams.mutate(id).touched_ms = used_ms;
 }
 
 }  // namespace
@@ -162,9 +173,7 @@ Outcome apply_one(View& state, const PlaceStreams& command) {
     std::optional<core::Life> target;
     if (row->transfer) target = live_life(state, *row->transfer);
     give_open(state, id, target ? *target : *least_loaded(state));
-    if (!left && row->config.ttl_s && state.find(id)->touched_ms < command.at_ms) {
-      state.streams.mutate(id).touched_ms = command.at_ms;
-    }
+    if (!left) assume_use(state, id, command);
     placed += 1;
   }
   return {.verdict = placed == 0 ? Verdict::redundant : Verdict::applied, .value = placed};

@@ -38,6 +38,9 @@ inline constexpr std::uint32_t kTransactionsFormat = 4;
 /// The same for an AdoptLife that names its streams.
 inline constexpr std::uint32_t kAdoptionFormat = 6;
 
+/// The same for a PlaceStreams with a slack. Builds that read it keep to one in a cluster, too.
+inline constexpr std::uint32_t kSlackFormat = 7;
+
 inline constexpr std::uint32_t kLastProducerEpoch = 32'766;  // That a producer gets; an i16.
 inline constexpr std::size_t kMaxParticipations = 10'000;    // Streams of one transaction.
 
@@ -280,6 +283,10 @@ struct PlaceStreams {
   core::Life of;
   std::vector<core::StreamId> streams;
   core::WallMs at_ms = 0;  // Uses until then may be unknown, unless the node left in order.
+  /// Not 0: only those within a slack of what the log knows (stream/state/lifetime.h). Since
+  /// kSlackFormat.
+  std::uint32_t least_slack_ms = 0;
+  static constexpr std::size_t kFieldsAtFirst = 4;
   bool operator==(const PlaceStreams&) const = default;
 };
 

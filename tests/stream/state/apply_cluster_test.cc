@@ -211,6 +211,22 @@ TEST_F(ApplyClusterTest, WithoutALiveNodeNothingIsPlaced) {
   EXPECT_EQ(refused(command), Verdict::not_live);
 }
 
+TEST_F(ApplyClusterTest, ANodeThatKeptToASlackLeftNoLaterUseUnknown) {
+  std::vector<StreamId> ids;
+  for (const std::uint64_t ttl_s : {5u, 50u, 500u}) {
+    const CreateStream command{
+        .life = kLife, .name = "", .config = {.content_type = "", .ttl_s = ttl_s}};
+    ids.push_back(create(std::to_string(ttl_s), command));
+  }
+  fence(kLife);
+  PlaceStreams command = place(ids, kLife);
+  command.least_slack_ms = 2000;
+  run(command);
+  EXPECT_EQ(row(ids[0]).touched_ms, 2000) << "the least slack";
+  EXPECT_EQ(row(ids[1]).touched_ms, 5000) << "a tenth of its TTL";
+  EXPECT_EQ(row(ids[2]).touched_ms, 9000) << "no later than the placement";
+}
+
 TEST_F(ApplyClusterTest, UsesThatADeadNodeDidNotTellDoNotShortenATtl) {
   CreateStream command{.life = kLife, .name = "", .config = {.content_type = "", .ttl_s = 60}};
   const StreamId crashed = create("crashed", command);

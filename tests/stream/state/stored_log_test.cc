@@ -312,6 +312,13 @@ TEST(StoredLogTest, APieceOfAnAdoptionIsReadAndWrittenAsItWasFirst) {
   EXPECT_EQ(decoded(stored), commands);
 }
 
+TEST(StoredLogTest, APlacementWithASlackIsReadAndWrittenAsItWasFirst) {
+  const std::vector<Command> commands{PlaceStreams{kNext, kLife, {StreamId{7}}, 77, 60'000}};
+  const std::string stored = tests::golden("commands_2_slack.bin", file_of(commands));
+  EXPECT_EQ(stored, file_of(commands));
+  EXPECT_EQ(decoded(stored), commands);
+}
+
 TEST(StoredLogTest, WhatALevel3ClusterSaysIsReadAndWrittenAsItWas) {
   std::vector<Command> commands = one_of_each();
   commands.resize(kKindsOfTopics);
