@@ -61,6 +61,21 @@ TEST_F(ContainerNodeTest, AFencedNodeStartsItsContainersAgainOnceItHasAQuorum) {
   EXPECT_EQ(count_events("node-unreachable", other_than(before)), 0u);
 }
 
+// Q01, Q21: it hears its leader at once, and knows only what its disk has taken.
+TEST_F(ContainerNodeTest, ANodeThatIsBackStartsNothingBeforeItKnowsWhatHasMoved) {
+  start_all();
+  const std::uint32_t before = deploy_writer();
+  net_.set_isolated(NodeId{before}, true);
+  ASSERT_TRUE(wait([&] { return runs(1) || runs(3); }));
+  const std::size_t starts = host(before).machine().spans().size();
+  host(before).raft().longest_write = std::chrono::hours(1);
+  net_.set_isolated(NodeId{before}, false);
+  ASSERT_TRUE(wait([&] { return host(before).consensus().standing().leader.has_value(); }));
+  world_.run_for(seconds(5));
+  EXPECT_FALSE(is_open(before));
+  EXPECT_EQ(host(before).machine().spans().size(), starts);
+}
+
 // Q02.
 TEST_F(ContainerNodeTest, ANodeThatIsHeardByNobodyFencesAlthoughItHearsAll) {
   start_all();
