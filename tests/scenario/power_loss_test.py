@@ -29,6 +29,7 @@ NOT_NEEDED = {
     "/data/meta.db-journal synced: contents": "SQLite's; it goes back to a file that was empty",
     "/data/objects synced: +~tmp": COVERED,
     "/data/objects/data/ID/N/N synced: -NUMBER": SPACE,
+    "/data/objects/~tmp/ID synced: zeros": "a step of a large object (decision 38); the last one has the index",
     "/data/wal/N synced: +N.making": COVERED,
     "/data/wal/N/N synced: +sealed": "only one process can use the directory, and it seals again",
     "/data/wal/N/N synced: -NUMBER.wal": SPACE,
