@@ -21,7 +21,7 @@ def test_a_takeover_shortens_no_ttl_and_gives_no_more_than_a_slack(cluster):  # 
     began = time.monotonic()
     for name in names:
         assert requests.put(victim.stream(name), headers=TYPE | {"Stream-TTL": str(TTL_SEC)}, timeout=60).status_code == 201
-    written, closed, used = [name for name in names if wait_for("its owner", lambda: cluster.place(victim, name).get("owner")) == 1]
+    written, closed, used = [name for name in names if wait_for("its owner", lambda: cluster.place(victim, name).get("owner")) == 1][:3]
     assert append(victim, written, "x") == 204
 
     def is_there(name):
