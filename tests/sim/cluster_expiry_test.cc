@@ -117,14 +117,16 @@ TEST_F(ClusterExpiryTest, BeforeAnUpgradeIsFinalATakeoverBeginsEachTtlAnew) {
 TEST_F(ClusterExpiryTest, UsesWhileClocksWereApartOutliveTheNodesThatSawThat) {
   begin();
   node(kThird).options().engine.least_slack_ms = kSlackMs;
-  cluster.find(kThird)->timers().set_wall(timers.wall_now() + 86'400'000);
+  cluster.find(kThird)->timers().set_wall(timers.wall_now() - 86'400'000);
   start(kThird);
   world.run_for(seconds(100));
   read_both();
-  world.run_for(seconds(5));
+  for (int i = 0; i < 5; ++i) {  // The log is trimmed meanwhile.
+    ASSERT_TRUE(client(kFirst).append("/open", "more"));
+    world.run_for(milliseconds(200));
+  }
   for (const core::NodeId id : {kFirst, kSecond, kThird}) node(id).crash();
-  // Both come back when the third's word is an old one, and its clock right.
-  cluster.find(kThird)->timers().set_wall(timers.wall_now());
+  // To these two the third's word is only an old one now.
   start(kFirst);
   start(kSecond);
   expect_both_to_end_between(279, 300);

@@ -82,6 +82,7 @@ TEST_F(ContainerNodeTest, ANodeThatIsHeardByNobodyFencesAlthoughItHearsAll) {
   const std::uint32_t before = deploy_writer();
   for (std::uint32_t i = 1; i <= 3; ++i) net_.faults(NodeId{before}, NodeId{i}).is_cut = true;
   EXPECT_TRUE(wait([&] { return !runs(before); }));
+  EXPECT_EQ(count_events("node-unreachable", 1), 0u) << "by itself, not since it was told to";
   EXPECT_TRUE(wait([&] { return where() != 0; }));
   EXPECT_EQ(find_two_writers(hosts_, world_.now()), "");
 }
