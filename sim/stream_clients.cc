@@ -154,8 +154,12 @@ ports::Task<void> StreamClients::run_producer(std::string name, std::string id) 
     // Not if it went into a stream that was deleted meanwhile.
     const History::Append& sent = history_.append(append);
     if (accepted && sent.is_certain) {
-      last_[{name, id}] = Last{request, sent.generation};
+      const std::uint64_t generation = sent.generation;
+      last_[{name, id}] = Last{request, generation};
       if (chance(10)) co_await resend(name, request);
+      // To a stream that was made anew meanwhile the repeat is news, at another offset. Seed 2704.
+      const History::Name& now = history_.name(name);
+      if (!now.exists || now.generation != generation) history_.append(append).base.reset();
     }
     claim.sequence += 1;
     if (!accepted || chance(3)) claim = stream::ProducerClaim{id, claim.epoch + 1, 0};
@@ -166,6 +170,10 @@ ports::Task<void> StreamClients::resend(std::string name, stream::AppendRequest 
   request.at_ms = timers_.wall_now();
   const History::Moment moment = history_.begin(name);
   const auto answer = co_await access_.append(request);
+  if (answer && answer->status == AppendStatus::appended) {
+    history_.note(fmt::format("{} takes a repeat by {} for news, up to {}", name,
+                              request.producer->id, answer->next_offset));
+  }
   const History::Name& now = history_.name(name);
   const bool is_current = moment.exists && now.exists && now.generation == moment.generation;
   if (!is_current || !answer) co_return;
