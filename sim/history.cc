@@ -13,6 +13,14 @@ namespace sim {
 
 using stream::AppendStatus;
 
+namespace {
+
+bool did_nothing(core::Errc code) {
+  return code == core::Errc::unavailable || code == core::Errc::full;
+}
+
+}  // namespace
+
 void History::fail(const std::string& what) {
   if (broken_.empty()) broken_ = now() + what;
 }
@@ -140,16 +148,14 @@ void History::end_append(const Moment& moment, std::uint64_t id,
   note(fmt::format(
       "append {} by '{}' to {}: {}", id, one.producer, one.stream,
       answer ? std::to_string(static_cast<int>(answer->status)) : answer.error().context));
-  one.sends += 1;
   if (!answer) {
     const core::Errc code = answer.error().code;
-    const bool is_nothing = code == core::Errc::unavailable || code == core::Errc::full;
     const bool is_damage = code == core::Errc::corrupt || code == core::Errc::not_found;
     if (is_damage && !may_be_damaged(moment)) {
       fail(fmt::format("append to {}: {}", moment.stream, answer.error().context));
     }
     if (one.fate == Fate::pending || one.fate == Fate::refused) {
-      one.fate = is_nothing ? Fate::refused : Fate::unknown;
+      one.fate = did_nothing(code) ? Fate::refused : Fate::unknown;
     }
     return;
   }
@@ -182,6 +188,27 @@ void History::end_append(const Moment& moment, std::uint64_t id,
     fail(fmt::format("append {} went into {}, which was closed", id, moment.stream));
   }
   saw_end(moment, answer->next_offset, answer->closed);
+}
+
+void History::end_repeat(const Moment& moment, std::uint64_t id,
+                         const core::Result<stream::AppendReply>& answer) {
+  Append& one = appends_[id];
+  note(fmt::format(
+      "repeat of append {} by '{}' to {}: {}", id, one.producer, one.stream,
+      answer ? std::to_string(static_cast<int>(answer->status)) : answer.error().context));
+  if (!is_current(moment)) {
+    // To a stream that was made anew the repeat is news, at another offset. Seed 2704.
+    if (!answer && !did_nothing(answer.error().code)) one.base.reset();
+    if (answer && answer->status == AppendStatus::appended) {
+      one.base = answer->next_offset - one.records;
+    }
+    return;
+  }
+  if (!answer || (answer->status == AppendStatus::producer_lost && was_damaged_)) return;
+  if (answer->status != AppendStatus::duplicate && answer->status != AppendStatus::already_closed) {
+    fail(fmt::format("{}: a repeat by {} is not known, status {}", one.stream, one.producer,
+                     static_cast<int>(answer->status)));
+  }
 }
 
 void History::judge_refusal(const Moment& moment, const Append& append,
@@ -222,7 +249,6 @@ void History::end_create(const Moment& moment, std::optional<std::uint64_t> id,
                          const core::Result<stream::CreateReply>& answer) {
   if (!id) return;
   Append& one = appends_[*id];
-  one.sends += 1;
   if (!answer || answer->status != stream::CreateStatus::created) {
     const bool is_nothing = answer || answer.error().code == core::Errc::unavailable;
     if (one.fate != Fate::unknown) one.fate = is_nothing ? Fate::refused : Fate::unknown;

@@ -35,7 +35,6 @@ class History {
     std::size_t padding = 0;
     bool is_resent = false;  // Under one claim or Stream-Seq: once at most, however often sent.
     std::string producer;
-    std::uint64_t sends = 0;
     std::uint64_t first_generation = 0;  // To which its producer's sequence belongs.
     Fate fate = Fate::pending;
     std::optional<core::Offset> base;  // As acknowledged.
@@ -93,8 +92,6 @@ class History {
   /// From here on something that is stored is damaged, or whole again.
   void set_damaged(bool is_damaged);
   bool is_damaged() const { return is_damaged_; }
-  /// Whether what a stream knew of its producers may have been lost with a data object.
-  bool may_lack_producers() const { return was_damaged_; }
 
   // Appends.
   std::uint64_t new_append(const std::string& stream, std::uint32_t records, std::size_t padding);
@@ -111,6 +108,9 @@ class History {
   // Requests: first a moment, then what came of it.
   Moment begin(const std::string& stream);
   void end_append(const Moment& moment, std::uint64_t id, const stream::AppendRequest& request,
+                  const core::Result<stream::AppendReply>& answer);
+  /// Of a producer's append that was acknowledged before, and is sent once more.
+  void end_repeat(const Moment& moment, std::uint64_t id,
                   const core::Result<stream::AppendReply>& answer);
   void end_create(const Moment& moment, std::optional<std::uint64_t> id,
                   const stream::CreateRequest& request,
@@ -144,7 +144,7 @@ class History {
 
   std::string broken_;
   bool is_damaged_ = false;
-  bool was_damaged_ = false;
+  bool was_damaged_ = false;  // What a stream knew of its producers may have been lost with it.
   std::uint64_t sequence_ = 0;
   std::vector<Append> appends_;
   std::map<std::string, Name> names_;

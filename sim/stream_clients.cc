@@ -152,45 +152,28 @@ ports::Task<void> StreamClients::run_producer(std::string name, std::string id) 
     if (is_lost && accepted) history_.reached["a lost producer went on"] += 1;
     is_lost = status == AppendStatus::producer_lost || (is_lost && !accepted);
     // Not if it went into a stream that was deleted meanwhile.
-    const History::Append& sent = history_.append(append);
-    if (accepted && sent.is_certain) {
-      const std::uint64_t generation = sent.generation;
-      last_[{name, id}] = Last{request, generation};
-      if (chance(10)) co_await resend(name, request);
-      // To a stream that was made anew meanwhile the repeat is news, at another offset. Seed 2704.
-      const History::Name& now = history_.name(name);
-      if (!now.exists || now.generation != generation) history_.append(append).base.reset();
+    if (accepted && history_.append(append).is_certain) {
+      last_[{name, id}] = Last{append, request};
+      if (chance(10)) co_await resend(append, request);
     }
     claim.sequence += 1;
     if (!accepted || chance(3)) claim = stream::ProducerClaim{id, claim.epoch + 1, 0};
   }
 }
 
-ports::Task<void> StreamClients::resend(std::string name, stream::AppendRequest request) {
+ports::Task<void> StreamClients::resend(std::uint64_t append, stream::AppendRequest request) {
   request.at_ms = timers_.wall_now();
-  const History::Moment moment = history_.begin(name);
+  const History::Moment moment = history_.begin(request.name);
   const auto answer = co_await access_.append(request);
-  if (answer && answer->status == AppendStatus::appended) {
-    history_.note(fmt::format("{} takes a repeat by {} for news, up to {}", name,
-                              request.producer->id, answer->next_offset));
-  }
-  const History::Name& now = history_.name(name);
-  const bool is_current = moment.exists && now.exists && now.generation == moment.generation;
-  if (!is_current || !answer) co_return;
-  if (answer->status == AppendStatus::producer_lost && history_.may_lack_producers()) co_return;
-  if (answer->status != AppendStatus::duplicate && answer->status != AppendStatus::already_closed) {
-    history_.fail(fmt::format("{}: a repeat by {} is not known, status {}", name,
-                              request.producer->id, static_cast<int>(answer->status)));
-  }
+  history_.end_repeat(moment, append, answer);
 }
 
 ports::Task<core::Result<bool>> StreamClients::repeat_last() {
   for (const auto& [whose, last] : last_) {
     const History::Name& name = history_.name(whose.first);
-    if (!name.exists || name.generation != last.generation) continue;
-    const std::string stream = whose.first;
+    if (!name.exists || name.generation != history_.append(last.append).generation) continue;
     const stream::AppendRequest request = last.request;
-    co_await resend(stream, request);
+    co_await resend(last.append, request);
   }
   co_return true;
 }

@@ -94,7 +94,7 @@ class StreamClients {
   ports::Task<void> run_plain(std::string name);
   ports::Task<void> run_sequencer(std::string name);
   ports::Task<void> run_comparer(std::string name);
-  ports::Task<void> resend(std::string name, stream::AppendRequest request);
+  ports::Task<void> resend(std::uint64_t append, stream::AppendRequest request);
   ports::Task<void> send_once(std::uint64_t append, stream::AppendRequest request,
                               std::shared_ptr<std::size_t> left,
                               std::shared_ptr<ports::Signal> done);
@@ -133,8 +133,8 @@ class StreamClients {
   std::uint64_t rounds_ = 0;  // Of append_to_all().
   std::vector<std::string> names_;
   struct Last {
+    std::uint64_t append = 0;
     stream::AppendRequest request;
-    std::uint64_t generation = 0;
   };
   std::map<std::pair<std::string, std::string>, Last> last_;  // By stream and producer.
   std::map<std::string, bool> brings_content_;                // With their creation.
