@@ -1,11 +1,10 @@
 #include <fmt/format.h>
 
-#include <memory>
 #include <utility>
 
 #include "container/roster/emergency.h"
 #include "container/state/generation.h"
-#include "container/state/snapshot.h"
+#include "drivers/container/kept_state.h"
 #include "sim/container_run.h"
 #include "sim/draw.h"
 
@@ -19,29 +18,6 @@ using std::chrono::seconds;
 namespace {
 
 constexpr core::Time kLookForOthers = milliseconds(500);
-
-ports::LogSnapshot snapshot_of(container::State state) {
-  ports::LogSnapshot snapshot{.index = state.applied, .checksum = 0, .parts = {}};
-  container::SnapshotWriter writer(std::make_shared<container::State>(std::move(state)));
-  while (!writer.step(1000)) {
-  }
-  snapshot.parts = std::move(writer).finish();
-  return snapshot;
-}
-
-/// With the entries that may never have been committed.
-core::Result<StatePtr> state_kept_by(ContainerHost& host) {
-  TRY(const adapters::KeptLog log, host.raft().read_kept_log());
-  cmdlog::Replica<container::Machine> replica;
-  if (log.snapshot) {
-    TRY_VOID(replica.install(log.snapshot->index, log.snapshot->checksum, log.snapshot->parts));
-  }
-  for (const ports::LogEntry& entry : log.entries) {
-    TRY_VOID(replica.apply(entry.index, entry.payload, entry.checksum));
-  }
-  replica.publish();
-  return replica.state();
-}
 
 /// As an operator does who has a token from there: the node may join again.
 ports::Task<void> let_in(drivers::ContainerNode& node, container::AddNode again,
@@ -63,32 +39,34 @@ void ContainerRun::emergency_mishap(ContainerHost& host, core::Time for_) {
 /// `clouduler emergency`, and a start of the daemon.
 void ContainerRun::take_over(ContainerHost& host) {
   if (host.daemon() == nullptr || host.is_suspended()) return;
-  const auto kept = state_kept_by(host);
+  const auto log = host.raft().read_kept_log();
+  CHECK(log);
+  const auto kept = drivers::replay(log->snapshot, log->entries);
   CHECK(kept);
-  const StatePtr& view = *kept;
+  const container::State& view = kept->state;
   std::vector<Witness> witnesses;
   std::map<core::NodeId, std::string> members;
   for (const auto& other : hosts_) {
     members[other->id()] = name_of(*other);
-    const auto row = view->nodes.find(other->id());
-    if (other->id() == host.id() || row == view->nodes.end()) continue;
+    const auto row = view.nodes.find(other->id());
+    if (other->id() == host.id() || row == view.nodes.end()) continue;
     if (row->second.role != container::NodeRole::voter) continue;
     const bool answers = other->is_awake() && other->generation() == host.generation() &&
                          net_.reaches(host.id(), other->id()) &&
                          net_.reaches(other->id(), host.id());
     witnesses.push_back({.node = other->id(), .answers = answers, .applied = {}, .problem = {}});
   }
-  if (!check_emergency(*view, host.id(), witnesses)) return;
+  if (!check_emergency(view, host.id(), witnesses)) return;
   host.kill_daemon();
   container::State state = begin_generation(
-      *view,
+      view,
       {.survivor = host.id(), .learners_follow = chance_.chance(70), .at_ms = timers_.wall_now()});
   const std::uint64_t number = state.cluster.generation;
   note(fmt::format("{}: an operator has it take the cluster over, into generation {}",
                    name_of(host), number));
   count("emergency");
   CHECK(generations_.insert(number).second);  // No two emergencies begin the same one.
-  host.enter(number, std::move(members), snapshot_of(std::move(state)));
+  host.enter(number, std::move(members), drivers::snapshot_of({std::move(state), kept->checksum}));
   host.start_daemon();
 }
 

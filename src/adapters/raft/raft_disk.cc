@@ -152,7 +152,7 @@ core::Result<void> RaftDisk::bootstrap_from(const std::string& directory, core::
 }
 
 core::Result<std::uint64_t> RaftDisk::read(const std::string& directory, core::NodeId node,
-                                           const Take& snapshot, const Take& command) {
+                                           const TakeStored& snapshot, const TakeStored& command) {
   Loaded there;
   TRY_VOID(with_disk(directory, node, "read the log",
                      [&](uv_loop_t&, raft_io& io) { return there.load(io); }));

@@ -1,10 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
-#include <string_view>
 
+#include "adapters/raft/kept_log.h"
 #include "adapters/raft/raft_library.h"
 #include "core/ids.h"
 #include "core/result.h"
@@ -35,9 +34,8 @@ class RaftDisk {
   /// Hands out what is stored: the snapshot's content, if there is one, then all commands behind
   /// it, also those of which only the others knew whether they are committed. Returns the newest
   /// entry's term. An error of either ends it.
-  using Take = std::function<core::Result<void>(std::string_view)>;
   static core::Result<std::uint64_t> read(const std::string& directory, core::NodeId node,
-                                          const Take& snapshot, const Take& command);
+                                          const TakeStored& snapshot, const TakeStored& command);
 
  private:
   raft_uv_transport no_transport_{};

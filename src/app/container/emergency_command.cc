@@ -4,7 +4,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -22,8 +21,8 @@
 #include "container/quorum/probe_tracker.h"
 #include "container/roster/emergency.h"
 #include "container/state/generation.h"
-#include "container/state/machine.h"
 #include "core/codec.h"
+#include "drivers/container/kept_state.h"
 
 namespace app {
 namespace {
@@ -35,27 +34,18 @@ using core::Errc;
 constexpr const char* kCommand = "emergency";
 
 /// All that this node's part of the log comes to.
-struct Kept {
-  container::State state;
-  std::uint64_t checksum = 0;
-  bool is_lost = false;  // There is nothing of it, and `state` is an empty cluster.
+struct Kept : drivers::KeptState {
+  /// There is nothing of it, and `state` is an empty cluster.
+  bool is_lost = true;
 };
 
-core::Result<Kept> replay(const adapters::RaftOptions& options) {
+core::Result<Kept> read_kept(const adapters::RaftOptions& options) {
   TRY(const bool is_there, adapters::exists(options.directory));
-  if (!is_there) return Kept{.state = {}, .is_lost = true};
+  if (!is_there) return Kept{};
   TRY(const adapters::KeptLog log, adapters::read_kept_log(options));
-  cmdlog::Replica<container::Machine> replica;
-  if (log.snapshot) {
-    TRY_VOID(replica.install(log.snapshot->index, log.snapshot->checksum, log.snapshot->parts));
-  }
-  for (const ports::LogEntry& entry : log.entries) {
-    TRY_VOID(replica.apply(entry.index, entry.payload, entry.checksum));
-  }
-  replica.publish();
-  return Kept{.state = *replica.state(),
-              .checksum = replica.checksum(),
-              .is_lost = !replica.state()->cluster.identity.is_known()};
+  TRY(drivers::KeptState kept, drivers::replay(log.snapshot, log.entries));
+  const bool is_lost = !kept.state.cluster.identity.is_known();
+  return Kept{std::move(kept), is_lost};
 }
 
 /// What is left without a log: who this node is.
@@ -146,16 +136,6 @@ core::Result<adapters::NodeIdentity> next_identity(const adapters::NodeIdentity&
   return next;
 }
 
-ports::LogSnapshot snapshot_of(container::State state, std::uint64_t checksum) {
-  ports::LogSnapshot snapshot{.index = state.applied, .checksum = checksum, .parts = {}};
-  container::SnapshotWriter writer(std::make_shared<container::State>(std::move(state)));
-  constexpr std::size_t kAtOnce = 100'000;
-  while (!writer.step(kAtOnce)) {
-  }
-  snapshot.parts = std::move(writer).finish();
-  return snapshot;
-}
-
 core::Result<void> begin(const NodeConfig& config, const adapters::NodeIdentity& present,
                          const Kept& kept) {
   const core::WallMs now = adapters::AsioTimers().wall_now();
@@ -167,7 +147,7 @@ core::Result<void> begin(const NodeConfig& config, const adapters::NodeIdentity&
     TRY(state.recovery.authority_key,
         adapters::seal_to_recovery_key(state.recovery.public_key, identity.authority_key));
   }
-  ports::LogSnapshot snapshot = snapshot_of(std::move(state), kept.checksum);
+  ports::LogSnapshot snapshot = drivers::snapshot_of({std::move(state), kept.checksum});
   return enter_generation(config, identity, [&](const adapters::RaftOptions& options) {
     return adapters::begin_group(options, config.address.text(), std::move(snapshot));
   });
@@ -183,7 +163,7 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
                     lock.error().context));
   }
   TRY(adapters::NodeIdentity identity, adapters::load_identity(config.data_dir));
-  TRY(Kept kept, replay(raft_options(config, identity)));
+  TRY(Kept kept, read_kept(raft_options(config, identity)));
   if (kept.is_lost) kept.state = found_again(config, identity);
   if (identity.authority_key.empty() && flags.is_set("recovery-key-file")) {
     TRY(identity.authority_key,
