@@ -344,6 +344,15 @@ TEST_F(ContainerNodeTest, OtherStorageBehindADrivesNameGetsNoWriter) {
             std::string::npos);
 }
 
+// Q33. The three have their quorum and never meet whoever took the cluster over.
+TEST_F(ContainerNodeTest, NobodyWritesToADriveThatALaterGenerationHasMarked) {
+  start_all();
+  deploy_writer();
+  marks_["s"] = 2;
+  EXPECT_TRUE(world_.run_until([&] { return where() == 0; }, std::chrono::seconds(10)));
+  EXPECT_FALSE(wait([&] { return where() != 0; }));
+}
+
 // Q10.
 TEST_F(ContainerNodeTest, ANodeWhoseEngineHangsSaysSoAndKeepsWhatRuns) {
   start_all();

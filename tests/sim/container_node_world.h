@@ -46,6 +46,7 @@ class ContainerNodeWorld : public testing::Test {
     }
     ContainerWorld shared{world_, net_, judge_};
     shared.backups = &remote_;
+    shared.marks = &marks_;
     if (!is_blind) shared.storage = &storage_;
     hosts_.resize(std::max<std::size_t>(hosts_.size(), number));
     hosts_[number - 1] = std::make_unique<ContainerHost>(shared, std::move(node), true);
@@ -165,6 +166,7 @@ class ContainerNodeWorld : public testing::Test {
   SimTimers timers_{world_};
   PeerNet net_{timers_, world_.random()};
   RaftJudge judge_;
+  DriveMarks marks_;
   SimBackupRemote remote_{world_};
   SimStorageFence storage_{world_};
   ContainerHosts hosts_;
