@@ -100,8 +100,10 @@ def test_a_node_that_was_removed_and_is_elected_all_the_same_makes_way(cluster, 
     two = ContainerCluster(cluster.network, tmp_path / "shared", names="rs", learners="s", settings=FAST | {"node_timeout": "1m"})
     request.node.nodes = [removed, heir] = list(two.nodes.values())
     heir.host.cut()  # It gets its vote in the roster, and not yet in the log's group.
-    removed.run("node", "promote", heir.name, "--api", removed.url)
-    removed.run("node", "rm", removed.name, "--api", removed.url)
+    assert "warning: there are 2 voters" in removed.run("node", "promote", heir.name, "--api", removed.url)
+    assert "warning: there are 2 voters" in removed.run("node", "ls", "--api", removed.url)
+    wait_for("the warning in its log", lambda: "there are 2 voters" in removed.output())
+    assert "that takes its vote" in removed.run("node", "rm", removed.name, "--api", removed.url)
     removed.kill9()
     heir.host.heal()
     removed.start()

@@ -88,6 +88,14 @@ int show(const ApiWish& wish, const ApiJson& answer,
   return finish(wish.command, print(wish.json ? answer.dump(2) + "\n" : for_people(answer)));
 }
 
+std::string warnings_text(const ApiJson& answer) {
+  std::string text;
+  for (const ApiJson& warning : answer.value("warnings", ApiJson::array())) {
+    text += "warning: " + warning.get<std::string>() + "\n";
+  }
+  return text;
+}
+
 int ask_api(const Invocation& invocation, const std::string& command, ApiQuestion question,
             std::function<std::string(const ApiJson&)> for_people) {
   const auto wish = api_wish(command, invocation.flags);

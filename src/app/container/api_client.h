@@ -49,6 +49,9 @@ core::Result<ApiWish> api_wish(const std::string& command, const Flags& flags);
 int show(const ApiWish& wish, const ApiJson& answer,
          const std::function<std::string(const ApiJson&)>& for_people);
 
+/// A line for each of an answer's `warnings`; a node of an earlier release may send none.
+std::string warnings_text(const ApiJson& answer);
+
 /// One question and its answer.
 struct ApiQuestion {
   core::HttpMethod method = core::HttpMethod::get;

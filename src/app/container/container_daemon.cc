@@ -27,6 +27,7 @@
 #include "app/restart.h"
 #include "app/take_port.h"
 #include "container/state/timing_warnings.h"
+#include "container/state/voters.h"
 #include "guard/process.h"
 
 namespace app {
@@ -367,17 +368,18 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   co_return core::Result<void>{};
 }
 
-/// Says what is allowed and risky (C16) whenever it comes up.
+/// Says what is allowed and risky (C16, Q47) whenever it comes up.
 ports::Task<void> ContainerDaemon::run_warnings() {
   std::set<std::string> said;
   for (;;) {
     const container::StatePtr view = node_->view();
     std::set<std::string> now;
     if (view->cluster.identity.is_known()) {
-      for (auto& warning : container::timing_warnings(view->settings, view->stacks)) {
-        if (!said.contains(warning)) spdlog::warn("{}", warning);
-        now.insert(std::move(warning));
-      }
+      for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
+      for (auto& warning : voter_warnings(*view)) now.insert(warning);
+    }
+    for (const std::string& warning : now) {
+      if (!said.contains(warning)) spdlog::warn("{}", warning);
     }
     said = std::move(now);
     co_await node_->changed(view->applied);

@@ -16,7 +16,8 @@ std::string node_target(const std::string& name) {
 
 std::string node_table(const ApiJson& answer) {
   return table_of(answer["nodes"], {"name", "role", "reachable", "availability", "fenced", "leader",
-                                    "instance_count", "last_probe", "problem"});
+                                    "instance_count", "last_probe", "problem"}) +
+         warnings_text(answer);
 }
 
 CommandSpec ls_command() {
@@ -55,7 +56,9 @@ CommandSpec change_command(const std::string& verb, std::string summary, ApiJson
             const std::string name = invocation.arguments.at(0);
             return ask_api(invocation, command,
                            {.method = HttpMethod::put, .target = node_target(name), .body = body},
-                           [&](const ApiJson&) { return fmt::format("{} {}\n", name, done); });
+                           [&](const ApiJson& answer) {
+                             return fmt::format("{} {}\n{}", name, done, warnings_text(answer));
+                           });
           }};
 }
 
@@ -71,7 +74,9 @@ CommandSpec rm_command() {
             const std::string name = invocation.arguments.at(0);
             return ask_api(
                 invocation, "node rm", {.method = HttpMethod::remove, .target = node_target(name)},
-                [&](const ApiJson&) { return fmt::format("{} is no member any more\n", name); });
+                [&](const ApiJson& answer) {
+                  return fmt::format("{} is no member any more\n{}", name, warnings_text(answer));
+                });
           }};
 }
 

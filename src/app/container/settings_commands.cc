@@ -19,10 +19,7 @@ std::string settings_text(const ApiJson& answer) {
     if (value.is_string())
       text += fmt::format("{}{}={}\n", kFailover, name, value.get<std::string>());
   }
-  for (const ApiJson& warning : answer["warnings"]) {
-    text += "warning: " + warning.get<std::string>() + "\n";
-  }
-  return text;
+  return text + warnings_text(answer);
 }
 
 /// `failover.node_timeout=20s` ... as the API takes them.

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "container/state/format.h"
+#include "container/state/voters.h"
 #include "tests/support/container_world.h"
 
 namespace container {
@@ -189,6 +190,18 @@ TEST(ContainerNodesTest, SoManyVotersStayThatMoreThanHalfAnswer) {
   world.apply(RemoveNode{.node = NodeId{3}});
   world.apply(demotion);
   EXPECT_EQ(world.run(RemoveNode{.node = NodeId{1}}).verdict, Verdict::invalid);
+}
+
+TEST(ContainerNodesTest, AnEvenNumberOfVotersIsWarnedOf) {  // Q47
+  ContainerWorld world;
+  EXPECT_TRUE(voter_warnings(world.state()).empty());
+  world.apply(SetRole{.node = NodeId{3}, .role = NodeRole::learner});
+  EXPECT_EQ(voter_warnings(world.state()),
+            std::vector<std::string>{
+                "there are 2 voters, an even number: with 1 of them gone there is no quorum and "
+                "all containers stop, as with 1; add a voter, or demote one"});
+  world.apply(RemoveNode{.node = NodeId{2}});
+  EXPECT_TRUE(voter_warnings(world.state()).empty());
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "container/state/check_stack.h"
 #include "container/state/files.h"
 #include "container/state/format.h"
+#include "container/state/voters.h"
 #include "core/duration.h"
 #include "drivers/container/api/asked.h"
 #include "drivers/container/api/image_pins.h"
@@ -187,15 +188,22 @@ ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson
     CO_TRY_VOID(co_await propose(
         command, "node " + name + ": too few voters that answer would be left to decide anything"));
   }
-  co_return ApiJson{{"name", name}};
+  co_return ApiJson{{"name", name}, {"warnings", voter_warnings(*service_.view())}};
 }
 
 ContainerChanges::Answer ContainerChanges::remove_node(std::string name) {
   CO_TRY(const core::NodeId node, node_called(name));
+  const bool is_needed =
+      service_.status().leader == node && !can_elect_without(*service_.view(), node);
   const container::RemoveNode command{.node = node, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(
       command, "node " + name + ": too few voters that answer would be left to decide anything"));
-  co_return ApiJson{{"removed", name}};
+  std::vector<std::string> warnings = voter_warnings(*service_.view());
+  if (is_needed) {
+    warnings.push_back(fmt::format(
+        "leave the daemon of {} running until another node leads: that takes its vote", name));
+  }
+  co_return ApiJson{{"removed", name}, {"warnings", std::move(warnings)}};
 }
 
 ContainerChanges::Answer ContainerChanges::confirm_down(std::string name, ApiJson asked) {

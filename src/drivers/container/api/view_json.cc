@@ -12,6 +12,7 @@
 #include "container/state/format.h"
 #include "container/state/generation.h"
 #include "container/state/timing_warnings.h"
+#include "container/state/voters.h"
 #include "core/duration.h"
 #include "drivers/container/api/names.h"
 
@@ -170,7 +171,7 @@ ApiJson nodes_json(const ApiMoment& moment) {
   for (const auto& [id, row] : moment.view->nodes) {
     list.push_back(node_row(moment, id, row, instances[id]));
   }
-  return ApiJson{{"nodes", std::move(list)}};
+  return ApiJson{{"nodes", std::move(list)}, {"warnings", voter_warnings(*moment.view)}};
 }
 
 std::optional<ApiJson> node_json(const ApiMoment& moment, const std::string& name) {

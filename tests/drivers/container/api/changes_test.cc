@@ -55,6 +55,25 @@ TEST_F(ContainerApiTest, ANodeIsDrainedDemotedAndRemoved) {
   EXPECT_EQ(refusal(HttpMethod::remove, "/v1/nodes/b"), "404 there is no node 'b'");
 }
 
+TEST_F(ContainerApiTest, WhoChangesTheVotersIsWarnedOfAnEvenNumber) {  // Q47
+  const auto give_b = [&](const std::string& role) {
+    return json_of(call(HttpMethod::put, "/v1/nodes/b", ApiJson{{"role", role}}.dump()));
+  };
+  EXPECT_THAT(give_b("learner")["warnings"].dump(), HasSubstr("there are 2 voters"));
+  EXPECT_THAT(get("/v1/nodes")["warnings"].dump(), HasSubstr("there are 2 voters"));
+  EXPECT_EQ(give_b("voter")["warnings"], ApiJson::array());
+}
+
+TEST_F(ContainerApiTest, WhoRemovesTheLeaderIsToldIfItsVoteIsStillNeeded) {  // Q47
+  const auto remove = [&](const std::string& name) {
+    return json_of(call(HttpMethod::remove, "/v1/nodes/" + name))["warnings"].dump();
+  };
+  service.now.leader = core::NodeId{3};
+  EXPECT_THAT(remove("c"), AllOf(HasSubstr("2 voters"), testing::Not(HasSubstr("its vote"))));
+  service.now.leader = core::NodeId{2};
+  EXPECT_THAT(remove("b"), HasSubstr("leave the daemon of b running until another node leads"));
+}
+
 TEST_F(ContainerApiTest, AnUpgradeIsFinalOnceAllNodesHaveIt) {  // Q18
   const auto finalize = [&] {
     return refusal(HttpMethod::post, "/v1/cluster/finalize-upgrade", "{}");
