@@ -148,10 +148,15 @@ void RaftSim::write_later(int member) {
     Node& written = node(member);
     if (written.life != life) return;
     written.is_disk_due = false;
-    if (!written.member || written.is_dead) return;
+    if (!written.member || written.is_dead || written.is_disk_stalled) return;
     written.disk->finish_one();
     if (written.disk->is_busy()) write_later(member);
   });
+}
+
+void RaftSim::wake_disk(int member) {
+  node(member).is_disk_stalled = false;
+  while (disk(member).is_busy()) disk(member).finish_one();
 }
 
 void RaftSim::tick_later(int member) {
@@ -212,6 +217,12 @@ int RaftSim::leader() const {
   return found;
 }
 
+int RaftSim::elect() {
+  CHECK(run_until([this] { return leader() != 0 && standing(leader()).is_settled; }));
+  run_for(4 * kHeartbeatMs);
+  return leader();
+}
+
 void RaftSim::propose(int member, std::size_t bytes) {
   const std::string payload =
       fmt::format("{} by {}", ++proposed_, member) + std::string(bytes, '.');
@@ -230,7 +241,7 @@ void RaftSim::propose(int member, std::size_t bytes) {
 
 void RaftSim::change(int member, RaftMember::Change what, int about) {
   node(member).member->change(what, id_of(about), std::to_string(about),
-                              [](const core::Result<void>&) {});
+                              [this](const core::Result<void>& done) { changed_ += done ? 1 : 0; });
 }
 
 std::string RaftSim::describe() const {

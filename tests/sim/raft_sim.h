@@ -42,6 +42,9 @@ class RaftSim {
   sim::MemoryDisk& disk(int member) { return *node(member).disk; }
   /// Its writes take that long.
   void set_disk_ms(int member, std::uint64_t ms) { node(member).disk_ms = ms; }
+  /// Its disk writes nothing until `wake_disk`; then all that waits, at once.
+  void stall_disk(int member) { node(member).is_disk_stalled = true; }
+  void wake_disk(int member);
 
   /// What leaves one member for another is held, in order, until it is let go.
   void hold(int from, int to) { links_[{from, to}].is_held = true; }
@@ -56,6 +59,8 @@ class RaftSim {
   ports::Standing standing(int member) const { return node(member).member->standing(); }
   /// Who leads in the newest term of all that run; 0: nobody.
   int leader() const;
+  /// Runs until somebody leads and all is quiet. Returns who.
+  int elect();
   /// Proposes something that is not like anything else, and notes whether it was acknowledged.
   void propose(int member, std::size_t bytes = 0);
   void change(int member, adapters::RaftMember::Change what, int about);
@@ -64,6 +69,8 @@ class RaftSim {
   /// The most that any member had.
   std::uint64_t agreed() const { return agreed_.size(); }
   int acknowledged() const { return acknowledged_; }
+  /// How many changes of members were answered with success.
+  int changed() const { return changed_; }
   const std::vector<std::string>& deaths() const { return deaths_; }
 
   /// How all stand, for people.
@@ -81,6 +88,7 @@ class RaftSim {
     std::uint64_t checked = 0;  // Entries compared with the others'.
     std::uint64_t disk_ms = 1;
     bool is_disk_due = false;
+    bool is_disk_stalled = false;
     bool is_dead = false;  // Has to end.
   };
   struct Link {
@@ -108,6 +116,7 @@ class RaftSim {
   std::vector<std::string> agreed_;  // The log, as the first member that had an entry said.
   int proposed_ = 0;
   int acknowledged_ = 0;
+  int changed_ = 0;
   std::vector<std::string> deaths_;
   std::string breach_;
 };
