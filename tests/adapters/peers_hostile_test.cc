@@ -92,10 +92,17 @@ class PeersHostileTest : public testing::Test {
     return make_frame(FrameHead{.kind = FrameKind::post, .topic = PeerTopic::beat}, text);
   }
 
+  PeerRoster roster() {
+    PeerRoster asked;
+    asked.left_behind = [this](NodeId, std::uint64_t generation) { later.push_back(generation); };
+    return asked;
+  }
+
+  std::vector<std::uint64_t> later;  // The generations that node 1 has come to believe in.
   tests::RealPlace place;
   AsioTimers timers;
   tests::PeerCluster cluster{timers.wall_now()};
-  TlsPeers peers{place.executor(), timers, cluster.member(kOne), PeerRoster()};
+  TlsPeers peers{place.executor(), timers, cluster.member(kOne), roster()};
   std::shared_ptr<PeerConnection> connection;
   std::vector<std::string> heard;
 
@@ -141,6 +148,25 @@ TEST_F(PeersHostileTest, ANodeFromBeforeAnEmergencyIsRefused) {
   const auto reply = greet(member, hello_of(member));
   ASSERT_FALSE(reply);
   EXPECT_EQ(reply.error().code, Errc::fenced);
+}
+
+// Rule Q48: who believes it stops all that it runs, for good.
+TEST_F(PeersHostileTest, ALaterGenerationIsBelievedOnlyIfTheAuthoritySignedIt) {
+  const NodeIdentity member = cluster.member(kTwo);
+  PeerHello boast = hello_of(member);
+  boast.generation = 2;
+  EXPECT_FALSE(greet(member, boast));
+  EXPECT_TRUE(later.empty());
+
+  const tests::PeerCluster namesake(timers.wall_now());
+  NodeIdentity forged = namesake.member(kTwo, true, 3);
+  forged.authority = cluster.authority.certificate;
+  EXPECT_FALSE(greet(forged, hello_of(forged)));
+  EXPECT_TRUE(later.empty());
+
+  const NodeIdentity successor = cluster.member(kTwo, true, 4);
+  EXPECT_FALSE(greet(successor, hello_of(successor)));
+  EXPECT_EQ(later, std::vector<std::uint64_t>{4});
 }
 
 // Rule Q31: a copied data_dir is a second node of the same number.
