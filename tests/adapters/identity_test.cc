@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <ctime>
 #include <filesystem>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "adapters/identity/join_token.h"
 #include "adapters/identity/keys.h"
 #include "adapters/identity/node_identity.h"
+#include "adapters/identity/openssl.h"
 #include "tests/adapters/peers_fixture.h"
 #include "tests/support/scratch.h"
 
@@ -45,6 +47,15 @@ TEST(CertificateTest, IsNotGivenForWhatIsNoPublicKeyOrByHalfAnAuthority) {
   authority.key = make_private_key();
   const std::string key = *public_key_of(make_private_key());
   EXPECT_EQ(issue_certificate(authority, subject, key, kNow).error().code, Errc::invalid);
+}
+
+// Rule Q32.
+TEST(CertificateTest, AnAuthorityLivesTenYearsOrMore) {
+  const auto certificate = read_x509(make_authority(kCluster, kNow).certificate);
+  ASSERT_TRUE(certificate);
+  constexpr std::time_t kTenYearsS = std::time_t{10 * 365 + 3} * 24 * 3600;  // With leap days.
+  const std::time_t then = static_cast<std::time_t>(kNow / 1000) + kTenYearsS;
+  EXPECT_GE(ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate->get()), then), 0);
 }
 
 TEST(CertificateTest, AnAuthoritysIsNoNodes) {
