@@ -22,6 +22,7 @@ services:
     command: ["sh", "-c", "n=0; while :; do n=$$((n+1)); read now rest </proc/uptime; echo $$HOSTNAME $$n $$now >>/data/writes; sleep 0.05; done"]
     volumes: ["drive:shared/%s:/data"]
 """
+NO_PULL = "    pull_policy: never\n"  # A line of a service. Else its deploy waits five seconds for a registry that is not there.
 
 
 # The storage of the replicated drive: it notes whom it has shut out, and refuses to while a test says so.
@@ -196,9 +197,9 @@ class ContainerCluster:
         wait_for(f"{stack} to write", lambda: self.writes(stack))
         return f"{stack}.writer.1"
 
-    def deploy_writer_on(self, node, stack):
+    def deploy_writer_on(self, node, stack, more=""):
         """The same, moved there if it began elsewhere: nothing ties it to that node."""
-        id = self.deploy_writer(stack)
+        id = self.deploy_writer(stack, more)
         if self.wait_running(id) != node.name:
             self.first.post(f"/v1/instances/{id}/move", {"to": node.name})
             self.wait_running(id, on={node.name})
