@@ -1,5 +1,6 @@
 """A container cluster of whole daemons, each on a host with a dockerd of its own (docker_host.py), and a writer that tells
 whether two copies of it ever wrote at once."""
+import contextlib
 import json
 import signal
 import subprocess
@@ -83,6 +84,22 @@ class ContainerNode:
 
     def terminate(self):
         return self.signal(signal.SIGTERM)
+
+    @contextlib.contextmanager
+    def absent(self, how):
+        """Meanwhile nobody hears of its daemon, which is "killed", "stopped" (SIGSTOP), "terminated", or "cut" off."""
+        leave, come_back = {
+            "killed": (self.kill9, self.start),
+            "stopped": (lambda: self.daemon.send_signal(signal.SIGSTOP), lambda: self.daemon.send_signal(signal.SIGCONT)),
+            "terminated": (self.terminate, self.start),
+            "cut": (self.host.cut, self.host.heal),
+        }[how]
+        status = leave()
+        try:
+            assert how != "terminated" or status == 0, f"the daemon of {self.name} ended with {status}"
+            yield
+        finally:
+            come_back()
 
     def power_off(self):
         self.host.power_off()

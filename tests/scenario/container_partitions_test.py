@@ -3,7 +3,7 @@ import time
 
 import pytest
 
-from container_cluster import FAST, PATIENCE_SEC, WRITER, ContainerCluster
+from container_cluster import FAST, NO_PULL, PATIENCE_SEC, WRITER, ContainerCluster
 from conftest import wait_for
 from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
 from docker_host import IMAGE
@@ -47,18 +47,20 @@ def test_a_link_that_flaps_never_makes_two_writers(cluster):  # noqa: F811; C11,
     cluster.remove("flap")
 
 
-def test_a_cut_between_the_two_timeouts_stops_a_writer_and_does_not_move_it(cluster, patient):  # noqa: F811; C06, C07
+@pytest.mark.parametrize("how", ["cut", "killed", "stopped", "terminated"])
+def test_an_absence_between_the_two_timeouts_stops_a_writer_and_does_not_move_it(cluster, patient, how):  # noqa: F811; C06, C07, Q07
+    """A daemon that is cut off stops it by itself; for one that is gone the guard does."""
     cluster.first.put("/v1/settings/failover", {"fence_timeout": FAST["fence_timeout"]})
-    id = cluster.deploy_writer("between")
+    stack = f"between-{how}"
+    id = cluster.deploy_writer(stack, NO_PULL)
     home = cluster.nodes[cluster.wait_running(id)]
-    home.host.cut()
-    wait_for("it to stop its containers", lambda: not home.containers(), PATIENCE_SEC)
-    home.host.heal()
+    with home.absent(how):
+        wait_for("its containers to stop", lambda: not home.containers(), PATIENCE_SEC)
     cluster.wait_healthy()
-    next_writes(cluster, "between")
+    next_writes(cluster, stack)
     assert cluster.wait_running(id) == home.name
-    assert cluster.check_one_writer("between") == 2
-    cluster.remove("between")
+    assert cluster.check_one_writer(stack) == 2
+    cluster.remove(stack)
 
 
 def test_who_is_left_of_three_stops_as_well(cluster):  # noqa: F811; C06, C07, C09

@@ -3,13 +3,12 @@ copies of a service write to the same drive at once; ContainerCluster.check_one_
 import hashlib
 import re
 import shutil
-import signal
 import subprocess
 
 import pytest
 import requests
 
-from container_cluster import FAST, PATIENCE_SEC, WRITER, ContainerCluster
+from container_cluster import FAST, NO_PULL, PATIENCE_SEC, WRITER, ContainerCluster
 from conftest import BINARY, wait_for
 from docker_host import IMAGE, Network
 
@@ -192,22 +191,13 @@ def test_a_short_cut_stops_nothing(cluster, patient):  # C11
 # ---- a daemon that fails alone -------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("how", ["killed", "stopped"])
+@pytest.mark.parametrize("how", ["killed", "stopped", "terminated"])
 def test_a_daemon_that_is_gone_leaves_no_writer_behind(cluster, how):  # Q07, Q22, Q24
-    id = cluster.deploy_writer(how)
+    id = cluster.deploy_writer(how, NO_PULL)
     lost = cluster.nodes[cluster.wait_running(id)]
-    if how == "killed":
-        lost.kill9()
-    else:
-        lost.daemon.send_signal(signal.SIGSTOP)
-    try:
+    with lost.absent(how):
         cluster.wait_running(id, on=away_from(cluster, lost), at=others(cluster, lost)[0])
         next_writes(cluster, how)
-    finally:
-        if how == "killed":
-            lost.start()
-        else:
-            lost.daemon.send_signal(signal.SIGCONT)
     lost.wait_ready()
     next_writes(cluster, how)
     assert cluster.check_one_writer(how) == 2
