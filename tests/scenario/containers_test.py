@@ -92,6 +92,10 @@ def test_what_ran_on_a_machine_without_power_runs_elsewhere(cluster):  # C01, C0
     id = cluster.deploy_writer("power")
     lost = cluster.nodes[cluster.wait_running(id)]
     left = others(cluster, lost)
+    cluster.deploy("bystanders", (SLEEPER % IMAGE).replace("replicas: 3", "mode: global") + NO_PULL)
+    wait_for("one on each node", lambda: all(node.host.docker("ps", "-q", "--filter", "name=bystanders") for node in left), PATIENCE_SEC)
+    cluster.wait_at_rest()
+    before = {container for node in left for container in node.containers()}
     lost.power_off()
     wait_for("the cluster to give up on it", lambda: not left[0].node(lost.name)["reachable"], PATIENCE_SEC)
     new_home = cluster.wait_running(id, on=away_from(cluster, lost), at=left[0])
@@ -103,6 +107,8 @@ def test_what_ran_on_a_machine_without_power_runs_elsewhere(cluster):  # C01, C0
     next_writes(cluster, "power")
     assert cluster.first.instance(id)["node"] == new_home, "what moved stays until an operator moves it"
     assert cluster.check_one_writer("power") == 2
+    assert before <= {container for node in left for container in node.containers()}, "nobody else's container starts anew"
+    cluster.remove("bystanders")
 
 
 def test_a_node_that_is_cut_off_stops_what_it_runs_before_others_start_it(cluster):  # C06, C07, C10, Q02, Q21
