@@ -37,8 +37,7 @@ def test_what_ended_with_docker_comes_back(cluster, how):  # Q37, Q43
     if how == "killed":
         home.host.kill_docker()
     else:
-        home.host.dockerd.terminate()
-        home.host.dockerd.wait(PATIENCE_SEC)
+        home.host.terminate_docker()
     home.host.start_docker()
 
     def is_back():
@@ -54,8 +53,7 @@ def test_a_docker_that_does_not_come_back_costs_its_node_what_ended(cluster):  #
     id = cluster.deploy_writer("gone", more="    stop_grace_period: 1s\n")
     lost = cluster.nodes[cluster.wait_running(id)]
     left = [node for node in cluster.nodes.values() if node is not lost]
-    lost.host.dockerd.terminate()
-    lost.host.dockerd.wait(PATIENCE_SEC)
+    lost.host.terminate_docker()
     cluster.wait_running(id, on={node.name for node in left}, at=left[0])
     assert left[0].node(lost.name)["reachable"], "only its Docker is gone"
     lost.host.start_docker()

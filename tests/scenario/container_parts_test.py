@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from container_cluster import PATIENCE_SEC
+from container_cluster import NO_PULL, PATIENCE_SEC
 from conftest import wait_for
 from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
 from docker_host import IMAGE
@@ -50,16 +50,24 @@ def test_a_guard_that_fails_is_replaced_by_one_that_guards(cluster, how):  # noq
     cluster.remove(how)
 
 
+def with_live_restore(node):
+    """From now on its Docker leaves containers alone when it ends and when it starts."""
+    if "--live-restore" not in node.host.docker_flags:
+        node.host.kill_docker()
+        node.host.docker_flags.append("--live-restore")
+        node.host.start_docker()
+    wait_for("it to have a Docker", lambda: not node.node(node.name)["problem"], PATIENCE_SEC)
+    return node
+
+
 def test_containers_outlive_a_short_absence_of_daemon_or_docker(cluster, patient):  # noqa: F811; C11, Q08, Q37
-    home = cluster.nodes["b"]
-    home.host.kill_docker()
-    home.host.docker_flags.append("--live-restore")
-    home.host.start_docker()
+    home = with_live_restore(cluster.nodes["b"])
     id = cluster.deploy_writer("brief", more="""    deploy: {placement: {constraints: ["node.name == b"]}}\n""")
     before = home.containers()
     for fail, mend in [(home.kill9, home.start),
                        (lambda: home.daemon.send_signal(signal.SIGSTOP), lambda: home.daemon.send_signal(signal.SIGCONT)),
                        (home.host.kill_docker, home.host.start_docker),
+                       (home.host.terminate_docker, home.host.start_docker),
                        (home.host.hang_docker, home.host.resume_docker)]:
         fail()
         next_writes(cluster, "brief", count=30)
@@ -69,6 +77,29 @@ def test_containers_outlive_a_short_absence_of_daemon_or_docker(cluster, patient
         assert cluster.wait_running(id) == "b" and home.containers() == before
     assert cluster.check_one_writer("brief") == 1
     cluster.remove("brief")
+
+
+def test_what_runs_on_without_docker_stays_beyond_the_node_timeout(cluster):  # noqa: F811; Q10, Q37
+    home = with_live_restore(cluster.nodes["b"])
+    stays, ends = (cluster.deploy_writer_on(home, stack, NO_PULL) for stack in ("stays", "ends"))
+    container, writers = cluster.first.instance(stays)["container"], cluster.check_one_writer("stays")
+    pid = home.host.docker("inspect", "--format", "{{.State.Pid}}", cluster.first.instance(ends)["container"])
+    home.host.terminate_docker()
+    try:
+        # That the one which has ended is given away shows that the node timeout is over, and the node has judged both.
+        home.host.run("busybox", "kill", "-KILL", pid)
+        cluster.wait_running(ends, on=away_from(cluster, home))
+        next_writes(cluster, "stays")
+        assert cluster.first.instance(stays)["node"] == "b"
+    finally:
+        home.host.start_docker()
+    wait_for("it to have a Docker again", lambda: not home.node("b")["problem"], PATIENCE_SEC)
+    next_writes(cluster, "stays")
+    assert cluster.wait_running(stays) == "b" and cluster.first.instance(stays)["container"] == container
+    assert cluster.check_one_writer("stays") == writers
+    cluster.check_one_writer("ends")
+    for stack in ("stays", "ends"):
+        cluster.remove(stack)
 
 
 def test_a_stop_that_hangs_holds_up_none_of_nine_others_and_all_wait_for_their_drive(cluster):  # noqa: F811; C03, C08, Q09

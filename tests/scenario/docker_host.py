@@ -222,6 +222,11 @@ class DockerHost:
         self.dockerd.kill()
         self.dockerd.wait()
 
+    def terminate_docker(self):
+        """A clean stop, which ends its containers unless it has --live-restore."""
+        self.dockerd.terminate()
+        self.dockerd.wait(PATIENCE_SEC)
+
     def hang_docker(self):
         self.dockerd.send_signal(signal.SIGSTOP)
         wait_for("dockerd to stand still", lambda: stands_still(self.dockerd.pid))
