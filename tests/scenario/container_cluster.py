@@ -166,8 +166,9 @@ class ContainerCluster:
         """A further machine, whose daemon has started."""
         node = ContainerNode(name, self.network.host(name), self.shared)
         if self.nodes:
-            token = self.first.post("/v1/tokens", {"role": role})["token"]
-            node.run("join", "--config", node.config, "--token", token)
+            token = node.dir / "token"
+            token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))
+            node.run("join", "--config", node.config, "--token-file", token)
         else:
             node.run("init", "--config", node.config)
         self.nodes[name] = node.start()
