@@ -22,9 +22,9 @@ class GuardClient:
         self.socket.connect(str(path))
         self.deadline = 0
 
-    def ask(self, deed, run="", seconds=0.0, flag=0):
+    def ask(self, deed, run="", seconds=0.0, flag=0, version=1):
         """The verdict and the text that came with it."""
-        self.socket.sendall(struct.pack("=IIqII192s", 1, deed, int(seconds * 1e6), flag, 0, run.encode()))
+        self.socket.sendall(struct.pack("=IIqII192s", version, deed, int(seconds * 1e6), flag, 0, run.encode()))
         _, verdict, deadline, _, size = struct.unpack("=IIqII", self._read(24))
         self.deadline = deadline / 1e6
         return verdict, self._read(size)

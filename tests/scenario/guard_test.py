@@ -5,6 +5,7 @@ import pathlib
 import signal
 import subprocess
 import sys
+import uuid
 
 import pytest
 
@@ -16,6 +17,8 @@ from guard_client import GuardClient, now
 # Ignores every signal that can be, and writes the time as often as it can.
 WRITER = "trap '' TERM INT HUP; while :; do cat /proc/uptime >>/data/writes; done"
 KILL_SEC = 1  # Rule Q26: what the guard's kill may take.
+# Runs its arguments. With `bind` only this namespace's mounts change, and not the machine's hierarchies.
+WITH_READ_ONLY_CGROUPS = 'for point in $(findmnt -rn -t cgroup,cgroup2 -o TARGET); do mount -o remount,bind,ro "$point"; done; exec "$@"'
 
 V1 = pytest.param({"cgroups": "v1"}, id="v1", marks=pytest.mark.skipif(
     not (GROUPS / "freezer").exists(), reason="this machine has no cgroup v1 to leave to a host"))
@@ -37,6 +40,11 @@ class Guarded:
     def start_guard(self):
         slices = ["--slices"] if self.host.cgroups == "systemd" else []
         self.host.run(BINARY, "guard", "--directory", self.socket.parent, "--group", "test1", *slices)
+
+    def kill_guard(self):
+        pid = self.pid_of_guard()
+        os.kill(pid, signal.SIGKILL)
+        wait_for("the guard to be gone", lambda: self.pid_of_guard() != pid)
 
     def keep(self, seconds):
         self.keeper = subprocess.Popen([sys.executable, guard_client.__file__, str(self.socket), str(seconds)],
@@ -150,14 +158,51 @@ def test_what_a_hung_docker_starts_later_does_nothing(guarded):
 
 def test_a_new_guard_goes_on_with_the_deadline_of_one_that_died(guarded):
     client = start_writer(guarded, keeps=2)
-    pid = guarded.pid_of_guard()
     guarded.keeper.kill()
-    subprocess.run(["kill", "-9", str(pid)], check=True)
-    wait_for("the guard to be gone", lambda: guarded.pid_of_guard() != pid)
+    guarded.kill_guard()
     guarded.start_guard()
     client = GuardClient(guarded.socket)
     wait_for("the writer to be killed", lambda: client.look("web.api.1-7-aa") == (False, True))
     assert guarded.writes()[-1] < client.deadline + KILL_SEC
+
+
+def test_a_deadline_of_another_boot_keeps_nothing_alive(guarded):  # Q25
+    start_writer(guarded, keeps=3600)
+    guarded.keeper.kill()
+    guarded.kill_guard()
+    guarded.start_guard()
+    assert GuardClient(guarded.socket).look("web.api.1-7-aa") == (True, False), "a new guard alone is no reason"
+    guarded.kill_guard()
+    boot = guarded.host.run("cat", "/proc/sys/kernel/random/boot_id").strip()
+    with (guarded.socket.parent / "guard.board").open("r+b") as board:
+        board.seek(board.read(64).index(boot.encode()))
+        board.write(str(uuid.uuid4()).encode())
+    guarded.start_guard()
+    client = GuardClient(guarded.socket)
+    wait_for("the writer to be killed", lambda: client.look("web.api.1-7-aa") == (False, True))
+    assert client.deadline == 0
+    wait_for("Docker to see it", lambda: guarded.host.docker("ps", "-a", "--format", "{{.State}}") == "exited")
+
+
+def test_a_request_of_another_version_is_refused_and_changes_nothing(guarded):  # Q22
+    client = GuardClient(guarded.socket)
+    client.hold()
+    held = client.deadline
+    for version in (0, 2):
+        assert client.ask(guard_client.RENEW, seconds=now() + 3600, flag=1, version=version)[0] == guard_client.INVALID
+        assert client.ask(guard_client.WATCH, "other", version=version)[0] == guard_client.INVALID
+    assert client.ask(guard_client.LOOK, "other")[0] == guard_client.NOT_FOUND
+    assert client.deadline == held
+
+
+def test_where_cgroups_are_read_only_there_is_no_guard_and_it_says_why(guarded):  # Q24, Q36
+    """As under systemd's ProtectControlGroups. The fixture's guard shows that nothing else is wrong with this host."""
+    directory = guarded.host.dir / "refused"
+    refused = guarded.host.popen("unshare", "--mount", "sh", "-ec", WITH_READ_ONLY_CGROUPS, "sh",
+                                 BINARY, "guard", "--directory", directory, "--group", "test2", stderr=subprocess.PIPE, text=True)
+    said = refused.stderr.read()
+    assert refused.wait(60) != 0 and "cgroups cannot be relied on: none can be made" in said, said
+    assert not (directory / "guard.sock").exists()
 
 
 def test_a_second_guard_leaves_the_first_one_alone_and_no_signal_that_can_be_ignored_ends_it(guarded):
