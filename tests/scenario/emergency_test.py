@@ -10,6 +10,16 @@ from container_cluster import PATIENCE_SEC, ContainerCluster
 from conftest import BINARY, wait_for
 from docker_host import IMAGE, Network
 
+ON_THE_LEARNER = """\
+services:
+  web:
+    image: %s
+    pull_policy: never
+    command: ["sleep", "100000"]
+    network_mode: none
+    deploy: {placement: {constraints: ["node.role == learner"]}}
+""" % IMAGE
+
 
 @pytest.fixture
 def make_cluster(tmp_path_factory, request):
@@ -74,6 +84,11 @@ def wait_until_left_behind(node):
     wait_for("nothing to run there", lambda: not node.containers(), PATIENCE_SEC)
 
 
+def stacks_of(node):
+    """As its own copy of the state has them."""
+    return {stack["name"] for stack in node.get("/v1/stacks")["stacks"]}
+
+
 def rejoin(node, token):
     node.terminate()
     node.run("join", "--config", node.config, "--token", token)
@@ -122,6 +137,35 @@ def test_the_last_voter_takes_the_cluster_over(make_cluster, tmp_path):  # C18, 
     cluster.deploy("after", "services: {web: {image: %s, command: [sleep, '100000'], deploy: {replicas: 4}}}" % IMAGE, at=c)
     wait_for("all to run", lambda: all(one["state"] == "running" for one in a.get("/v1/instances?stack=after")["instances"]), PATIENCE_SEC)
     cluster.check_one_writer("kept")
+
+
+def test_a_learner_that_is_ahead_of_the_survivor_drops_what_only_it_has(make_cluster):  # C18, Q48
+    cluster = make_cluster(names="abcd", learners="d")
+    a, b, c, d = cluster.nodes.values()
+    wait_for("three to vote", lambda: sum(node.output().count("and votes") for node in (a, b, c)) >= 2, PATIENCE_SEC)
+    cluster.deploy("kept", ON_THE_LEARNER)
+    cluster.wait_running("kept.web.1", on={"d"})
+    a.terminate()
+    wait_for("another one to lead", lambda: cluster.leader(among=[b, c, d]) is not a, PATIENCE_SEC)
+    for number in range(50):  # Its log stays the longer one, whatever the new generation begins with.
+        b.put("/v1/settings/failover", {"stop_grace": f"{900 + number}ms"})
+    cluster.deploy("lost", ON_THE_LEARNER, at=b)
+    cluster.wait_running("lost.web.1", on={"d"}, at=b)
+    assert stacks_of(d) == {"kept", "lost"}
+    for lost in b, c:
+        lost.power_off()
+
+    code, said = emergency(a, "--confirm", "a")
+    assert code == 0 and "d: back by itself" in said, said
+    a.start().wait_ready()
+    wait_until_it_counts_on(a, d)
+    cluster.deploy("after", ON_THE_LEARNER)
+    cluster.wait_running("after.web.1", on={"d"})
+    d.wait_ready()
+    assert stacks_of(a) == stacks_of(d) == {"kept", "after"}
+    assert d.get("/v1/cluster")["generation"] == a.get("/v1/cluster")["generation"] > 1
+    wait_for("it to run these and nothing else", lambda: set(
+        d.host.docker("ps", "--format", "{{.Names}}").split()) == {"kept-web-1", "after-web-1"}, PATIENCE_SEC)
 
 
 def test_a_learner_takes_the_cluster_over_with_a_new_authority(make_cluster):  # C18, Q49
