@@ -46,7 +46,7 @@ def test_operators_work_with_streams_on_the_page(new_node):
     run("test/stream_pages.mjs", node.admin_url)
 
 
-def test_the_page_shows_a_token_where_one_is_asked_for(new_node, tmp_path):
+def test_the_page_shows_a_token_where_one_is_asked_for(new_node, tmp_path):  # Q20
     first = tmp_path / "first.token"
     node = new_node(require_token=True, bootstrap_token_file=first).start()
     run("test/token_page.mjs", node.admin_url, TOKEN=first.read_text().strip())

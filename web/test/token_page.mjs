@@ -10,4 +10,8 @@ await browse(process.argv[2], async page => {
   await page.getByText("only in the write-ahead log").waitFor()
   await field.waitFor({ state: "detached" })
   if (page.url().includes("token")) throw new Error("a token has no place in a URL")
+  const kept = await page.evaluate(() => ({ tab: Object.values(sessionStorage), lasting: Object.keys(localStorage) }))
+  if (!kept.tab.includes(process.env.TOKEN)) throw new Error("the token is not in sessionStorage")
+  if (kept.lasting.length > 0) throw new Error(`localStorage outlives the tab, and has ${kept.lasting}`)
+  if ((await page.context().cookies()).length > 0) throw new Error("a cookie would reach every port of this host")
 })
