@@ -82,5 +82,7 @@ def test_commands_answer_scripts_with_data_on_stdout_and_an_exit_status(docker_n
     check_settings(commands, a)
     check_lists(commands, cluster)
     check_demotion(commands, a, b)
+    no_role = commands.refusal(SENSELESS, "node", "token", "--role", "king")
     assert a.terminate() == 0
     assert a.host.address in commands.refusal(FAILED, "stack", "ls")
+    assert "king" in no_role, "an error names the value"
