@@ -15,7 +15,6 @@ using container::State;
 using core::NodeId;
 
 constexpr std::uint32_t kNodes = 500;
-constexpr int kStacks = 500;  // Of 20 instances: a group of two, a writer, and 17 replicas.
 
 void run(State& state, const container::Command& command) {
   CHECK(container::apply(state, command).holds());
@@ -53,12 +52,12 @@ container::StackSpec stack() {
   return spec;
 }
 
-/// 10,000 instances that wait.
-State waiting() {
+/// For each node a stack of 20 instances that wait: a group of two, a writer, and 17 replicas.
+State waiting(std::uint32_t nodes = kNodes) {
   State state;
   run(state, container::FoundCluster{
                  .identity = {1, 2}, .label = "", .node = "n1", .address = "n:1", .key = "k1"});
-  for (std::uint32_t id = 1; id <= kNodes; ++id) {
+  for (std::uint32_t id = 1; id <= nodes; ++id) {
     const std::string name = "n" + std::to_string(id);
     if (id > 1) {
       run(state, container::IssueToken{.hash = name, .expires_ms = 1});
@@ -68,7 +67,7 @@ State waiting() {
     run(state, container::StartNode{.node = NodeId{id}, .token = 1, .facts = facts(id)});
   }
   run(state, container::TakeLead{.life = {NodeId{1}, core::Epoch{1}}, .term = 1});
-  for (int i = 0; i < kStacks; ++i) {
+  for (std::uint32_t i = 0; i < nodes; ++i) {
     container::StackSpec spec = stack();
     spec.services.at("db").mounts.front().path = std::to_string(i);
     run(state, container::DeployStack{
@@ -92,9 +91,9 @@ void plan(benchmark::State& bench, const State& state) {
 }
 
 void BM_PlaceAll(benchmark::State& bench) {
-  plan(bench, waiting());
+  plan(bench, waiting(static_cast<std::uint32_t>(bench.range(0))));
 }
-BENCHMARK(BM_PlaceAll)->Unit(benchmark::kMillisecond);
+BENCHMARK(BM_PlaceAll)->Arg(5)->Arg(50)->Arg(kNodes)->Arg(1000)->Unit(benchmark::kMillisecond);
 
 void BM_NothingToDo(benchmark::State& bench) {
   plan(bench, placed());
