@@ -30,6 +30,7 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   if (random.chance(30)) run.lost_messages = random.below(10);
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
+  if (random.chance(30)) run.format_level = container::kNewestFormat - 1;
   return run;
 }
 
@@ -91,7 +92,15 @@ void ContainerRun::process_mishap(ContainerHost& host, std::uint64_t kind, core:
       note(name_of(host) + ": its daemon goes on");
       host.resume_daemon();
     });
-  } else if (kind < 27) {
+  } else if (kind < 24) {
+    const core::Time slow = draw_time(chance_, milliseconds(100), seconds(8));
+    note(fmt::format("{}: its engine takes up to {} ms", name_of(host), slow / milliseconds(1)));
+    count("slow engine");
+    host.set_engine_faults({.lost_answers = options_.lost_engine_answers, .most_latency = slow});
+    after(2 * for_, [this, &host] {
+      host.set_engine_faults({.lost_answers = options_.lost_engine_answers});
+    });
+  } else if (kind < 28) {
     note(name_of(host) + ": its engine hangs");
     count("engine hangs");
     host.machine().hang();

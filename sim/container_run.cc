@@ -74,7 +74,7 @@ void ContainerRun::make_host(std::size_t index) {
                                             .address = node.facts.address,
                                             .key = "key-1",
                                             .at_ms = timers_.wall_now(),
-                                            .format_level = container::kNewestFormat};
+                                            .format_level = options_.format_level};
   }
   const bool has_guard = index + options_.without_guard < options_.nodes || index == 0;
   auto host = std::make_unique<ContainerHost>(ContainerWorld{world_, net_, raft_judge_, &marks_},

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "container/spec/service_spec.h"
+#include "container/state/format.h"
 #include "container/state/settings.h"
 #include "core/random.h"
 #include "sim/container_host.h"
@@ -32,6 +33,7 @@ struct ContainerRunOptions {
   std::uint64_t lost_messages = 0;                          // Percent, on all links.
   std::uint64_t doubled_messages = 0;
   std::uint64_t lost_engine_answers = 0;
+  std::uint32_t format_level = container::kNewestFormat;  // At first; an operator raises it.
   bool has_emergencies = false;  // Operators who have a node that is cut off take the cluster over.
   bool prints = false;           // Every line, to stderr.
 

@@ -122,6 +122,11 @@ void ContainerRun::wish() {
   const container::StatePtr view = newest_view();
   const core::WallMs at_ms = timers_.wall_now();
   const core::NodeId node = any().id();
+  if (view->cluster.format_level < container::kNewestFormat && chance_.chance(20)) {
+    note("an operator finalizes the upgrade");
+    count("upgrade");
+    return propose(container::SetFormatLevel{.level = container::kNewestFormat, .at_ms = at_ms});
+  }
   // A leader that has to go waits for a successor as if all had its own election timeout.
   const bool may_change_members =
       options_.first_election_timeout == adapters::RaftOptions().election_timeout;

@@ -113,6 +113,7 @@ Task<Result<void>> SimEngine::stop(std::string id, std::string /*signal*/, core:
   if (sent && co_await ends_by(id, kill_at)) co_return Result<void>();
   std::function<Result<void>()> kill = [&machine = machine_, id] {
     machine.end(id, 137, ports::EndedBy::engine);
+    if (machine.is_running(id)) return Result<void>(fail(Errc::unknown, "it does not end"));
     return Result<void>();
   };
   co_return co_await ask(std::move(kill), ports::kKillLimit);

@@ -65,7 +65,10 @@ Task<Result<void>> SimGuard::kill(std::string run) {
   CO_TRY_VOID(co_await reach());
   const guard::Verdict verdict = process_.board_->doom(run);
   process_.look();
-  co_return guard::result_of(verdict, run);
+  CO_TRY_VOID(guard::result_of(verdict, run));
+  if (!process_.machine_.is_populated(SimGuardProcess::parent_of(run))) co_return Result<void>();
+  co_await world_.pass(std::chrono::seconds(1));
+  co_return core::fail(Errc::unknown, run + " is not empty after it was killed");
 }
 
 Task<Result<void>> SimGuard::renew(core::Time deadline, bool opens) {

@@ -100,6 +100,7 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   const std::string id = fmt::format("{:064x}", ++last_id_);
   Container& made = containers_[id];
   made.config = config;
+  if (ignores_parents) made.config.cgroup_parent.clear();
   made.seen.id = id;
   made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
   made.seen.labels = config.labels;
@@ -147,6 +148,7 @@ void SimMachine::later(const std::string& id, core::Time after,
 }
 
 void SimMachine::end(const std::string& id, std::int64_t exit_code, ports::EndedBy by) {
+  if (is_stuck) return;
   const auto found = containers_.find(id);
   if (found == containers_.end() || !found->second.span) return;
   Container& container = found->second;

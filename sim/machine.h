@@ -43,6 +43,9 @@ class SimMachine {
   bool keeps_containers =
       true;  // They go on when the engine starts again (live-restore, rule Q37).
 
+  bool ignores_parents = false;  // Its containers do not lie where a guard looks.
+  bool is_stuck = false;         // No container ends, as one that waits for its storage does not.
+
   /// The engine's process hangs: what it is asked waits, and happens once it goes on. Containers
   /// run.
   void hang();

@@ -10,7 +10,7 @@ text that comes. Those below tests/mutants/cluster are for the simulated cluster
 notice, those below tests/mutants/containers for that of container nodes, those below
 tests/mutants/raft for simulated groups that keep one log, those below tests/mutants/transactions for
 Kafka's transactions on a simulated node, those below tests/mutants/kafka for them and
-groups on three. Those below tests/mutants/chain, drivers, log and stream are for the
+groups on three. Those below tests/mutants/chain, drivers, log, quorum and stream are for the
 unit tests of that folder. What takes many runs to notice lies below tests/mutants/long and is tried
 if CLOUDULER_LONG is set. As many are tried at once as there are cores. One that the simulated runs
 did not come across gets four times as many before it counts as a survivor.
@@ -33,12 +33,13 @@ WORK = ROOT / "build" / "mutants"
 NOTICED_BY = {
     "mutants": ("sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*:ClusterExpiryTest.*", 60),
     "cluster": ("sim_test", "ClusterSimTest.AnyCluster*", 1000),
-    "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerSimTest.AnyContainers*", 300),
+    "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
     "raft": ("sim_test", "RaftSimTest.*", 100),
     "transactions": ("sim_test", "TransactionSimTest.*", 60),
     "kafka": ("sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*", 150),
     "chain": ("adapters_test", "ChainWalTest.*:ChainSimulationTest.*", 1),
     "drivers": ("drivers_test", "*", 1),
+    "quorum": ("container_test", "FenceTest.*:ProbeTrackerTest.*", 1),
     "log": ("log_test", "*", 1),
     "stream": ("stream_test", "*", 1),
 }

@@ -23,6 +23,7 @@ struct ContainerConfig {
     std::string target;
     bool read_only = false;
     std::uint64_t tmpfs_bytes = 0;
+    bool is_uncopied = false;  // A new volume does not get what the image has there.
     bool operator==(const Mount&) const = default;
   };
   struct Port {
@@ -32,6 +33,7 @@ struct ContainerConfig {
     std::string protocol = "tcp";
     bool operator==(const Port&) const = default;
   };
+  /// What is empty or 0 is as the image has it.
   struct Health {
     std::vector<std::string> test;
     core::Time interval{};

@@ -44,6 +44,7 @@ struct ContainerOptions {
   std::string cpu_set;
   std::int32_t oom_score = 0;
   std::optional<std::uint32_t> swappiness;
+  std::vector<std::string> exposed;  // `80/tcp`.
   bool operator==(const ContainerOptions&) const = default;
 };
 

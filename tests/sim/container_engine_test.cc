@@ -1,4 +1,5 @@
 #include "container/reconcile/labels.h"
+#include "container/schedule/standby.h"
 #include "tests/sim/container_node_world.h"
 
 // Stories of container nodes whose Docker, or whose storage, fails alone.
@@ -184,6 +185,36 @@ TEST_F(ContainerEngineTest, ALeaderWhoseMachineGoesOffIsWaitedForAsWell) {
   EXPECT_FALSE(runs(leader)) << "it has all of its grace";
   world_.run_for(seconds(1));
   EXPECT_EQ(find_two_writers(hosts_, world_.now()), "");
+}
+
+// Q44: one node has the image by hand, and it may not be the one that is asked first.
+TEST_F(ContainerEngineTest, AFailoverGoesToTheNodeThatCanHaveTheImage) {
+  start_all();
+  deploy_writer();
+  for (const auto& one : hosts_) one->machine().registry.clear();
+  const bool is_first = container::standby_of(*view(), kWriter, core::NodeId{2}) == core::NodeId{1};
+  const std::uint32_t has_it = is_first ? 3 : 1;
+  host(1).machine().images.clear();
+  host(3).machine().images.clear();
+  host(has_it).machine().images.insert("good");
+  host(2).cut_power();
+  EXPECT_TRUE(wait([&] { return runs(has_it); }));
+}
+
+// Q15.
+TEST_F(ContainerEngineTest, APullThatFailsHoldsUpNobodyAndIsTriedAgain) {
+  start_alone();
+  container::StackSpec stack;
+  for (const std::string name : {"absent", "good"}) {
+    stack.services[name].name = name;
+    stack.services[name].image = name;
+  }
+  propose(container::DeployStack{.name = "shop", .spec = stack, .source = {}, .variables = {}});
+  EXPECT_TRUE(world_.run_until([&] { return starts(1) == 1; }, seconds(3)));
+  world_.run_for(seconds(20));
+  host(1).machine().registry.insert("absent");
+  EXPECT_TRUE(wait([&] { return starts(1) == 2; }));
+  EXPECT_TRUE(wait([&] { return view()->nodes.at(core::NodeId{1}).facts.lacked_images.empty(); }));
 }
 
 }  // namespace

@@ -48,14 +48,40 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
     for (const auto& [what, times] : reached) std::cout << times << " " << what << "\n";
   }
   if (count < kEnoughToReachAll) return;
-  for (const char* what :
-       {"daemon killed", "daemon paused",   "engine hangs", "engine gone",        "guard killed",
-        "power cut",     "suspend",         "clock step",   "drive gone",         "cut off",
-        "one way cut",   "link cut",        "slow link",    "election",           "deploy",
-        "move",          "drain",           "settings",     "node-unreachable",   "node-reachable",
-        "run-given-up",  "instance-placed", "emergency",    "followed",           "drive-reclaimed",
-        "slow disk",     "write failed",    "log hangs",    "snapshot installed", "promote",
-        "demote",        "node-removed"}) {
+  for (const char* what : {"daemon killed",
+                           "daemon paused",
+                           "engine hangs",
+                           "engine gone",
+                           "guard killed",
+                           "power cut",
+                           "suspend",
+                           "clock step",
+                           "drive gone",
+                           "cut off",
+                           "one way cut",
+                           "link cut",
+                           "slow link",
+                           "election",
+                           "deploy",
+                           "move",
+                           "drain",
+                           "settings",
+                           "node-unreachable",
+                           "node-reachable",
+                           "run-given-up",
+                           "instance-placed",
+                           "emergency",
+                           "followed",
+                           "drive-reclaimed",
+                           "slow disk",
+                           "write failed",
+                           "log hangs",
+                           "snapshot installed",
+                           "promote",
+                           "demote",
+                           "node-removed",
+                           "slow engine",
+                           "upgrade"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
 }

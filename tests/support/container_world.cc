@@ -101,14 +101,14 @@ core::Index ContainerWorld::set_reachable(std::uint32_t node, bool reachable) {
   return state_.applied;
 }
 
-void ContainerWorld::upgrade() {
+void ContainerWorld::upgrade(std::uint32_t level) {
   const auto nodes = state_.nodes;
   for (const auto& [id, node] : nodes) {
     NodeFacts facts = node.facts;
-    facts.newest_format = kNewestFormat;
+    facts.newest_format = level;
     run(DescribeNode{.life = node.life(id), .facts = facts});
   }
-  apply(SetFormatLevel{.level = kNewestFormat});
+  apply(SetFormatLevel{.level = level});
 }
 
 void ContainerWorld::fall_back_to(std::uint32_t node, bool learners_follow) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "container/state/command.h"
+#include "container/state/format.h"
 #include "container/state/state.h"
 #include "log/verdict.h"
 
@@ -42,7 +43,7 @@ class ContainerWorld {
   /// Returns the entry that flags it.
   core::Index set_reachable(std::uint32_t node, bool reachable);
   /// All nodes have this release, and the log is written as it does.
-  void upgrade();
+  void upgrade(std::uint32_t level = container::kNewestFormat);
   /// The cluster goes on from what this node has, which starts and takes the lead.
   void fall_back_to(std::uint32_t node, bool learners_follow = true);
 

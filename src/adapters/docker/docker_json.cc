@@ -36,6 +36,7 @@ Json mount_of(const ContainerConfig::Mount& mount) {
     case Kind::volume:
       json["Type"] = "volume";
       if (!mount.source.empty()) json["Source"] = mount.source;
+      if (mount.is_uncopied) json["VolumeOptions"] = {{"NoCopy", true}};
       break;
     case Kind::tmpfs:
       json["Type"] = "tmpfs";
@@ -155,6 +156,7 @@ std::string create_body(const ContainerConfig& config) {
   if (config.health) json["Healthcheck"] = health_of(*config.health);
   for (const auto& [name, value] : config.environment) json["Env"].push_back(name + "=" + value);
   for (const auto& port : config.ports) json["ExposedPorts"][port_name(port)] = Json::object();
+  for (const auto& port : config.options.exposed) json["ExposedPorts"][port] = Json::object();
   if (config.network_mode.empty() && !config.networks.empty()) {
     const auto& [network, aliases] = *config.networks.begin();
     json["NetworkingConfig"]["EndpointsConfig"][network] = {{"Aliases", aliases}};

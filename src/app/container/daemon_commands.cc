@@ -83,21 +83,33 @@ std::string note_role(const NodeConfig& config, const adapters::NodeIdentity& id
       role == NodeRole::voter ? "demote" : "promote", config.name);
 }
 
+const FlagSpec kJson{"json", "", "", "Print the result as JSON, for scripts"};
+
+int end_with(const std::string& command, const Flags& flags, const ApiJson& json,
+             const std::string& for_people) {
+  const auto is_json = flags.on("json");
+  if (!is_json) return complain(command, is_json.error());
+  return finish(command, print(*is_json ? json.dump() + "\n" : for_people));
+}
+
 int end_of(const std::string& command, const NodeConfig& config, bool is_first,
-           const core::Result<adapters::NodeIdentity>& identity, const std::string& file) {
+           const core::Result<adapters::NodeIdentity>& identity, const Flags& flags) {
   if (!identity) return complain(command, identity.error());
   tell("{}{}", note_role(config, *identity), mark_drives(config, is_first));
-  return finish(command, print(fmt::format("{} is node {} of cluster {}; start it with\n"
-                                           "  clouduler daemon --config {}\n",
-                                           config.name, core::raw(identity->node),
-                                           text_of(identity->cluster), file)));
+  const std::string cluster = text_of(identity->cluster);
+  return end_with(
+      command, flags,
+      {{"name", config.name}, {"id", core::raw(identity->node)}, {"cluster", cluster}},
+      fmt::format("{} is node {} of cluster {}; start it with\n"
+                  "  clouduler daemon --config {}\n",
+                  config.name, core::raw(identity->node), cluster, flags.text("config")));
 }
 
 int run_init(const Invocation& invocation) {
   const std::string& file = invocation.flags.text("config");
   const auto config = read_node_config(file);
   if (!config) return complain("init", config.error());
-  return end_of("init", *config, true, found_cluster(*config), file);
+  return end_of("init", *config, true, found_cluster(*config), invocation.flags);
 }
 
 core::Result<std::string> read_token(const Flags& flags) {
@@ -120,7 +132,7 @@ int run_join(const Invocation& invocation) {
   if (!config) return complain("join", config.error());
   const auto token = read_token(invocation.flags);
   if (!token) return complain("join", token.error());
-  return end_of("join", *config, false, join_cluster(*config, *token), file);
+  return end_of("join", *config, false, join_cluster(*config, *token), invocation.flags);
 }
 
 int run_mark_drive(const Invocation& invocation) {
@@ -134,7 +146,7 @@ int run_mark_drive(const Invocation& invocation) {
   }
   const auto id = adapters::mark_drive(drive->second.path);
   if (!id) return complain(command, id.error());
-  return finish(command, print(*id + "\n"));
+  return end_with(command, invocation.flags, {{"drive", name}, {"id", *id}}, *id + "\n");
 }
 
 }  // namespace
@@ -159,7 +171,7 @@ CommandSpec init_command() {
   return {.path = "init",
           .summary = "Make a container cluster whose first node this machine is",
           .arguments = {},
-          .flags = config_flags(),
+          .flags = config_flags({kJson}),
           .examples =
               "  echo 'node: {name: a}' > clouduler.yaml\n"
               "  clouduler init\n",
@@ -173,7 +185,8 @@ CommandSpec join_command() {
           .flags = config_flags({{"token", "TOKEN", "",
                                   "What `clouduler node token` printed; a shell keeps it in its "
                                   "history, so rather use the next one"},
-                                 {"token-file", "FILE", "", "A file that holds it; - is stdin"}}),
+                                 {"token-file", "FILE", "", "A file that holds it; - is stdin"},
+                                 kJson}),
           .examples =
               "  clouduler node token > token           on a member\n"
               "  clouduler join --token-file token      here, then: clouduler daemon\n",
@@ -184,7 +197,7 @@ CommandSpec mark_drive_command() {
   return {.path = "mark-drive",
           .summary = "Name a new drive, so that nodes know it from an empty folder",
           .arguments = {"NAME"},
-          .flags = config_flags(),
+          .flags = config_flags({kJson}),
           .examples =
               "  clouduler mark-drive shared\n"
               "      once it is mounted, on any one node; init and join do it for the drives\n"

@@ -95,7 +95,10 @@ ports::Task<int> run_logs(ports::asio::any_io_executor executor, ApiWish wish, s
   ApiClient client(std::move(executor), wish.nodes);
   const auto text = co_await client.get_text(std::move(target));
   if (!text) co_return complain(wish.command, text.error());
-  co_return finish(wish.command, print(*text));
+  if (!wish.json) co_return finish(wish.command, print(*text));
+  const ApiJson answer{{"logs", *text}};  // A container writes what it likes.
+  const std::string line = answer.dump(-1, ' ', false, ApiJson::error_handler_t::replace);
+  co_return finish(wish.command, print(line + "\n"));
 }
 
 int logs(const Invocation& invocation) {
@@ -135,8 +138,13 @@ CommandSpec ls_command() {
 }  // namespace
 
 std::string instance_table(const ApiJson& answer) {
+  ApiJson instances = answer["instances"];
+  for (ApiJson& one : instances) {
+    const auto ports = one.value("ports", std::vector<std::string>());
+    if (!ports.empty()) one["ports"] = fmt::format("{}", fmt::join(ports, ","));
+  }
   std::string text =
-      table_of(answer["instances"], {"id", "node", "state", "restarts", "container", "why"});
+      table_of(instances, {"id", "node", "state", "restarts", "container", "ports", "why"});
   if (!answer["leaving"].empty()) {
     text += "\non their way out:\n" +
             table_of(answer["leaving"], {"id", "node", "epoch", "safe_in", "why"});

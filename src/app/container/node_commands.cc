@@ -122,6 +122,35 @@ CommandSpec token_command() {
           }};
 }
 
+CommandSpec tokens_command() {
+  return {.path = "node tokens",
+          .summary = "List the tokens with which nodes may still join, without their secrets",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples = "  clouduler node tokens\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(
+                invocation, "node tokens", {.target = "/v1/tokens"}, [](const ApiJson& answer) {
+                  return table_of(answer["tokens"], {"id", "role", "expires_at", "expired"});
+                });
+          }};
+}
+
+CommandSpec revoke_command() {
+  return {
+      .path = "node revoke-token",
+      .summary = "Take back a token with which a node may join",
+      .arguments = {"ID"},
+      .flags = api_flags(),
+      .examples = "  clouduler node revoke-token ID\n      as `clouduler node tokens` lists it\n",
+      .run = [](const Invocation& invocation) {
+        const std::string target = "/v1/tokens/" + escaped(invocation.arguments.at(0));
+        return ask_api(invocation, "node revoke-token",
+                       {.method = HttpMethod::remove, .target = target},
+                       [](const ApiJson&) { return std::string("nobody can join with it\n"); });
+      }};
+}
+
 CommandSpec finalize_upgrade_command() {
   return {.path = "node finalize-upgrade",
           .summary = "Once all nodes have this release: use what earlier ones cannot read",
@@ -145,6 +174,8 @@ CommandSpec finalize_upgrade_command() {
 std::vector<CommandSpec> node_commands() {
   return {
       token_command(),
+      tokens_command(),
+      revoke_command(),
       ls_command(),
       inspect_command(),
       change_command("drain", "Have everything that runs on a node go elsewhere",

@@ -22,16 +22,16 @@ using container::compose::NearbyFile;
 using core::Errc;
 using core::HttpMethod;
 
-constexpr const char* kSettings = "/v1/settings/failover";
+const std::string kSettings = "/v1/settings/";
 
 ApiJson stack_body(const StackBackup& stack) {
   ApiJson files = ApiJson::object();
   for (const auto& [path, file] : stack.inputs->files) {
     files[path] = drivers::file_json({file.content, file.is_executable});
   }
-  return ApiJson{{"compose", stack.source},
-                 {"variables", stack.inputs->variables},
-                 {"files", std::move(files)}};
+  container::Texts variables = stack.inputs->variables;
+  variables.try_emplace(container::compose::kVolumesVariable);  // Not the cluster's default.
+  return ApiJson{{"compose", stack.source}, {"variables", variables}, {"files", std::move(files)}};
 }
 
 RestoreStep stack_step(const std::string& name, const StackBackup& stack) {
@@ -138,7 +138,16 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
 
   std::vector<RestoreStep> steps;
   if (stacks.empty()) {
-    steps.push_back({.what = "settings", .target = kSettings, .body = backup.failover, .text = {}});
+    steps.push_back({.what = "settings",
+                     .target = kSettings + "failover",
+                     .body = backup.failover,
+                     .text = {}});
+  }
+  if (stacks.empty() && !backup.default_drive.empty()) {
+    steps.push_back({.what = "settings of volumes",
+                     .target = kSettings + "volumes",
+                     .body = {{"default_drive", backup.default_drive}},
+                     .text = {}});
   }
   for (const bool is_secret : {false, true}) {
     for (const auto& [name, text] : is_secret ? backup.secrets : backup.configs) {
@@ -154,8 +163,8 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
 
 ports::Task<core::Result<void>> compare(ApiClient& client, std::vector<RestoreStep>& steps) {
   for (RestoreStep& step : steps) {
-    auto comparing =
-        step.target == kSettings ? compare_settings(client, step) : compare_one(client, step);
+    auto comparing = step.target.starts_with(kSettings) ? compare_settings(client, step)
+                                                        : compare_one(client, step);
     const auto compared = co_await std::move(comparing);
     if (!compared) co_return tl::unexpected(about(step, compared.error()));
   }

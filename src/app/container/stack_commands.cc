@@ -64,7 +64,12 @@ ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish de
   ApiClient client(std::move(executor), deploying.wish.nodes);
   auto answer = co_await client.change(HttpMethod::put, stack_target(deploying.name),
                                        std::move(deploying.body));
-  if (answer && !deploying.is_detached) answer = co_await await_stack(client, deploying);
+  if (!answer) co_return complain(command, answer.error());
+  // Those that begin with their place in the file were told before it was sent.
+  for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
+    if (warning.starts_with("warning: ")) say(warning + "\n");
+  }
+  if (!deploying.is_detached) answer = co_await await_stack(client, deploying);
   if (!answer) co_return complain(command, answer.error());
   const std::string done =
       fmt::format("{} is {}\n", deploying.name, deploying.is_detached ? "deployed" : "up");

@@ -49,6 +49,7 @@ Backup backup_of(const State& state) {
                   .entry = core::raw(state.backup.changed)};
   backup.sealing_key = state.recovery.sealing_key;
   for (auto& [name, value] : named_values(state.settings)) backup.failover[name] = value;
+  backup.default_drive = state.default_drive;
   for (const auto& [file, row] : state.files) {
     (file.is_secret ? backup.secrets : backup.configs)[file.name] = row.text;
   }

@@ -38,6 +38,7 @@ struct Backup {
   BackupStamp stamp;
   std::string sealing_key;  // Sealed to the recovery key: what opens all else that is sealed.
   Texts failover;           // Settings by name.
+  std::string default_drive;
   Texts configs;
   Texts secrets;  // Sealed.
   std::map<std::string, StackBackup> stacks;

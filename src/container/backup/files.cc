@@ -65,7 +65,9 @@ core::FileTree files_of(const Backup& backup) {
   core::FileTree files;
   files["README.md"] = {.content = kReadMe};
   files[kStampFile] = {.content = stamp_text(backup.stamp)};
-  files[kSettingsFile] = {.content = text_of(Json{{"failover", backup.failover}})};
+  Json settings{{"failover", backup.failover}};
+  if (!backup.default_drive.empty()) settings["volumes"]["default_drive"] = backup.default_drive;
+  files[kSettingsFile] = {.content = text_of(settings)};
   files[kSealingKeyFile] = {.content = line_of(backup.sealing_key)};
   for (const auto& [name, text] : backup.configs) files[kConfigsFolder + name] = {.content = text};
   for (const auto& [name, sealed] : backup.secrets) {

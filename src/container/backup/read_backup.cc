@@ -87,6 +87,10 @@ class BackupReader {
     const Json failover = settings.value("failover", Json::object());
     if (!failover.is_object()) return refuse(kSettingsFile, "'failover' must be an object");
     TRY(backup_.failover, read_texts(failover, kSettingsFile));
+    const Json volumes = settings.value("volumes", Json::object());
+    if (!volumes.is_object()) return refuse(kSettingsFile, "'volumes' must be an object");
+    TRY(Texts of_volumes, read_texts(volumes, kSettingsFile));
+    backup_.default_drive = of_volumes["default_drive"];
     const auto key = files.find(kSealingKeyFile);
     if (key == files.end()) return refuse(kSealingKeyFile, "it is missing");
     TRY(backup_.sealing_key, read_sealed(kSealingKeyFile, key->second.content));

@@ -52,6 +52,7 @@ bool is_chosen(const Place& service, const std::string& chosen) {
 void read_services(const Place& place) {
   if (!check_map(place)) return;
   Reading& reading = place.reading();
+  reading.find_variable(kVolumesVariable);  // Kept with the stack, for volumes that it gets later.
   const std::string* const variable = reading.find_variable("COMPOSE_PROFILES");
   const std::string chosen = variable == nullptr ? "" : *variable;
   std::map<std::string, ReadService> services;

@@ -11,6 +11,10 @@
 
 namespace container::compose {
 
+/// The variable that says where plain named volumes lie, as `DRIVE/PATH`: each in a folder of its
+/// name below that. Without it they are Docker's (rule Q13).
+inline constexpr const char* kVolumesVariable = "CLOUDULER_VOLUMES";
+
 struct ParsedStack {
   StackSpec spec;                     // Worth something only if there are no errors.
   Texts variables;                    // What its ${...} were taken from, .env included: no others.

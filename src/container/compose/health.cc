@@ -7,7 +7,7 @@ namespace container::compose {
 namespace {
 
 struct HealthDraft {
-  HealthCheck health;
+  HealthCheck health{.test = {}, .interval_ms = 0, .timeout_ms = 0, .retries = 0};
   bool is_disabled = false;
 };
 
@@ -23,23 +23,26 @@ void read_test(const Place& place, HealthDraft& draft) {
   }
 }
 
-/// 0 stands for Docker's default, which the draft has.
-void read_period(const Place& place, std::uint64_t& ms) {
-  const std::uint64_t read = read_duration_ms(place);
-  if (read != 0) ms = read;
+/// What is 0 is as Docker has it. With the image's own test that is known only where it runs.
+void fill_in_defaults(HealthCheck& health) {
+  const HealthCheck usual;
+  if (health.interval_ms == 0) health.interval_ms = usual.interval_ms;
+  if (health.timeout_ms == 0) health.timeout_ms = usual.timeout_ms;
+  if (health.retries == 0) health.retries = usual.retries;
 }
 
 constexpr Key<HealthDraft> kHealthKeys[] = {
     {"test", read_test},
-    {"interval", [](const Place& at, HealthDraft& to) { read_period(at, to.health.interval_ms); }},
-    {"timeout", [](const Place& at, HealthDraft& to) { read_period(at, to.health.timeout_ms); }},
+    {"interval",
+     [](const Place& at, HealthDraft& to) { to.health.interval_ms = read_duration_ms(at); }},
+    {"timeout",
+     [](const Place& at, HealthDraft& to) { to.health.timeout_ms = read_duration_ms(at); }},
     {"start_period",
-     [](const Place& at, HealthDraft& to) { read_period(at, to.health.start_period_ms); }},
+     [](const Place& at, HealthDraft& to) { to.health.start_period_ms = read_duration_ms(at); }},
     {"start_interval", nullptr, Severity::warning, "it is `interval` from the start"},
     {"retries",
      [](const Place& at, HealthDraft& to) {
-       const auto retries = static_cast<std::uint32_t>(read_count(at, 1'000'000));
-       if (retries != 0) to.health.retries = retries;
+       to.health.retries = static_cast<std::uint32_t>(read_count(at, 1'000'000));
      }},
     {"disable", [](const Place& at, HealthDraft& to) { to.is_disabled = read_truth(at); }},
 };
@@ -50,6 +53,7 @@ void read_health(const Place& place, ServiceDraft& service) {
   HealthDraft draft;
   read_map(place, kHealthKeys, draft);
   if (draft.is_disabled) draft.health.test = {"NONE"};
+  if (!draft.health.test.empty()) fill_in_defaults(draft.health);
   service.spec.health = std::move(draft.health);
 }
 

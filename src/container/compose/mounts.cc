@@ -21,6 +21,7 @@ struct MountDraft {
   std::string target;
   std::string subpath;
   bool read_only = false;
+  bool is_uncopied = false;
   std::uint64_t tmpfs_bytes = 0;
 };
 
@@ -104,6 +105,7 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
   } else {
     read_source(place, draft, mount);
   }
+  mount.is_uncopied = draft.is_uncopied && mount.kind == MountKind::volume;
   if (!draft.subpath.empty()) {
     if (mount.kind == MountKind::drive) {
       set_drive(place, mount.source, mount.path + "/" + draft.subpath, mount);
@@ -125,11 +127,16 @@ void read_propagation(const Place& place, std::string_view text) {
   }
 }
 
+constexpr std::string_view kNoLabels = "no files are labelled for SELinux";
+
 void read_option(const Place& place, std::string_view option, MountDraft& draft) {
-  constexpr std::array<std::string_view, 7> kHarmless{"rw",     "z",         "Z",         "nocopy",
-                                                      "cached", "delegated", "consistent"};
+  constexpr std::array<std::string_view, 4> kHarmless{"rw", "cached", "delegated", "consistent"};
   if (option == "ro") {
     draft.read_only = true;
+  } else if (option == "nocopy") {
+    draft.is_uncopied = true;
+  } else if (option == "z" || option == "Z") {
+    place.warn(fmt::format("`{}` is ignored: {}", option, kNoLabels));
   } else if (std::find(kHarmless.begin(), kHarmless.end(), option) == kHarmless.end()) {
     read_propagation(place, option);
   }
@@ -172,13 +179,16 @@ void read_short(const Place& place, ServiceDraft& service) {
 
 constexpr Key<MountDraft> kBindKeys[] = {
     {"propagation", [](const Place& at, MountDraft&) { read_propagation(at, read_text(at)); }},
-    {"create_host_path", [](const Place& at, MountDraft&) { read_truth(at); }},
-    {"selinux", [](const Place& at, MountDraft&) { read_text(at); }},
+    {"create_host_path",
+     [](const Place& at, MountDraft&) {
+       if (read_truth(at)) at.warn("is ignored: a service waits for a path that its node lacks");
+     }},
+    {"selinux", nullptr, Severity::warning, kNoLabels},
     {"recursive", nullptr, Severity::error, ""},
 };
 
 constexpr Key<MountDraft> kVolumeKeys[] = {
-    {"nocopy", [](const Place& at, MountDraft&) { read_truth(at); }},
+    {"nocopy", [](const Place& at, MountDraft& to) { to.is_uncopied = read_truth(at); }},
     {"subpath", [](const Place& at, MountDraft& to) { to.subpath = read_text(at); }},
     {"labels", nullptr, Severity::warning, ""},
 };

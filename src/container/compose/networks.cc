@@ -20,6 +20,11 @@ void read_driver(const Place& place, NetworkSpec&) {
 void read_external(const Place& place, NetworkSpec& network) {
   network.is_external = place.kind() == Kind::map || read_truth(place);
   if (const auto name = place.find("name")) network.name = read_text(*name);
+  if (network.is_external) {
+    place.warn(
+        "each node has its own: the names of other stacks' services resolve only where those "
+        "run, and no stack is placed beside another for it");
+  }
 }
 
 constexpr Key<NetworkSpec> kNetworkKeys[] = {

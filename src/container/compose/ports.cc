@@ -144,13 +144,26 @@ void read_ports(const Place& place, ServiceDraft& service) {
   }
 }
 
-/// Containers of a network reach every port of each other; there is nothing to do but to check.
-void read_expose(const Place& place, ServiceDraft&) {
+/// Containers of a network reach every port of each other anyway: this is for proxies that ask
+/// Docker which port a service has.
+void read_expose(const Place& place, ServiceDraft& service) {
+  constexpr std::size_t kMostExposed = 100;
   if (place.kind() != Kind::list) place.refuse("must be a list, with a dash before each port");
+  Words& exposed = service.spec.engine.exposed;
   for (const Place& item : place.items()) {
     std::string text = read_text_or_number(item);
-    take_last(text, '/');
-    if (!parse_range(text)) item.refuse(fmt::format("{} is no port", shown(text)));
+    std::string protocol = take_last(text, '/').value_or("tcp");
+    const auto range = parse_range(text);
+    if (!range) {
+      item.refuse(fmt::format("{} is no port", shown(text)));
+    } else if (exposed.size() + range->size() > kMostExposed) {
+      item.warn(fmt::format("is reached all the same, but Docker is told of {} ports at most",
+                            kMostExposed));
+    } else if (check_protocol(item, protocol)) {
+      for (std::uint32_t port = range->first; port <= range->last; ++port) {
+        exposed.push_back(fmt::format("{}/{}", port, protocol));
+      }
+    }
   }
 }
 

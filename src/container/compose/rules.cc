@@ -154,6 +154,38 @@ void check_overlaps(const std::vector<Writes>& all) {
   }
 }
 
+/// Rule Q14: a network is a bridge of one node, where the first instances of its services are.
+void check_names_resolve(const Services& services) {
+  constexpr std::size_t kMostNamed = 3;
+  std::map<std::string, Words> users;  // By network; as many as can be named, and one more.
+  for (const auto& [name, service] : services) {
+    for (const NetworkUse& use : service.draft.spec.networks) {
+      const bool runs = service.draft.spec.is_global || service.draft.spec.replicas > 0;
+      if (runs && users[use.network].size() <= kMostNamed + 1) users[use.network].push_back(name);
+    }
+  }
+  for (const auto& [name, service] : services) {
+    const ServiceSpec& spec = service.draft.spec;
+    if (!spec.is_global && spec.replicas <= 1) continue;
+    std::set<std::string> others;
+    for (const NetworkUse& use : spec.networks) {
+      others.insert(users[use.network].begin(), users[use.network].end());
+    }
+    others.erase(name);
+    if (others.empty()) continue;
+    Words named(others.begin(), others.end());
+    if (named.size() > kMostNamed) {
+      named.resize(kMostNamed);
+      named.emplace_back("others");
+    }
+    service.place.say_of_key(
+        Severity::warning,
+        fmt::format("{} run on nodes where these names do not resolve: {}",
+                    spec.is_global ? "its instances also" : "all but its first instance may",
+                    fmt::join(named, ", ")));
+  }
+}
+
 }  // namespace
 
 void check_services(Services& services, const std::map<std::string, Place>& left_out) {
@@ -162,6 +194,7 @@ void check_services(Services& services, const std::map<std::string, Place>& left
   const std::vector<Writes> writes = writes_of(services);
   for (const Writes& one : writes) check_writer(one);
   check_overlaps(writes);
+  check_names_resolve(services);
 }
 
 }  // namespace container::compose

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "container/compose/compose.h"
 #include "container/compose/keys.h"
 #include "container/compose/paths.h"
 #include "container/state/names.h"
@@ -15,6 +16,7 @@ struct VolumeDraft {
   VolumeSpec spec;
   std::string driver;
   Texts options;
+  bool operator==(const VolumeDraft&) const = default;
 };
 
 void read_external(const Place& place, VolumeDraft& draft) {
@@ -63,6 +65,7 @@ void read_volume(const Place& place) {
   std::erase_if(draft.options, [](const auto& option) { return option.second.empty(); });
   Mount mount;
   mount.source = place.key();
+  const std::string* const folder = place.reading().find_variable(kVolumesVariable);
   if (draft.driver == "clouduler") {
     read_clouduler(place, draft, mount);
   } else if (!draft.driver.empty() && draft.driver != "local") {
@@ -73,6 +76,9 @@ void read_volume(const Place& place) {
   } else if (!draft.options.empty()) {
     // Others may write to what lies on a network, and only drives are guarded against that.
     place.refuse("driver_opts are not supported; make storage that nodes share a drive");
+  } else if (folder != nullptr && !folder->empty() && draft == VolumeDraft()) {
+    const std::string path = *folder + "/" + place.key();
+    set_drive(place, path.substr(0, path.find('/')), path.substr(path.find('/') + 1), mount);
   } else {
     if (draft.spec.is_external && draft.spec.name.empty()) draft.spec.name = place.key();
     place.reading().stack.volumes[place.key()] = draft.spec;

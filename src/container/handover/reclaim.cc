@@ -29,7 +29,9 @@ core::Time longest_hold(const State& state) {
     }
   }
   for (const auto& [run, row] : state.leaving) grace = std::max(grace, row.grace_ms);
-  return kMarkSeen + longest_afterlife(time_of(fence_timeout), time_of(grace));
+  // Who cannot read the mark renews its guard until its writers are overdue, and may die just then.
+  const core::Time unread = time_of(fence_timeout) + time_of(grace);
+  return kMarkSeen + unread + longest_afterlife(time_of(fence_timeout), time_of(grace));
 }
 
 std::vector<Command> DriveWatch::look(const State& state, core::Time now, core::WallMs at_ms) {

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "container/state/instance_key.h"
 #include "core/ids.h"
 
 namespace container {
@@ -19,7 +21,23 @@ struct ProbeNews {
   std::uint64_t answered_ago_ms = 0;
   std::string problem;
   bool is_fenced = false;
+  bool is_unheard = false;  // By this leader: the time is since that began to probe.
+  static constexpr std::size_t kFieldsAtFirst = 4;
   bool operator==(const ProbeNews&) const = default;
+};
+
+/// When the leader will count a run as stopped that holds somebody up (rule Q26).
+struct HandoverNews {
+  Run run;
+  std::uint64_t safe_in_ms = 0;
+  std::string why;
+  bool operator==(const HandoverNews&) const = default;
+};
+
+/// What only the leader knows, and all nodes show.
+struct News {
+  std::vector<ProbeNews> probes;
+  std::vector<HandoverNews> handovers;
 };
 
 /// From the leader to each node.
@@ -30,8 +48,10 @@ struct Beat {
   /// Since a majority of voters was sure that this node leads; none: it is not, or the leader does
   /// not know yet what was committed before it (rules Q01, Q03).
   std::optional<std::uint64_t> majority_age_us;
-  core::Index committed{};      // Read after `echo` came.
-  std::vector<ProbeNews> news;  // Now and then.
+  core::Index committed{};                   // Read after `echo` came.
+  std::vector<ProbeNews> news;               // Now and then,
+  std::vector<HandoverNews> handovers = {};  // and with them.
+  static constexpr std::size_t kFieldsAtFirst = 6;
   bool operator==(const Beat&) const = default;
 };
 

@@ -57,6 +57,9 @@ bool Fence::may_open(const FenceFacts& facts) {
     because_ = "this node is not in the cluster's roster";
   } else if (facts.is_flagged) {
     because_ = "the cluster calls this node unreachable";
+  } else if (state_ == FenceState::holding && !facts.unread_drive.empty()) {
+    because_ = fmt::format("the drive {}, to which something here writes, cannot be read",
+                           facts.unread_drive);
   } else {
     return true;
   }

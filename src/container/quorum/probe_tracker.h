@@ -28,8 +28,8 @@ struct ProbeAnswer {
 /// How long each node has been silent, as one leader sees it: C01 to C05. Begins without memory, so
 /// that nobody is silent to a new leader.
 ///
-/// Time counts only as far as the leader was awake to listen: a gap between two looks is one
-/// interval, however long it was (rule Q06).
+/// Time counts only as far as the leader was awake to listen: a gap between two looks is two
+/// watch intervals at most, however long it was (rule Q06).
 class ProbeTracker {
  public:
   struct Probe {

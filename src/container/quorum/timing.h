@@ -34,6 +34,17 @@ constexpr core::Time kWatchInterval = std::chrono::milliseconds(250);
 /// replicated drive always has a guard.
 constexpr core::Time kGuardKill = std::chrono::seconds(1);
 
+/// A guard that died is replaced by the next request, which comes within two watch intervals and is
+/// waited for so long (rule Q22).
+constexpr core::Time kGuardPatience = std::chrono::seconds(1);
+
+/// A guard that has not answered for so long is none: the daemon stops what needs one.
+constexpr core::Time kGuardAway = std::chrono::seconds(2);
+
+/// A container that runs for so long, and never where the guard looks, shows that the engine puts
+/// its containers elsewhere. Longer than the engine takes to hear that one has ended.
+constexpr core::Time kAstray = std::chrono::seconds(5);
+
 /// Two clocks may differ by one part in so many.
 constexpr std::int64_t kDriftPart = 1000;
 

@@ -16,14 +16,26 @@ const char* verb_of(AwaitUntil until) {
   return "";
 }
 
-bool is_met(const InstanceRow& row, AwaitUntil until) {
+/// Rule Q43: what was healthy when its Docker last answered may be anything by now.
+bool is_health_known(const State& state, const InstanceRow& row) {
+  const auto node = state.nodes.find(row.node);
+  return node != state.nodes.end() && node->second.facts.has_engine;
+}
+
+/// There is no use in waiting for it.
+bool has_failed(const InstanceRow& row) {
+  return is_completed(row) || row.seen.state == RunState::failed ||
+         row.seen.state == RunState::unhealthy;
+}
+
+bool is_met(const State& cluster, const InstanceRow& row, AwaitUntil until) {
   if (is_completed(row)) return until != AwaitUntil::healthy;
   const RunState state = row.seen.state;
   switch (until) {
     case AwaitUntil::started:
       return state == RunState::starting || state == RunState::running ||
              state == RunState::unhealthy;
-    case AwaitUntil::healthy: return state == RunState::running;
+    case AwaitUntil::healthy: return state == RunState::running && is_health_known(cluster, row);
     case AwaitUntil::completed: return false;
   }
   return false;
@@ -38,7 +50,8 @@ std::string find_dependency(const State& state, const InstanceKey& instance,
          at->first.service == dependency.service;
          ++at) {
       has_any = true;
-      if (is_met(at->second, dependency.until)) continue;
+      if (is_met(state, at->second, dependency.until)) continue;
+      if (!dependency.is_required && has_failed(at->second)) continue;
       return fmt::format("it waits for {} {}", text_of(at->first), verb_of(dependency.until));
     }
     if (has_any || !dependency.is_required) continue;

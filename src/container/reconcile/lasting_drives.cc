@@ -14,4 +14,9 @@ std::map<std::string, Drive> LastingDrives::within(core::Time patience, core::Ti
   return drives;
 }
 
+core::Time LastingDrives::silence(const std::string& name, core::Time now) const {
+  const auto row = rows_.find(name);
+  return now - (row == rows_.end() ? began_ : row->second.seen);
+}
+
 }  // namespace container

@@ -23,6 +23,12 @@ class LastingDrives {
   /// Whether this has looked for so long that what is not within it is lost.
   bool is_sure(core::Time patience, core::Time now) const { return now - began_ > patience; }
 
+  /// Whether the drive has ever been among those that could be used.
+  bool has_seen(const std::string& name) const { return rows_.contains(name); }
+
+  /// Since it could be used last, or since this began to look.
+  core::Time silence(const std::string& name, core::Time now) const;
+
  private:
   struct Row {
     Drive drive;

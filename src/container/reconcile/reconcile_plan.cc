@@ -24,7 +24,10 @@ class Planner {
 
   ReconcilePlan run() {
     std::map<InstanceKey, std::vector<const Found*>> instances;
-    for (const Found& found : facts_.found) instances[found.run.instance].push_back(&found);
+    for (const Found& found : facts_.found) {
+      instances[found.run.instance].push_back(&found);
+      if (found.may_run() && is_given_up(found.run)) leftover_ = &found;
+    }
     for (const auto& [key, row] : facts_.state.instances) {
       if (row.node == facts_.self) instances.try_emplace(key);
     }
@@ -41,6 +44,14 @@ class Planner {
   }
 
  private:
+  /// The cluster counts it as stopped, and has forgotten what it writes to.
+  bool is_given_up(const Run& run) const {
+    const auto row = facts_.state.instances.find(run.instance);
+    const bool is_placed = row != facts_.state.instances.end() && row->second.node == facts_.self &&
+                           row->second.epoch == run.epoch;
+    return !is_placed && !facts_.state.leaving.contains(run);
+  }
+
   /// C06, C08: side by side, each with its own time.
   void stop_all(const std::vector<const Found*>& containers) {
     for (const Found* found : containers) {
@@ -160,8 +171,12 @@ class Planner {
   void begin(const Run& run, const InstanceRow& row) {
     if (is_over(row)) return;
     const Tries::Row& tried = tries_.of(run);
-    const std::string obstacle =
+    std::string obstacle =
         find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, !tried.has_started);
+    if (obstacle.empty() && !row.claims.empty() && leftover_ != nullptr) {
+      obstacle = fmt::format("an old container of {} has not stopped on this node (Q30)",
+                             text_of(leftover_->run.instance));
+    }
     if (!obstacle.empty()) {
       return report(run, row, {.state = RunState::waiting, .container = {}, .why = obstacle});
     }
@@ -222,6 +237,7 @@ class Planner {
 
   const ReconcileFacts& facts_;
   const Tries& tries_;
+  const Found* leftover_ = nullptr;  // One that was given up, and may still run.
   ReconcilePlan plan_;
 };
 

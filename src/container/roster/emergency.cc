@@ -150,10 +150,13 @@ std::string describe_emergency(const State& state, core::NodeId self,
     text += fmt::format("- {}: back by {}.\n", learners,
                         learners.find(' ') == std::string::npos ? "itself" : "themselves");
   } else if (!learners.empty()) {
+    text += fmt::format("- {}: the same.\n", learners);
+  }
+  if (!can_sign) {
     text += fmt::format(
-        "- {}: the same. This node never voted, so it cannot sign for them with the "
-        "cluster's key, and makes its own one{}.\n",
-        learners, state.recovery.public_key.empty() ? "" : "; --recovery-key-file would keep it");
+        "- The cluster's authority is lost: this node never voted, so it has not that key, and "
+        "makes its own one{}.\n",
+        state.recovery.public_key.empty() ? "" : "; --recovery-key-file would keep it");
   }
   return text + line_about_drives(state);
 }

@@ -20,13 +20,12 @@ bool has_drives(const Need& need, const Seat& seat) {
                      [&drives](const std::string& drive) { return drives.contains(drive); });
 }
 
-bool has_guard(const Need& need, const Seat& seat) {
-  if (seat.row->facts.has_guard) return true;
-  return std::none_of(need.lasting.written.begin(), need.lasting.written.end(),
-                      [&seat](const std::string& name) {
-                        const auto drive = seat.row->facts.drives.find(name);
-                        return drive != seat.row->facts.drives.end() && drive->second.is_replicated;
-                      });
+bool writes_replicated(const Need& need, const Seat& seat) {
+  return std::any_of(need.lasting.written.begin(), need.lasting.written.end(),
+                     [&seat](const std::string& name) {
+                       const auto drive = seat.row->facts.drives.find(name);
+                       return drive != seat.row->facts.drives.end() && drive->second.is_replicated;
+                     });
 }
 
 std::string text_of(const std::vector<Constraint>& constraints) {
@@ -59,10 +58,18 @@ constexpr Filter kLasting[] = {
      [](const Need& need) {
        return fmt::format("without the drive {}", fmt::join(need.lasting.drives, " or "));
      }},
-    {[](const Need& need) { return !need.lasting.written.empty(); }, has_guard,
+    {[](const Need& need) { return !need.lasting.written.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return seat.row->facts.has_guard || !writes_replicated(need, seat);
+     },
      [](const Need&) {
        return std::string("without a guard, which a writer to a replicated drive needs");
      }},
+    {[](const Need& need) { return !need.lasting.written.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return !seat.row->facts.has_stuck_run || !writes_replicated(need, seat);
+     },
+     [](const Need&) { return std::string("where a container did not stop when it was killed"); }},
 };
 
 // ---- what a node has to do already -----------------------------------------------------------
@@ -119,6 +126,7 @@ void insert(std::vector<std::string>& names, const std::string& name) {
 }  // namespace
 
 void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& slot) {
+  need.services.push_back(&spec);
   Need::Lasting& lasting = need.lasting;
   lasting.constraints.insert(lasting.constraints.end(), spec.constraints.begin(),
                              spec.constraints.end());
@@ -138,6 +146,11 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
   for (const PublishedPort& port : spec.ports) {
     if (port.host_port != 0) need.ports.push_back(port);
   }
+}
+
+bool may_have_images(const Need& need, const Seat& seat) {
+  return std::none_of(need.services.begin(), need.services.end(),
+                      [&seat](const ServiceSpec* spec) { return lacks_image(*seat.row, *spec); });
 }
 
 std::span<const Filter> lasting_filters() {

@@ -23,6 +23,7 @@ struct Need {
   // Of what it has to do already.
   Resources reserved;
   std::vector<PublishedPort> ports;
+  std::vector<const ServiceSpec*> services;  // For their images.
 };
 
 /// Adds what the instance in `slot` asks for.
@@ -35,6 +36,10 @@ struct Filter {
   /// What is wrong with nodes that do not fit, to stand behind their number.
   std::string (*explain)(const Need& need);
 };
+
+/// Whether the node has all the images or may be able to fetch them (rule Q44). No filter: where no
+/// node has, one of them goes on trying.
+bool may_have_images(const Need& need, const Seat& seat);
 
 /// Rules that hang on Need::lasting and the node alone, and all others.
 std::span<const Filter> lasting_filters();

@@ -59,7 +59,30 @@ class Scheduler {
   /// It waits, or cannot run where it is.
   bool is_wrong(const Slot& slot, const ServiceSpec& spec) const {
     if (is_completed(*slot.row)) return false;
-    return slot.seat == kNowhere || is_misplaced(*board_.seats()[slot.seat].row, spec);
+    if (slot.seat == kNowhere) return true;
+    return is_misplaced(*board_.seats()[slot.seat].row, spec) || waits_for_image(slot, spec);
+  }
+
+  bool waits_for_image(const Slot& slot, const ServiceSpec& spec) const {
+    return slot.row->seen.state == RunState::waiting &&
+           lacks_image(*board_.seats()[slot.seat].row, spec);
+  }
+
+  /// A unit goes from a node that cannot get an image to one that has not failed at it. Not while
+  /// something of it runs: a name that is mistyped would stop that on one node after the other.
+  bool move_to_images(const Unit& unit, std::uint32_t service) {
+    bool waits = false;
+    Need need;
+    for (const Member& member : unit.placed) {
+      const Slot& slot = board_.slots()[member.slot];
+      if (!slot.row->seen.container.empty()) return false;
+      waits = waits || waits_for_image(slot, *board_.services()[member.service].spec);
+      add_to(need, member);
+    }
+    if (!waits || !unit.waiting.empty() || !unit.apart.empty()) return false;
+    const std::uint32_t other = find_best_seat(need, unit, unit.seat, true);
+    if (other != kNowhere) bring(unit.placed, other, service);
+    return other != kNowhere;
   }
 
   /// Gives a unit one node, the one that it has if that is possible.
@@ -72,7 +95,7 @@ class Scheduler {
     }
     // What is wrong with a node as such may pass: those that wait go on waiting.
     const Seat& seat = board_.seats()[unit.seat];
-    if (!takes_work(*seat.row)) return;
+    if (!takes_work(*seat.row) || move_to_images(unit, service)) return;
     for (const Member& member : unit.apart) add_to(need, member);
     const bool fits_there = !unit.is_misplaced && fits(lasting_filters(), need, seat) &&
                             fits(present_filters(), need, seat) && spread_->has_room(unit.seat);
@@ -103,13 +126,25 @@ class Scheduler {
 
   /// The best seat for all of them but `except`; kNowhere if there is none.
   std::uint32_t find_seat(const Need& need, const Unit& unit, std::uint32_t except) {
+    // An operator who wants it somewhere may have brought the image there.
+    const bool is_wanted = std::any_of(
+        unit.waiting.begin(), unit.waiting.end(),
+        [this](Member one) { return board_.slots()[one.slot].row->wanted != core::NodeId{}; });
+    const std::uint32_t seat = is_wanted ? kNowhere : find_best_seat(need, unit, except, true);
+    return seat != kNowhere ? seat : find_best_seat(need, unit, except, false);
+  }
+
+  std::uint32_t find_best_seat(const Need& need, const Unit& unit, std::uint32_t except,
+                               bool with_images) {
     std::vector<Filter> present;  // Only those that matter here: this is asked for every node.
     for (const Filter& filter : present_filters()) {
       if (filter.applies(need)) present.push_back(filter);
     }
     const std::vector<std::uint32_t>& candidates = candidates_for(need.lasting);
     const auto is_free = [&](std::uint32_t seat) {
-      return seat != except && spread_->has_room(seat) && fits(present, need, board_.seats()[seat]);
+      const Seat& at = board_.seats()[seat];
+      return seat != except && spread_->has_room(seat) && fits(present, need, at) &&
+             (!with_images || may_have_images(need, at));
     };
     for (const std::uint32_t seat : asked_for(unit)) {
       if (std::binary_search(candidates.begin(), candidates.end(), seat) && is_free(seat)) {

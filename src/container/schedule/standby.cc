@@ -1,5 +1,7 @@
 #include "container/schedule/standby.h"
 
+#include <utility>
+
 #include "container/spec/parts.h"
 #include "container/state/constraints.h"
 #include "core/crc32c.h"
@@ -18,9 +20,12 @@ std::optional<core::NodeId> standby_of(const State& state, const InstanceKey& in
       group_of(state.stacks.at(instance.stack).spec, instance.service).front();
   const std::uint64_t service = core::crc32c(instance.stack + "." + first);
   std::optional<core::NodeId> best;
-  std::uint64_t most = 0;
+  using Rank = std::pair<bool, std::uint64_t>;
+  Rank most;
   for (const auto& [id, node] : state.nodes) {
-    const std::uint64_t rank = core::Random((service << 32) + core::raw(id)).next();
+    // One that could not fetch the image comes last.
+    const std::uint64_t drawn = core::Random((service << 32) + core::raw(id)).next();
+    const Rank rank{!lacks_image(node, *spec), drawn};
     if (id == home || (best && rank <= most)) continue;
     const bool fits = takes_work(node) && satisfies(id, node, spec->constraints) &&
                       find_missing_drive(node, *spec) == nullptr;

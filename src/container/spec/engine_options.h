@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -47,6 +48,8 @@ struct EngineOptions {
   std::string cpu_set;
   std::int32_t oom_score = 0;
   std::optional<std::uint32_t> swappiness;
+  std::vector<std::string> exposed;  // `80/tcp`: told to whoever asks the engine, not published.
+  static constexpr std::size_t kFieldsAtFirst = 22;
   bool operator==(const EngineOptions&) const = default;
 };
 

@@ -59,6 +59,24 @@ bool is_tied(const ServiceSpec& spec) {
   return !spec.is_global && std::any_of(spec.mounts.begin(), spec.mounts.end(), is_local);
 }
 
+std::string volume_name(const StackSpec& stack, const std::string& stack_name,
+                        const std::string& key) {
+  const auto found = stack.volumes.find(key);
+  const bool is_named = found != stack.volumes.end() && !found->second.name.empty();
+  return is_named ? found->second.name : stack_name + "_" + key;
+}
+
+std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
+                                    const ServiceSpec& spec) {
+  std::set<std::string> data;
+  for (const Mount& mount : spec.mounts) {
+    if (spec.is_global || !is_local(mount) || mount.source.empty()) continue;
+    const bool is_path = mount.kind == MountKind::bind;
+    data.insert(is_path ? mount.source : volume_name(stack, stack_name, mount.source));
+  }
+  return data;
+}
+
 std::vector<std::string> group_of(const StackSpec& stack, const std::string& service) {
   const auto first = stack.services.find(service);
   if (first == stack.services.end()) return {};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,14 @@ std::string image_of(const ServiceSpec& spec);
 /// Whether an instance of it belongs to the node where it first ran, because its data is there: a
 /// volume, or a path that it writes to (rule Q13).
 bool is_tied(const ServiceSpec& spec);
+
+/// What Docker calls the stack's volume `key`.
+std::string volume_name(const StackSpec& stack, const std::string& stack_name,
+                        const std::string& key);
+
+/// What ties it: Docker's names of volumes, and paths, which begin with a slash.
+std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
+                                    const ServiceSpec& spec);
 
 /// The services whose first instances must run on one node with that of `service`, itself included,
 /// by name: they share a network, so that they find each other as compose promises, or a volume

@@ -51,6 +51,8 @@ struct Mount {
   std::string content;
   std::uint64_t tmpfs_bytes = 0;  // 0: Docker's default.
   bool is_executable = false;     // file: it may be run, as it could beside the compose file.
+  bool is_uncopied = false;       // volume: a new one does not get what the image has there.
+  static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
 };
 
@@ -62,6 +64,7 @@ struct PublishedPort {
   bool operator==(const PublishedPort&) const = default;
 };
 
+/// Without a `test`, what is 0 is as the image has it.
 struct HealthCheck {
   Words test;  // As Docker takes it: CMD or CMD-SHELL first, or NONE alone; empty: the image's.
   std::uint64_t interval_ms = 30'000;

@@ -77,6 +77,7 @@ std::string text_of(const Mount& mount) {
       break;
   }
   if (mount.tmpfs_bytes != 0) source += fmt::format(" of {} bytes", mount.tmpfs_bytes);
+  if (mount.is_uncopied) source += ", not filled from the image";
   return fmt::format("{} <- {}{}", mount.target, source, mount.read_only ? ", read-only" : "");
 }
 
@@ -148,6 +149,7 @@ void add_placement(Lines& lines, const ServiceSpec& service) {
 
 void add_surroundings(Lines& lines, const ServiceSpec& service) {
   for (const Mount& mount : service.mounts) lines.add("mount", text_of(mount));
+  lines.add_words("exposed", service.engine.exposed);
   for (const FileUse& file : service.files) {
     lines.add(file.is_secret ? "secret" : "config", text_of(file));
   }

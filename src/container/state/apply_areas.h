@@ -38,6 +38,7 @@ cmdlog::Outcome apply_one(State& state, const ConfirmDown& command);
 // apply_settings.cc
 cmdlog::Outcome apply_one(State& state, const SetFailoverSettings& command);
 cmdlog::Outcome apply_one(State& state, const AcknowledgeSettings& command);
+cmdlog::Outcome apply_one(State& state, const SetDefaultDrive& command);
 
 // apply_stacks.cc
 cmdlog::Outcome apply_one(State& state, const DeployStack& command);

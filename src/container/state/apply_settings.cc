@@ -3,6 +3,7 @@
 #include "container/state/apply_areas.h"
 #include "container/state/backup_change.h"
 #include "container/state/events.h"
+#include "container/state/names.h"
 
 namespace container {
 namespace {
@@ -44,6 +45,16 @@ Outcome apply_one(State& state, const AcknowledgeSettings& command) {
   node.settings = command.settings;
   node.fence_timeout_ms = state.settings.fence_timeout_ms;
   node.stop_grace_ms = state.settings.stop_grace_ms;
+  return {};
+}
+
+Outcome apply_one(State& state, const SetDefaultDrive& command) {
+  if (!command.drive.empty() && !is_node_name(command.drive)) return {.verdict = Verdict::invalid};
+  if (state.default_drive == command.drive) return {.verdict = Verdict::redundant};
+
+  state.default_drive = command.drive;
+  note_backup_change(state, command.at_ms);
+  note(state, command.at_ms, "settings-changed", "the default drive of volumes was changed");
   return {};
 }
 

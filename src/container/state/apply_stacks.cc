@@ -9,6 +9,7 @@
 #include "container/state/constraints.h"
 #include "container/state/events.h"
 #include "container/state/format.h"
+#include "container/state/homes.h"
 #include "container/state/runs.h"
 
 namespace container {
@@ -114,6 +115,9 @@ Outcome apply_one(State& state, const DeployStack& command) {
   }
   if (!check(state, command.name, command.spec)) return {.verdict = Verdict::invalid};
 
+  if (state.cluster.format_level >= kFormatOfInheritedHomes) {
+    state.homes.merge(inherited_homes(state, command.name, command.spec));
+  }
   if (is_there) carry_over(state, command);
   const core::Index version = next(state.applied);
   state.stacks.insert_or_assign(command.name, StackRow{.version = version,

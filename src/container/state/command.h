@@ -357,12 +357,21 @@ struct ReportRotation {
   bool operator==(const ReportRotation&) const = default;
 };
 
+/// Where stacks that are new from here on have their named volumes (rule Q13). Empty: on a node.
+/// invalid: it is no drive's name.
+struct SetDefaultDrive {
+  std::string drive;
+  core::WallMs at_ms = 0;
+  bool operator==(const SetDefaultDrive&) const = default;
+};
+
 using Command =
     std::variant<FoundCluster, IssueToken, RevokeToken, AddNode, RemoveNode, SetRole,
                  SetAvailability, StartNode, DescribeNode, TakeLead, SetReachable, PlaceInstance,
                  WithdrawInstance, GiveUpRun, ReportInstances, ConfirmStopped, AcknowledgeSettings,
                  SetFailoverSettings, DeployStack, RemoveStack, MoveInstance, ConfirmDown, PutFile,
                  RemoveFile, ReclaimDrive, SetFormatLevel, StopNode, SetRecoveryKey, SetBackup,
-                 ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation>;
+                 ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation,
+                 SetDefaultDrive>;
 
 }  // namespace container

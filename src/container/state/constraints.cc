@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "container/spec/parts.h"
+
 namespace container {
 namespace {
 
@@ -34,6 +36,11 @@ bool satisfies(core::NodeId id, const NodeRow& node, const std::vector<Constrain
     const auto value = value_of(id, node, constraint.key);
     return value && (*value == plain(constraint)) == constraint.is_equal;
   });
+}
+
+bool lacks_image(const NodeRow& node, const ServiceSpec& spec) {
+  const Words& lacked = node.facts.lacked_images;
+  return !lacked.empty() && std::find(lacked.begin(), lacked.end(), image_of(spec)) != lacked.end();
 }
 
 const std::string* find_missing_drive(const NodeRow& node, const ServiceSpec& spec) {

@@ -20,6 +20,9 @@ std::optional<std::string> value_of(core::NodeId id, const NodeRow& node, const 
 /// The first drive that the service uses and the node does not implement (C03); null: it has all.
 const std::string* find_missing_drive(const NodeRow& node, const ServiceSpec& spec);
 
+/// Whether the node has tried to get the service's image, and could not (rule Q44).
+bool lacks_image(const NodeRow& node, const ServiceSpec& spec);
+
 /// Whether the node takes work at all: it has started, answers, and nobody said otherwise.
 inline bool takes_work(const NodeRow& node) {
   return node.epoch != core::Epoch{} && node.is_reachable &&

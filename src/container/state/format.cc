@@ -19,15 +19,27 @@ bool has_digest(const StackSpec& spec) {
 
 }  // namespace
 
+void drop_exposed_and_uncopied(StackSpec& spec) {
+  for (auto& [name, service] : spec.services) {
+    service.engine.exposed.clear();
+    for (Mount& mount : service.mounts) mount.is_uncopied = false;
+  }
+}
+
 std::uint32_t format_of(const Command& command) {
   // Raises the level itself, once all nodes read it.
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    StackSpec earlier = deploy->spec;
+    drop_exposed_and_uncopied(earlier);
+    if (earlier != deploy->spec) return kFormatOfExposedPorts;
     if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;
     return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
   }
   constexpr std::size_t kCommandsOf1 = 25;
   constexpr std::size_t kCommandsOf2 = 32;
+  constexpr std::size_t kCommandsOf3 = 34;
+  if (command.index() >= kCommandsOf3) return 4;
   if (command.index() >= kCommandsOf2) return 3;
   return command.index() < kCommandsOf1 ? 1 : 2;
 }

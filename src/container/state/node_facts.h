@@ -51,6 +51,8 @@ struct NodeFacts {
   bool has_stuck_run = false;  // Something there did not stop when it was killed (rule Q27).
   /// Replicated drives whose storage it can tell to shut another node out (rule Q30). Ascending.
   Words fences = {};
+  /// That it has not, and could not fetch when it last tried (rule Q44). Ascending.
+  Words lacked_images = {};
   bool operator==(const NodeFacts&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 12;
 };

@@ -41,6 +41,7 @@ struct Head {
   std::map<std::string, AccessRow> access;
   std::map<std::string, std::string> drive_ids;
   KeyRotation rotation;
+  std::string default_drive;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -67,7 +68,8 @@ Head head_of(const State& state) {
           state.backup,
           state.access,
           state.drive_ids,
-          state.rotation};
+          state.rotation,
+          state.default_drive};
 }
 
 State state_of(Head head) {
@@ -89,6 +91,7 @@ State state_of(Head head) {
   state.access = std::move(head.access);
   state.drive_ids = std::move(head.drive_ids);
   state.rotation = std::move(head.rotation);
+  state.default_drive = std::move(head.default_drive);
   return state;
 }
 

@@ -169,6 +169,7 @@ struct State {
   /// Which storage is meant by the name of a replicated drive: the id that lies on it (rule Q42).
   std::map<std::string, std::string> drive_ids;
   KeyRotation rotation;
+  std::string default_drive;     // SetDefaultDrive.
   std::vector<EventRow> events;  // Oldest first.
   std::vector<FailoverRow> failovers;
   /// All claims of runs that may be running, placed or leaving. Follows from them.

@@ -34,6 +34,7 @@ Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
     case MountKind::file: made.kind = Config::Mount::Kind::bind; break;
     case MountKind::volume:
       made.kind = Config::Mount::Kind::volume;
+      made.is_uncopied = mount.is_uncopied;
       if (!mount.source.empty()) made.source = volume_name(stack, stack_name, mount.source);
       break;
     case MountKind::tmpfs:
@@ -60,7 +61,7 @@ void add_limits(const ServiceSpec& service, Config& config) {
   config.pids = service.limits.pids;
   config.log_driver = service.logging.driver;
   config.log_options = service.logging.options;
-  if (!service.health || service.health->test.empty()) return;
+  if (!service.health) return;
   config.health = Config::Health{.test = service.health->test,
                                  .interval = milliseconds(service.health->interval_ms),
                                  .timeout = milliseconds(service.health->timeout_ms),
@@ -74,13 +75,6 @@ std::string network_name(const StackSpec& stack, const std::string& stack_name,
                          const std::string& key) {
   const auto found = stack.networks.find(key);
   const bool is_named = found != stack.networks.end() && !found->second.name.empty();
-  return is_named ? found->second.name : name_in_stack(stack_name, key);
-}
-
-std::string volume_name(const StackSpec& stack, const std::string& stack_name,
-                        const std::string& key) {
-  const auto found = stack.volumes.find(key);
-  const bool is_named = found != stack.volumes.end() && !found->second.name.empty();
   return is_named ? found->second.name : name_in_stack(stack_name, key);
 }
 

@@ -32,7 +32,5 @@ std::vector<ports::NetworkConfig> networks_of(const container::StackSpec& stack,
 /// As Docker knows a network, or a volume, of a stack.
 std::string network_name(const container::StackSpec& stack, const std::string& stack_name,
                          const std::string& key);
-std::string volume_name(const container::StackSpec& stack, const std::string& stack_name,
-                        const std::string& key);
 
 }  // namespace drivers

@@ -24,7 +24,8 @@ ports::ContainerOptions container_options(const container::EngineOptions& engine
                                   .cpu_shares = engine.cpu_shares,
                                   .cpu_set = engine.cpu_set,
                                   .oom_score = engine.oom_score,
-                                  .swappiness = engine.swappiness};
+                                  .swappiness = engine.swappiness,
+                                  .exposed = engine.exposed};
   for (const auto& [name, limit] : engine.ulimits) {
     options.ulimits[name] = {.soft = limit.soft, .hard = limit.hard};
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "container/quorum/timing.h"
 #include "container/secret/environment.h"
 #include "container/spec/parts.h"
 #include "container/state/files.h"
@@ -29,7 +30,7 @@ Task<Result<void>> EngineSteps::act(container::PullImage step) {
   const container::ServiceSpec* service = find_spec(*view, step.run.instance);
   if (service == nullptr || service->pull_policy == "never") co_return Result<void>();
   std::string image = image_of(*service);
-  co_return co_await ports_.engine.pull(std::move(image), service->pull_policy == "always");
+  co_return co_await images_.pull(std::move(image), service->pull_policy == "always");
 }
 
 /// The paths on this node for each mount of it.
@@ -255,8 +256,41 @@ void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watc
   has_asked_guard_ = true;
   for (const ports::FenceGuard::Watched& one : watched) {
     Guarded& known = guarded_.try_emplace(one.run).first->second;
+    if (one.is_populated && !known.was_populated) has_stray_run_ = false;
     known.was_populated = known.was_populated || one.is_populated;
     if (one.is_killed && !one.is_populated) killed_.insert(one.run);
+  }
+}
+
+bool EngineSteps::has_living_start() const {
+  return std::any_of(guarded_.begin(), guarded_.end(),
+                     [this](const auto& entry) { return !killed_.contains(entry.first); });
+}
+
+std::vector<std::string> EngineSteps::living_starts(const std::set<container::Run>& of) const {
+  std::vector<std::string> starts;
+  if (of.empty()) return starts;
+  for (const auto& [start, guarded] : guarded_) {
+    const auto run = container::run_of_start(start);
+    if (run && of.contains(*run) && !killed_.contains(start)) starts.push_back(start);
+  }
+  return starts;
+}
+
+void EngineSteps::look_for_strays(const std::vector<ports::FenceGuard::Watched>& watched,
+                                  const std::vector<Found>& found) {
+  const core::Time now = ports_.timers.now();
+  std::set<std::string> empty;
+  for (const ports::FenceGuard::Watched& one : watched) {
+    if (!one.is_populated) empty.insert(one.run);
+  }
+  for (const Found& one : found) {
+    const auto known = guarded_.find(one.start);
+    if (!one.may_run() || !empty.contains(one.start) || known == guarded_.end()) continue;
+    Guarded& guarded = known->second;
+    if (guarded.was_populated) continue;
+    if (!guarded.astray_since) guarded.astray_since = now;
+    if (now - *guarded.astray_since >= container::kAstray) has_stray_run_ = true;
   }
 }
 

@@ -12,6 +12,7 @@
 #include "container/reconcile/reconcile_plan.h"
 #include "container/reconcile/without_engine.h"
 #include "drivers/container/endings.h"
+#include "drivers/container/images.h"
 #include "drivers/container/node_ports.h"
 
 namespace drivers {
@@ -22,8 +23,13 @@ class EngineSteps {
  public:
   using View = std::function<container::StatePtr()>;
 
-  EngineSteps(const ContainerNodePorts& ports, core::ClusterIdentity cluster, View view)
-      : ports_(ports), cluster_(cluster), view_(std::move(view)), endings_(ports) {}
+  EngineSteps(const ContainerNodePorts& ports, Images& images, core::ClusterIdentity cluster,
+              View view)
+      : ports_(ports),
+        images_(images),
+        cluster_(cluster),
+        view_(std::move(view)),
+        endings_(ports) {}
 
   ports::Task<core::Result<void>> carry_out(container::Step step);
 
@@ -47,6 +53,17 @@ class EngineSteps {
   std::vector<container::GuardedStart> starts(
       const std::vector<ports::FenceGuard::Watched>& watched,
       const std::vector<container::Found>& found) const;
+
+  /// Starts that the guard knows, and has not killed and found empty.
+  bool has_living_start() const;
+  std::vector<std::string> living_starts(const std::set<container::Run>& of) const;
+
+  /// Rule Q07: a kill of its cgroup does not end a container that runs outside of it. `watched` was
+  /// asked for after `found`.
+  void look_for_strays(const std::vector<ports::FenceGuard::Watched>& watched,
+                       const std::vector<container::Found>& found);
+  /// There was one, and no start has come to lie in its cgroup since.
+  bool has_stray_run() const { return has_stray_run_; }
 
   bool has_stuck_run() const { return !stuck_.empty(); }
 
@@ -83,12 +100,14 @@ class EngineSteps {
 
   /// What the guard knows of a start.
   struct Guarded {
-    container::Run run;               // Of nobody, if an earlier process began it.
-    std::optional<core::Time> grace;  // None: unknown, of an earlier process.
-    bool was_populated = false;       // Its container lies where the guard looks.
+    container::Run run;                        // Of nobody, if an earlier process began it.
+    std::optional<core::Time> grace;           // None: unknown, of an earlier process.
+    bool was_populated = false;                // Its container lies where the guard looks.
+    std::optional<core::Time> astray_since{};  // It runs, and was never seen there.
   };
 
   const ContainerNodePorts& ports_;
+  Images& images_;
   const core::ClusterIdentity cluster_;
   View view_;
   std::set<std::string> made_;     // Starts, by this process.
@@ -98,6 +117,7 @@ class EngineSteps {
   std::map<std::string, Guarded> guarded_;
   Endings endings_;
   bool has_asked_guard_ = false;
+  bool has_stray_run_ = false;
   bool has_swept_files_ = false;
 };
 

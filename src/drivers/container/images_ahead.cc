@@ -17,10 +17,12 @@ constexpr core::Time kTryAgain = std::chrono::minutes(1);
 
 }  // namespace
 
-/// Of what runs: an image that no other node could fetch is no use here either.
+/// Of what runs: an image that no other node could fetch is no use here either. And what this node
+/// says that it lacks, so that it does not say so for ever.
 std::set<std::string> ImagesAhead::wanted() const {
   const container::StatePtr view = view_();
-  std::set<std::string> images;
+  const container::Words lacked = images_.lacked(*view);
+  std::set<std::string> images(lacked.begin(), lacked.end());
   for (const auto& [key, row] : view->instances) {
     const bool runs = row.node != core::NodeId{} && row.seen.state == container::RunState::running;
     if (!runs || row.node == self_ || key.slot != 1) continue;
@@ -38,7 +40,7 @@ ports::Task<void> ImagesAhead::run() {
     std::erase_if(again_, [&images](const auto& one) { return !images.contains(one.first); });
     for (const std::string& image : images) {
       if (again_[image] > ports_.timers.now()) continue;
-      const auto done = co_await ports_.engine.pull(image, false);
+      const auto done = co_await images_.pull(image, false);
       again_[image] = ports_.timers.now() + (done ? kLookAgain : kTryAgain);
     }
   }

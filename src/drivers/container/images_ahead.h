@@ -6,6 +6,7 @@
 #include <string>
 
 #include "container/state/state.h"
+#include "drivers/container/images.h"
 #include "drivers/container/node_ports.h"
 
 namespace drivers {
@@ -16,8 +17,8 @@ class ImagesAhead {
  public:
   using View = std::function<container::StatePtr()>;
 
-  ImagesAhead(const ContainerNodePorts& ports, core::NodeId self, View view)
-      : ports_(ports), self_(self), view_(std::move(view)) {}
+  ImagesAhead(const ContainerNodePorts& ports, Images& images, core::NodeId self, View view)
+      : ports_(ports), images_(images), self_(self), view_(std::move(view)) {}
 
   /// For ever.
   ports::Task<void> run();
@@ -26,6 +27,7 @@ class ImagesAhead {
   std::set<std::string> wanted() const;
 
   const ContainerNodePorts& ports_;
+  Images& images_;
   const core::NodeId self_;
   View view_;
   std::map<std::string, core::Time> again_;  // When an image is looked after next.

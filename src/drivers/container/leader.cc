@@ -12,6 +12,7 @@
 #include "container/handover/handover.h"
 #include "container/quorum/timing.h"
 #include "container/schedule/schedule.h"
+#include "container/state/format.h"
 #include "core/codec.h"
 
 namespace drivers {
@@ -162,6 +163,10 @@ Task<bool> Leader::decide(LeadPtr lead) {
   for (Command& reclaiming : lead->drives.look(*view, ports_.timers.now(), at_ms)) {
     commands.push_back(std::move(reclaiming));
   }
+  for (container::RemoveNode& removal : lead->joins.look(*view, ports_.timers.now(), at_ms)) {
+    log_line(fmt::format("node {} has joined and never started: it goes", core::raw(removal.node)));
+    commands.emplace_back(removal);
+  }
   // The rest follows from the view that has these.
   if (commands.size() > kMostCommands) commands.resize(kMostCommands);
   if (auto change = next_change(); change && !std::exchange(lead->is_changing_group, true)) {
@@ -245,15 +250,26 @@ Task<void> Leader::carry_out(container::GroupChange change) {
 
 // ---- what others are told --------------------------------------------------------------------
 
-std::vector<container::ProbeNews> Leader::news() const {
-  std::vector<container::ProbeNews> all;
+container::News Leader::news() const {
+  constexpr std::size_t kMostHandovers = 200;  // A beat has to be quick.
+  const auto ms_of = [](core::Time time) {
+    return static_cast<std::uint64_t>(std::max(time, core::Time(0)) / milliseconds(1));
+  };
+  container::News all;
   if (!lead_) return all;
-  for (const auto& [node, row] : proposer_.view()->nodes) {
-    const core::Time silence = lead_->tracker.silence(node);
-    all.push_back({.node = node,
-                   .answered_ago_ms = static_cast<std::uint64_t>(silence / milliseconds(1)),
-                   .problem = lead_->tracker.problem(node),
-                   .is_fenced = lead_->tracker.is_fenced(node)});
+  const StatePtr view = proposer_.view();
+  const bool is_full = view->cluster.format_level >= container::kFormatOfFullNews;
+  for (const auto& [node, row] : view->nodes) {
+    all.probes.push_back({.node = node,
+                          .answered_ago_ms = ms_of(lead_->tracker.silence(node)),
+                          .problem = lead_->tracker.problem(node),
+                          .is_fenced = lead_->tracker.is_fenced(node),
+                          .is_unheard = is_full && !lead_->tracker.has_answered(node)});
+  }
+  for (const auto& [run, handover] : handovers_) {
+    if (!is_full || all.handovers.size() == kMostHandovers) break;
+    all.handovers.push_back(
+        {.run = run, .safe_in_ms = ms_of(handover.safe_in), .why = handover.why});
   }
   return all;
 }

@@ -10,6 +10,7 @@
 #include "container/handover/reclaim.h"
 #include "container/quorum/probe_tracker.h"
 #include "container/roster/membership.h"
+#include "container/roster/stalled_joins.h"
 #include "container/schedule/updates.h"
 #include "drivers/container/node_ports.h"
 #include "drivers/container/proposer.h"
@@ -41,8 +42,8 @@ class Leader {
   /// Something has changed: who leads, or the view.
   void wake() { woken_.notify_all(); }
 
-  /// What it knows by its probes; empty while it does not lead.
-  std::vector<container::ProbeNews> news() const;
+  /// Empty while it does not lead.
+  container::News news() const;
   const std::map<container::Run, ContainerStatus::Handover>& handovers() const {
     return handovers_;
   }
@@ -62,6 +63,7 @@ class Leader {
     bool is_changing_group = false;
     container::Updates updates;
     container::DriveWatch drives;
+    container::StalledJoins joins;
     StorageFences fences;
   };
   using LeadPtr = std::shared_ptr<Lead>;

@@ -45,8 +45,9 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       options_(std::move(options)),
       proposer_(ports_.executor, ports_.log, ports_.timers, options_.proposer),
       pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
+      images_(ports_.engine),
       reconciler_(
-          ports_,
+          ports_, images_,
           {.node = options_.node, .cluster = options_.cluster, .generation = options_.generation},
           [this] { return proposer_.view(); }),
       registration_(ports_, proposer_,
@@ -60,7 +61,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
                .life = [this] { return registration_.life(); },
                .probe = [this] { return answer_probe(); }}),
       backup_keeper_(ports_, proposer_, {.life = [this] { return registration_.life(); }}),
-      images_ahead_(ports_, options_.node, [this] { return proposer_.view(); }),
+      images_ahead_(ports_, images_, options_.node, [this] { return proposer_.view(); }),
       loops_(ports_.executor) {
   wire();
 }
@@ -222,6 +223,9 @@ container::NodeFacts ContainerNode::facts() const {
   for (const auto& [name, id] : view->drive_ids) {
     if (ports_.storage != nullptr && ports_.storage->covers(name)) facts.fences.push_back(name);
   }
+  if (view->cluster.format_level >= container::kFormatOfLackedImages) {
+    facts.lacked_images = images_.lacked(*view);
+  }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();
   facts.has_stuck_run = reconciler_.has_stuck_run();
@@ -253,6 +257,10 @@ std::string ContainerNode::problem() const {
   if (is_stepping_down_) return "its machine is going off";
   if (!reconciler_.has_engine()) return "its Docker does not answer";
   if (reconciler_.has_stuck_run()) return "something did not stop when it was killed";
+  if (reconciler_.has_stray_run()) {
+    return "its Docker runs containers outside of the guard's cgroups: nothing writes to a "
+           "replicated drive there until that is mended and its daemon is started again";
+  }
   if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
   return reconciler_.fence().because();
 }
@@ -302,12 +310,22 @@ ContainerStatus ContainerNode::status() const {
   status.is_leader = standing.is_leader;
   if (fence.quorum()) status.quorum_age = now - fence.quorum()->as_of;
   if (ports_.guard != nullptr) status.guard_until = ports_.guard->deadline();
-  for (const container::ProbeNews& news : pulse_.news()) {
-    status.probes[news.node] = {.answered_ago = milliseconds(news.answered_ago_ms),
-                                .problem = news.problem,
-                                .is_fenced = news.is_fenced};
+  const container::News& news = pulse_.news();
+  const core::Time age = now - pulse_.news_at();
+  for (const container::ProbeNews& probe : news.probes) {
+    ContainerStatus::Probe& told = status.probes[probe.node];
+    told = {.answered_ago = {}, .problem = probe.problem, .is_fenced = probe.is_fenced};
+    if (!probe.is_unheard) told.answered_ago = milliseconds(probe.answered_ago_ms) + age;
   }
   status.handovers = leader_.handovers();
+  // The count of a leader that is gone means nothing: the next one begins its own.
+  if (standing.is_leader || !status.has_quorum) return status;
+  for (const container::HandoverNews& one : news.handovers) {
+    const core::Time left = milliseconds(one.safe_in_ms);
+    // 0 would say that somebody has to confirm it.
+    const core::Time least = std::min<core::Time>(left, milliseconds(1));
+    status.handovers[one.run] = {.safe_in = std::max(left - age, least), .why = one.why};
+  }
   return status;
 }
 

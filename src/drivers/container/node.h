@@ -103,6 +103,7 @@ class ContainerNode final : public ContainerService {
   ContainerNodeOptions options_;
   ContainerProposer proposer_;
   Pulse pulse_;
+  Images images_;
   Reconciler reconciler_;
   Registration registration_;
   Leader leader_;

@@ -89,7 +89,12 @@ void Pulse::beat() {
     beat.majority_age_us = static_cast<std::uint64_t>((now - *majority).count());
     on_quorum({.as_of = *majority, .committed = standing.committed});
   }
-  if (rounds_++ % kBeatsBetweenNews == 0) beat.news = news_ = tell();
+  if (rounds_++ % kBeatsBetweenNews == 0) {
+    news_ = tell();
+    news_at_ = now;
+    beat.news = news_.probes;
+    beat.handovers = news_.handovers;
+  }
   heard_ = now;
   for (const core::NodeId node : others()) beat_to(node, beat);
 }
@@ -134,7 +139,10 @@ void Pulse::on_beat(core::NodeId from, const Beat& beat) {
   if (standing.leader != from || standing.term != beat.term || !speaks(standing)) return;
   heard_ = ports_.timers.now();
   if (const auto quorum = following_.on_beat(beat)) on_quorum(*quorum);
-  if (!beat.news.empty()) news_ = beat.news;
+  if (!beat.news.empty()) {
+    news_ = {.probes = beat.news, .handovers = beat.handovers};
+    news_at_ = heard_;
+  }
   const BeatAnswer answer{.term = beat.term,
                           .number = beat.number,
                           .counter = following_.begin_answer(ports_.timers.now())};

@@ -27,15 +27,14 @@ class Pulse {
 
   /// What this node knows of those who follow it; null: it does not lead.
   const container::LeaderEvidence* leading() const { return leading_ ? &*leading_ : nullptr; }
-  /// What the leader last told of the nodes.
-  const std::vector<container::ProbeNews>& news() const { return news_; }
+  /// What the leader last told, and when.
+  const container::News& news() const { return news_; }
+  core::Time news_at() const { return news_at_; }
 
   /// Hears of each proof of a quorum.
   std::function<void(const container::Quorum&)> on_quorum = [](const container::Quorum&) {};
   /// What a leader has to tell, asked now and then.
-  std::function<std::vector<container::ProbeNews>()> tell = [] {
-    return std::vector<container::ProbeNews>();
-  };
+  std::function<container::News()> tell = [] { return container::News(); };
 
  private:
   void beat();
@@ -54,7 +53,8 @@ class Pulse {
   bool has_majority_ = false;  // In this lead.
   std::uint64_t rounds_ = 0;
   container::FollowerEvidence following_;
-  std::vector<container::ProbeNews> news_;
+  container::News news_;
+  core::Time news_at_{0};
   core::Time heard_{0};    // When a beat came last, or this node has led,
   core::Time knocked_{0};  // and when it last said that it is here.
   ports::Signal woken_;

@@ -20,20 +20,12 @@ using container::InstanceKey;
 using container::State;
 using container::StatePtr;
 using ports::Task;
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 namespace {
 
-// A guard that died is replaced within a second; what it guarded goes on for that long (rule Q22).
-constexpr core::Time kGuardAway = seconds(2);
-constexpr core::Time kGuardPatience = seconds(1);
 // What did not stop when it was killed is tried again after this.
 constexpr core::Time kStopAgain = seconds(2);
-
-core::Time fence_timeout(const State& view) {
-  return milliseconds(view.settings.fence_timeout_ms);
-}
 
 const container::Run& run_of(const container::Step& step) {
   return std::visit([](const auto& one) -> const container::Run& { return one.run; }, step);
@@ -41,14 +33,14 @@ const container::Run& run_of(const container::Step& step) {
 
 }  // namespace
 
-Reconciler::Reconciler(const ContainerNodePorts& ports, Self self, View view)
+Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, Self self, View view)
     : ports_(ports),
       self_(self.node),
       generation_(self.generation),
       cluster_(core::text_of(self.cluster)),
       view_(view),
       fence_(std::nullopt),
-      steps_(ports, self.cluster, std::move(view)),
+      steps_(ports, images, self.cluster, std::move(view)),
       networks_(ports, cluster_, [this] { return stacks_here(); }),
       drives_(ports.timers.now()),
       last_turn_(ports.timers.now()),
@@ -94,8 +86,10 @@ core::Time Reconciler::turn() {
   const StatePtr view = view_();
   const core::Time now = ports_.timers.now();
   if (ports_.guard != nullptr && ports_.guard->deadline()) guard_answered_ = now;
-  const bool has_turned = look_at_fence(*view);
   look_at_drives(*view);
+  const bool has_turned = look_at_fence(*view);
+  look_at_guard(*view);
+  if (std::exchange(had_guard_, has_guard()) != has_guard()) is_due_ = true;
   const bool looks_again = look_again_ && now >= *look_again_;
   if (is_due_ || has_turned || looks_again) plan(view);
   last_turn_ = now;
@@ -105,86 +99,6 @@ core::Time Reconciler::turn() {
     next = std::min(next, *deadline + core::Time(1));
   }
   return std::max(next, now + core::Time(1));
-}
-
-// ---- the fence and its guard -----------------------------------------------------------------
-
-/// Rule Q33: who wrote the mark of a later generation may have given the drive to others.
-void Reconciler::look_at_marks() {
-  for (const auto& [name, drive] : ports_.files.drives()) {
-    if (!drive.is_replicated || drive.generation <= generation_ || !is_over_.empty()) continue;
-    is_over_ = fmt::format(
-        "the drive {} belongs to the cluster's generation {}, and this node is of "
-        "generation {}: it has to join again",
-        name, drive.generation, generation_);
-  }
-}
-
-bool Reconciler::look_at_fence(const State& view) {
-  look_at_marks();
-  const auto row = view.nodes.find(self_);
-  const bool is_member = row != view.nodes.end();
-  const bool has_turned = fence_.look({.now = ports_.timers.now(),
-                                       .fence_timeout = fence_timeout(view),
-                                       .applied = view.applied,
-                                       .is_member = is_member,
-                                       .is_flagged = is_member && !row->second.is_reachable,
-                                       .is_over = is_over_});
-  const bool is_open = fence_.state() == FenceState::open;
-  if (has_turned) log_line(is_open ? "the fence is open" : "fenced: " + fence_.because());
-  if (ports_.guard != nullptr && is_open) {
-    is_arming_ = is_arming_ || has_turned;
-    must_open_guard_ = must_open_guard_ || has_turned;
-    renew_guard(fence_timeout(view));
-    if (!is_renewing_graces_ && !steps_.keeps_graces()) {
-      is_renewing_graces_ = true;
-      ports::asio::co_spawn(ports_.executor, renew_graces(), ports::asio::detached);
-    }
-  }
-  return has_turned;
-}
-
-/// Dated by the evidence, never by when it is sent (rule Q23).
-void Reconciler::renew_guard(core::Time fence_timeout) {
-  const core::Time deadline = *fence_.deadline(fence_timeout) + container::kWatchInterval;
-  if (is_renewing_ || (deadline == guard_deadline_ && !must_open_guard_)) return;
-  is_renewing_ = true;
-  ports::asio::co_spawn(ports_.executor, send_renewal(deadline, must_open_guard_),
-                        ports::asio::detached);
-}
-
-Task<void> Reconciler::send_renewal(core::Time deadline, bool opens) {
-  using namespace ports::asio::experimental::awaitable_operators;
-  const auto answer = co_await (ports_.guard->renew(deadline, opens) ||
-                                ports_.timers.sleep_until(ports_.timers.now() + kGuardPatience));
-  const auto* renewed = std::get_if<0>(&answer);
-  is_renewing_ = false;
-  if (renewed != nullptr && *renewed) {
-    guard_deadline_ = deadline;
-    must_open_guard_ = false;
-  } else if (renewed != nullptr && renewed->error().code == core::Errc::fenced) {
-    // It was away, or this node could not reach it, for longer than it had. The fence has been open
-    // all the time: what it killed is made anew.
-    must_open_guard_ = true;
-  }
-  if (std::exchange(is_arming_, false)) wake();
-}
-
-Task<void> Reconciler::renew_graces() {
-  co_await steps_.renew_graces();
-  is_renewing_graces_ = false;
-}
-
-bool Reconciler::has_guard() const {
-  return guard_answered_ && ports_.timers.now() - *guard_answered_ <= kGuardAway;
-}
-
-bool Reconciler::keeps_to_settings() const {
-  const auto deadline = fence_.deadline(fence_timeout(*view_()));
-  if (fence_.state() != FenceState::open || !deadline) return false;
-  const auto guarded = ports_.guard == nullptr ? std::nullopt : ports_.guard->deadline();
-  const bool keeps_deadline = !guarded || *guarded <= *deadline + container::kWatchInterval;
-  return keeps_deadline && steps_.keeps_graces();
 }
 
 // ---- plans and steps -------------------------------------------------------------------------

@@ -38,7 +38,7 @@ class Reconciler {
     std::uint64_t generation = 1;
   };
 
-  Reconciler(const ContainerNodePorts& ports, Self self, View view);
+  Reconciler(const ContainerNodePorts& ports, Images& images, Self self, View view);
 
   /// Learns what an earlier process left to the guard. Once, before the rest.
   ports::Task<void> start();
@@ -64,6 +64,8 @@ class Reconciler {
   const std::map<std::string, container::Drive>& lasting_drives() const { return lasting_; }
   /// Something did not stop when it was killed.
   bool has_stuck_run() const { return steps_.has_stuck_run(); }
+  /// The engine does not put containers where the guard looks.
+  bool has_stray_run() const { return steps_.has_stray_run(); }
   /// The guard lets runs go on no longer than the view's settings say: they can be acknowledged.
   bool keeps_to_settings() const;
 
@@ -74,11 +76,15 @@ class Reconciler {
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
 
  private:
+  static core::Time fence_timeout(const container::State& view);
+
   core::Time turn();
   bool look_at_fence(const container::State& view);
   void look_at_marks();
   void renew_guard(core::Time fence_timeout);
   ports::Task<void> send_renewal(core::Time deadline, bool opens);
+  void look_at_guard(const container::State& view);
+  ports::Task<void> tend_guard(std::vector<std::string> overdue);
   ports::Task<void> renew_graces();
   void look_at_drives(const container::State& view);
   void plan(const container::StatePtr& view);
@@ -124,7 +130,10 @@ class Reconciler {
   bool is_list_wanted_ = false;
   std::optional<core::Time> guard_answered_;
   core::Time guard_deadline_{0};  // That this node asked for last.
+  core::Time guard_asked_{0};
   bool is_renewing_ = false;
+  bool is_tending_guard_ = false;
+  bool had_guard_ = false;        // At the last turn.
   bool must_open_guard_ = false;  // Its deadline has passed, and the fence is open.
   bool is_arming_ = false;        // The fence has just opened, and the guard was not told yet.
   bool is_renewing_graces_ = false;

@@ -75,6 +75,7 @@ Task<bool> Reconciler::list_containers() {
     co_return false;
   }
   take(*seen, number);
+  steps_.look_for_strays(watched, found_);
   if (ports_.guard != nullptr) co_await steps_.adopt(found_);
   co_await steps_.sweep_files(found_);
   if (fence_.state() == FenceState::open) co_await networks_.run();

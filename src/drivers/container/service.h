@@ -26,9 +26,10 @@ struct ContainerStatus {
   std::optional<core::Time> guard_until;  // Until when its guard lets runs go on; none: no guard.
 
   struct Probe {
-    core::Time answered_ago{};  // Since the last answered one left.
-    std::string problem;        // What its answer, or its silence, says is wrong; empty: nothing.
-    bool is_fenced = false;     // Its answer said so.
+    /// Since the last answered one left; none: it has not answered this leader.
+    std::optional<core::Time> answered_ago;
+    std::string problem;     // What its answer, or its silence, says is wrong; empty: nothing.
+    bool is_fenced = false;  // Its answer said so.
   };
   std::map<core::NodeId, Probe> probes;  // Known to the leader, and to others from its beats.
 
@@ -36,7 +37,7 @@ struct ContainerStatus {
     core::Time safe_in{};  // At the latest, if its node stays silent. 0: somebody has to say so.
     std::string why;       // Whom it waits for.
   };
-  std::map<container::Run, Handover> handovers;  // Of leaving runs that hold somebody up.
+  std::map<container::Run, Handover> handovers;  // Of leaving runs that hold somebody up; so, too.
 };
 
 /// A container node as its API and its command line see it. drivers/container/node.h is one; tests

@@ -326,7 +326,30 @@ TEST_F(ReconcilePlanTest, AServiceWaitsForWhatItDependsOnWhereverThatRuns) {
   db.seen.state = RunState::starting;
   EXPECT_EQ(plan({}).reports.at(0).seen.why, "it waits for shop.db.1 to be healthy");
   db.seen.state = RunState::running;
+  NodeFacts& facts = state_.nodes[NodeId{3}].facts;
+  EXPECT_TRUE(plan({}).steps.empty());  // Q43: without its Docker nobody knows how it is.
+  facts.has_engine = true;
   EXPECT_EQ(plan({}).steps, std::vector<Step>{PullImage{kRun}});
+}
+
+TEST_F(ReconcilePlanTest, WhatIsNotRequiredIsWaitedForOnlyUntilItHasFailed) {
+  web().depends_on = {{.service = "db", .until = AwaitUntil::healthy, .is_required = false}};
+  InstanceRow& db = state_.instances[{"shop", "db", 1}];
+  db.seen.state = RunState::starting;
+  EXPECT_TRUE(plan({}).steps.empty());
+  db.seen.state = RunState::unhealthy;
+  EXPECT_EQ(plan({}).steps, std::vector<Step>{PullImage{kRun}});
+}
+
+// Q30.
+TEST_F(ReconcilePlanTest, NoWriterStartsBesideWhatTheClusterHasGivenUp) {
+  row().claims = {{.drive = "shared", .path = "a"}};
+  Found old = container(Found::State::running);
+  old.run = {{"gone", "db", 1}, 2};
+  EXPECT_EQ(plan({old}).reports.at(0).seen.why,
+            "an old container of gone.db.1 has not stopped on this node (Q30)");
+  old.is_dead = true;
+  EXPECT_EQ(plan({old}).steps.back(), Step{PullImage{kRun}});
 }
 
 // Q35: the guard has killed it, whatever a hung engine says.

@@ -67,9 +67,10 @@ TEST(EmergencyTest, TheOperatorIsToldWhatHappensToWhom) {
                           HasSubstr("b at b:1 does not answer: no route"),
                           HasSubstr("c at c:1 answers, and has the log up to entry"),
                           HasSubstr("b and c: whatever still runs there stops"),
-                          HasSubstr("d: back by itself"), HasSubstr("after 58s")));
-  EXPECT_THAT(describe_emergency(world.state(), NodeId{1}, witnesses, false),
-              AllOf(HasSubstr("d: the same"), Not(HasSubstr("by itself"))));
+                          HasSubstr("d: back by itself"), HasSubstr("after 1m43s")));
+  EXPECT_THAT(
+      describe_emergency(world.state(), NodeId{1}, witnesses, false),
+      AllOf(HasSubstr("d: the same"), HasSubstr("authority is lost"), Not(HasSubstr("by itself"))));
 }
 
 }  // namespace

@@ -201,6 +201,7 @@ class Proposer {
 
   Command access() {
     if (random_.chance(50)) return rotation();
+    if (random_.chance(30)) return container::SetDefaultDrive{std::to_string(below(2)), time()};
     const std::string name = "t" + std::to_string(below(3));
     if (random_.chance(40)) return container::RevokeAccess{.name = name, .at_ms = time()};
     return container::GrantAccess{

@@ -58,7 +58,8 @@ EngineOptions full_engine() {
           .cpu_shares = 7,
           .cpu_set = "0-1",
           .oom_score = -5,
-          .swappiness = 60};
+          .swappiness = 60,
+          .exposed = {}};
 }
 
 /// Nothing is left at its default.
@@ -218,6 +219,7 @@ std::vector<Command> one_of_each() {
       RevokeAccess{.name = "ops", .at_ms = 25},
       RotateKeys{.authority = "certificate", .at_ms = 26},
       ReportRotation{NodeId{2}, "certificate", RotationStep::use, {"p1", "s2", "a2", 21}, 27},
+      SetDefaultDrive{.drive = "shared", .at_ms = 28},
   };
 }
 
@@ -250,6 +252,17 @@ std::vector<Command> commands_of_level_3() {
                       .kept_environments = {"api"},
                       .seen = Index{80}},
           DescribeNode{.life = kLife, .facts = facts}};
+}
+
+std::vector<Command> commands_of_level_4(Command new_one) {
+  ServiceSpec service = tests::service("api");
+  service.engine.exposed = {"80/tcp"};
+  service.mounts.emplace_back().is_uncopied = true;
+  NodeFacts facts = full_facts();
+  facts.lacked_images = {"busybox"};
+  return {
+      std::move(new_one), DescribeNode{.life = kLife, .facts = facts},
+      DeployStack{.name = "web", .spec = tests::stack({service}), .source = "", .variables = {}}};
 }
 
 /// Each behind its length, four bytes, lowest first.
@@ -312,7 +325,7 @@ State state_of_level_2() {
 
 State state_of_level_3() {
   tests::ContainerWorld world;
-  world.upgrade();
+  world.upgrade(3);
   return world.state();
 }
 
@@ -345,6 +358,8 @@ TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   for (std::size_t kind = 0; kind < commands.size(); ++kind) {
     ASSERT_EQ(commands[kind].index(), kind);
   }
+  expect_kept("container_commands_4.bin", commands_of_level_4(commands.back()));
+  commands.pop_back();
   const auto end_of_2 = commands.begin() + 32;
   expect_kept("container_commands_3_keys.bin", {end_of_2, commands.end()});
   commands.erase(end_of_2, commands.end());
@@ -372,6 +387,8 @@ TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
   State rotating = state_of_level_3();
   rotating.rotation = {"certificate", RotationStep::use, {NodeId{2}}};
   expect_kept("container_snapshot_3_keys.bin", rotating);
+  rotating.default_drive = "shared";
+  expect_kept("container_snapshot_4.bin", rotating);
 }
 
 TEST(ContainerLogTest, EveryFlippedBitAndEveryMissingPartOfASnapshotIsNoticed) {

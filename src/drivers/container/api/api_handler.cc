@@ -185,6 +185,7 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
       const auto asked = durable::Query::parse(query);
       co_return json_answer(200, instances_json(now, asked ? asked->first("stack") : ""));
     }
+    if (kind == "settings") co_return json_answer(200, settings_json(*now.view));
     if (kind == "cluster") co_return json_answer(200, cluster_json(*now.view));
     if (kind == "failovers") co_return json_answer(200, failovers_json(now));
     if (kind == "tokens") co_return json_answer(200, tokens_json(now));
@@ -196,7 +197,10 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
       const auto limit = number_in(query, "limit", kUsualEvents, kMostEvents);
       if (!after) co_return refused(after.error());
       if (!limit) co_return refused(limit.error());
-      co_return json_answer(200, events_json(now, core::Index{*after}, *limit));
+      std::optional<core::Index> from;
+      const auto asked = durable::Query::parse(query);
+      if (asked && !asked->first("after").empty()) from = core::Index{*after};
+      co_return json_answer(200, events_json(now, from, *limit));
     }
   }
   if (const auto file = file_at(path)) {
@@ -208,6 +212,9 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
     if (kind == "stacks") co_return found(stack_json(now, name), "stack", name);
     if (kind == "settings" && name == "failover") {
       co_return json_answer(200, failover_settings_json(*now.view));
+    }
+    if (kind == "settings" && name == "volumes") {
+      co_return json_answer(200, volume_settings_json(*now.view));
     }
     if (kind == "instances") {
       const auto key = container::parse_instance_key(name);
@@ -229,7 +236,9 @@ ports::Task<core::HttpResponse> ContainerApi::rehearse(std::string node) {
 
 /// On the connection's thread: a compose file may take its time to read (rule Q45).
 ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson asked, bool is_dry) {
-  auto request = read_deploy_request(name, asked, secrets_);
+  auto looking = look();
+  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  auto request = read_deploy_request(*now.view, name, asked, secrets_);
   if (!request) co_return refused(request.error());
   if (is_dry) co_return co_await compare(std::move(request->command), std::move(request->warnings));
   auto deploying = changes_.deploy(std::move(request->command), std::move(request->warnings));
@@ -282,6 +291,9 @@ ContainerChanges::Answer ContainerApi::change(core::HttpMethod method, Path path
     if (kind == "tokens" && removes) co_return co_await changes_.revoke_token(name);
     if (kind == "settings" && name == "failover" && !removes) {
       co_return co_await changes_.set_failover(std::move(asked));
+    }
+    if (kind == "settings" && name == "volumes" && !removes) {
+      co_return co_await changes_.set_volumes(std::move(asked));
     }
   }
   if (path.size() == 4 && method == HttpMethod::post) {

@@ -9,6 +9,7 @@
 #include "container/state/check_stack.h"
 #include "container/state/files.h"
 #include "container/state/format.h"
+#include "container/state/names.h"
 #include "container/state/voters.h"
 #include "core/duration.h"
 #include "drivers/container/api/asked.h"
@@ -38,6 +39,10 @@ core::Result<void> take_duration(const ApiJson& asked, const char* name, std::ui
   return {};
 }
 
+tl::unexpected<core::Error> no_role(const std::string& text) {
+  return fail(Errc::invalid, fmt::format("role '{}' must be voter or learner", text));
+}
+
 /// What is asked for, on top of what is in force.
 core::Result<container::FailoverSettings> changed_by(container::FailoverSettings settings,
                                                      const ApiJson& asked) {
@@ -50,7 +55,10 @@ core::Result<container::FailoverSettings> changed_by(container::FailoverSettings
   TRY(const auto handover, text_in(asked, "handover"));
   if (handover) {
     const auto parsed = container::parse_handover(*handover);
-    if (!parsed) return fail(Errc::invalid, "failover.handover must be safe or prompt");
+    if (!parsed) {
+      return fail(Errc::invalid,
+                  fmt::format("failover.handover '{}' must be safe or prompt", *handover));
+    }
     settings.handover = *parsed;
   }
   TRY_VOID(check(settings));
@@ -165,6 +173,20 @@ ContainerChanges::Answer ContainerChanges::set_failover(ApiJson asked) {
   }
 }
 
+ContainerChanges::Answer ContainerChanges::set_volumes(ApiJson asked) {
+  CO_TRY_VOID(check_names(asked, {"default_drive"}));
+  CO_TRY(const auto drive, text_in(asked, "default_drive"));
+  if (!drive) co_return fail(Errc::invalid, R"(the body must be {"default_drive": DRIVE})");
+  if (!drive->empty() && !container::is_node_name(*drive)) {
+    co_return fail(
+        Errc::invalid,
+        fmt::format("volumes.default_drive '{}' must be a drive's name, or empty", *drive));
+  }
+  const container::SetDefaultDrive command{.drive = *drive, .at_ms = timers_.wall_now()};
+  CO_TRY_VOID(co_await propose(command, "the settings"));
+  co_return volume_settings_json(*service_.view());
+}
+
 ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson asked) {
   CO_TRY_VOID(check_names(asked, {"availability", "role"}));
   CO_TRY(const core::NodeId node, node_called(name));
@@ -172,9 +194,11 @@ ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson
   CO_TRY(const auto role_text, text_in(asked, "role"));
   const auto availability = container::parse_availability(availability_text.value_or("active"));
   const auto role = container::parse_node_role(role_text.value_or("voter"));
-  if (!availability)
-    co_return fail(Errc::invalid, "availability must be active, paused or drained");
-  if (!role) co_return fail(Errc::invalid, "role must be voter or learner");
+  if (!availability) {
+    co_return fail(Errc::invalid, fmt::format("availability '{}' must be active, paused or drained",
+                                              *availability_text));
+  }
+  if (!role) co_return no_role(*role_text);
   if (!availability_text && !role_text) {
     co_return fail(Errc::invalid, R"(the body must have "availability" or "role")");
   }
@@ -255,7 +279,7 @@ ContainerChanges::Answer ContainerChanges::make_token(ApiJson asked) {
   CO_TRY(const auto role_text, text_in(asked, "role"));
   CO_TRY(const auto ttl, text_in(asked, "ttl"));
   const auto role = container::parse_node_role(role_text.value_or("voter"));
-  if (!role) co_return fail(Errc::invalid, "role must be voter or learner");
+  if (!role) co_return no_role(*role_text);
   const auto ttl_ms = core::parse_duration_ms(ttl.value_or("1h"));
   if (!ttl_ms || *ttl_ms == 0 || *ttl_ms > kLongestTokenMs) {
     co_return fail(Errc::invalid, fmt::format("ttl '{}' must be a duration such as 1h, at most {}",

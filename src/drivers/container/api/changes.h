@@ -36,6 +36,7 @@ class ContainerChanges {
   Answer remove_stack(std::string name);
   Answer move_instance(std::string id, ApiJson asked);
   Answer set_failover(ApiJson asked);
+  Answer set_volumes(ApiJson asked);
   Answer change_node(std::string name, ApiJson asked);
   Answer remove_node(std::string name);
   Answer confirm_down(std::string name, ApiJson asked);

@@ -6,11 +6,14 @@
 #include <utility>
 
 #include "container/compose/compose.h"
+#include "container/state/format.h"
+#include "container/state/homes.h"
 #include "core/base64.h"
 
 namespace drivers {
 namespace {
 
+using container::compose::kVolumesVariable;
 using container::compose::NearbyFile;
 using core::Errc;
 using core::fail;
@@ -58,6 +61,21 @@ core::Result<void> check_paths(const std::map<std::string, NearbyFile>& files) {
   return {};
 }
 
+/// Where the stack has its named volumes, unless it says so; empty: on a node. They stay where they
+/// were, whatever has become of the setting since (rule Q13).
+core::Result<std::string> volumes_folder(const container::State& state, const std::string& stack,
+                                         const container::SecretBox& secrets) {
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto& inputs = row->second.inputs;
+    if (!inputs || !inputs->variables.contains(kVolumesVariable)) return "";
+    return secrets.open(container::place_of_variable(stack, kVolumesVariable),
+                        inputs->variables.at(kVolumesVariable));
+  }
+  const auto home = state.homes.lower_bound({stack, "", 0});
+  const bool has_left_data = home != state.homes.end() && home->first.stack == stack;
+  return has_left_data || state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
+}
+
 /// What is needed to deploy the same again, of all that came along.
 container::StackInputs inputs_of(const std::string& stack,
                                  const container::compose::ParsedStack& parsed,
@@ -82,7 +100,8 @@ container::StackInputs inputs_of(const std::string& stack,
 
 }  // namespace
 
-core::Result<DeployRequest> read_deploy_request(const std::string& name, const ApiJson& asked,
+core::Result<DeployRequest> read_deploy_request(const container::State& state,
+                                                const std::string& name, const ApiJson& asked,
                                                 const container::SecretBox& secrets) {
   const ApiJson own_name = asked.value("name", ApiJson(name));
   if (!own_name.is_string() || own_name.get<std::string>().empty()) {
@@ -94,7 +113,12 @@ core::Result<DeployRequest> read_deploy_request(const std::string& name, const A
   }
   const ApiJson text = asked.value("compose", ApiJson());
   if (!text.is_string()) return fail(Errc::invalid, "'compose' must be the text of a compose file");
-  TRY(const container::Texts variables, variables_in(asked));
+  const auto stack = own_name.get<std::string>();
+  TRY(container::Texts variables, variables_in(asked));
+  TRY(const std::string folder, volumes_folder(state, stack, secrets));
+  if (variables.try_emplace(kVolumesVariable, folder).first->second.empty()) {
+    variables.erase(kVolumesVariable);
+  }
   TRY(const auto files, files_in(asked));
   TRY_VOID(check_paths(files));
 
@@ -117,7 +141,12 @@ core::Result<DeployRequest> read_deploy_request(const std::string& name, const A
     }
   }
   if (parsed.has_errors()) return fail(Errc::invalid, errors);
-  const auto stack = own_name.get<std::string>();
+  for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
+    request.warnings.push_back(std::move(warning));
+  }
+  if (state.cluster.format_level < container::kFormatOfExposedPorts) {
+    drop_exposed_and_uncopied(parsed.spec);
+  }
   for (const auto& [key, secret] : parsed.secrets) {
     parsed.spec.secrets.at(key).sealed = secrets.seal(container::place_of(stack, key), secret);
   }

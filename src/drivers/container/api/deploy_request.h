@@ -6,6 +6,7 @@
 #include "container/compose/place.h"
 #include "container/secret/secret_box.h"
 #include "container/state/command.h"
+#include "container/state/state.h"
 #include "core/result.h"
 #include "drivers/container/api/view_json.h"
 
@@ -25,7 +26,8 @@ struct DeployRequest {
 /// Reads the body of a deployment and the compose file in it, and seals its secrets: their texts go
 /// no further. `name`: as in the path; empty: as in the body. invalid: one line for each thing that
 /// is wrong, with its place in the compose file.
-core::Result<DeployRequest> read_deploy_request(const std::string& name, const ApiJson& asked,
+core::Result<DeployRequest> read_deploy_request(const container::State& state,
+                                                const std::string& name, const ApiJson& asked,
                                                 const container::SecretBox& secrets);
 
 /// What read_deploy_request() takes for one file.

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -25,6 +27,17 @@ bool has_exit_code(RunState state) {
   return state == RunState::waiting || state == RunState::failed || state == RunState::completed;
 }
 
+/// `8080:80/tcp` each, on its node; without the first number Docker chooses one.
+ApiJson published_ports(const container::State& state, const InstanceKey& key) {
+  ApiJson ports = ApiJson::array();
+  for (const container::PublishedPort& port : find_spec(state, key)->ports) {
+    const std::string host = port.host_port == 0 ? "" : std::to_string(port.host_port);
+    ports.push_back(fmt::format("{}{}{}:{}/{}", port.host_ip, port.host_ip.empty() ? "" : ":", host,
+                                port.container_port, port.protocol));
+  }
+  return ports;
+}
+
 ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKey& key,
                      const InstanceRow& row) {
   const container::Seen& seen = row.seen;
@@ -38,7 +51,8 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"node", is_placed ? ApiJson(node_name(*moment.view, row.node)) : ApiJson(nullptr)},
       {"epoch", row.epoch},
       {"desired", container::is_completed(row) ? "completed" : "running"},
-      {"state", name_of(seen.state)},
+      {"state", is_unknown(*moment.view, row) ? "unknown" : name_of(seen.state)},
+      {"ports", published_ports(*moment.view, key)},
       {"outdated", row.is_outdated},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
       {"why", why.empty() ? ApiJson(nullptr) : ApiJson(why)},

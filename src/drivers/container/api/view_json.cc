@@ -53,8 +53,8 @@ bool is_fenced(const ApiMoment& moment, core::NodeId id, const NodeRow& row) {
 ApiJson last_probe(const ApiMoment& moment, core::NodeId id) {
   if (id == moment.status.self) return time_json(moment.wall_ms);
   const ContainerStatus::Probe* probe = probe_of(moment, id);
-  if (probe == nullptr) return nullptr;
-  return time_json(moment.wall_ms - static_cast<core::WallMs>(ms_of(probe->answered_ago)));
+  if (probe == nullptr || !probe->answered_ago) return nullptr;
+  return time_json(moment.wall_ms - static_cast<core::WallMs>(ms_of(*probe->answered_ago)));
 }
 
 /// What keeps it from work, or is about to.
@@ -139,6 +139,7 @@ ApiJson ready_json(const ApiMoment& moment) {
                                         : ApiJson(nullptr)},
                {"role", is_known ? ApiJson(name_of(self->second.role)) : ApiJson(nullptr)},
                {"node", node_name(*moment.view, status.self)}};
+  add_own_clocks(moment, json);
   if (!is_known) {
     json["reason"] = "the cluster does not know this node: it has not caught up, or was removed";
   } else if (status.is_fenced) {
@@ -170,6 +171,7 @@ ApiJson nodes_json(const ApiMoment& moment) {
   std::map<core::NodeId, std::size_t> instances = count_instances(*moment.view);
   for (const auto& [id, row] : moment.view->nodes) {
     list.push_back(node_row(moment, id, row, instances[id]));
+    if (id == moment.status.self) add_own_clocks(moment, list.back());
   }
   return ApiJson{{"nodes", std::move(list)}, {"warnings", voter_warnings(*moment.view)}};
 }
@@ -197,14 +199,17 @@ std::optional<ApiJson> node_json(const ApiMoment& moment, const std::string& nam
   return node;
 }
 
-ApiJson events_json(const ApiMoment& moment, core::Index after, std::size_t limit) {
+ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, std::size_t limit) {
   const auto& events = moment.view->events;
-  const auto first = std::find_if(events.begin(), events.end(),
-                                  [&](const auto& event) { return event.index > after; });
-  const auto count = std::min(static_cast<std::size_t>(events.end() - first), limit);
+  const auto most = static_cast<std::ptrdiff_t>(std::min(events.size(), limit));
+  const auto is_new = [&](const auto& event) { return event.index > *after; };
+  const auto first =
+      after ? std::find_if(events.begin(), events.end(), is_new) : events.end() - most;
+  auto end = first + std::min(most, events.end() - first);
+  // Whoever goes on after the last index misses none of that entry.
+  while (end != first && end != events.end() && end->index == std::prev(end)->index) ++end;
   ApiJson list = ApiJson::array();
-  for (auto event = events.end() - static_cast<std::ptrdiff_t>(count); event != events.end();
-       ++event) {
+  for (auto event = first; event != end; ++event) {
     list.push_back(ApiJson{{"index", core::raw(event->index)},
                            {"at", time_json(event->at_ms)},
                            {"what", event->what},
@@ -252,6 +257,20 @@ ApiJson failover_settings_json(const State& state) {
   json["version"] = core::raw(state.settings_version);
   json["graces"] = std::move(graces);
   json["warnings"] = container::timing_warnings(state.settings, state.stacks);
+  json["unfenced_drives"] = ApiJson::array();
+  for (const auto& [drive, id] : state.drive_ids) {
+    if (!can_be_fenced(state, drive)) json["unfenced_drives"].push_back(drive);
+  }
+  return json;
+}
+
+ApiJson volume_settings_json(const State& state) {
+  return {{"default_drive", state.default_drive}};
+}
+
+ApiJson settings_json(const State& state) {
+  ApiJson json = failover_settings_json(state);
+  json["volumes"] = volume_settings_json(state);
   return json;
 }
 

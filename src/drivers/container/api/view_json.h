@@ -29,8 +29,9 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
 ApiJson instances_json(const ApiMoment& moment, const std::string& stack);
 std::optional<ApiJson> instance_json(const ApiMoment& moment, const container::InstanceKey& key);
 
-/// The newest ones after the entry `after`, oldest first, at most `limit`.
-ApiJson events_json(const ApiMoment& moment, core::Index after, std::size_t limit);
+/// Oldest first: the `limit` that follow the entry `after`, and the rest of the last one's entry;
+/// without `after` the newest.
+ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, std::size_t limit);
 ApiJson failovers_json(const ApiMoment& moment);
 ApiJson tokens_json(const ApiMoment& moment);
 
@@ -41,6 +42,9 @@ std::optional<ApiJson> kept_file_json(const ApiMoment& moment, const container::
 
 /// With the warnings of C16, as long as they hold.
 ApiJson failover_settings_json(const container::State& state);
+ApiJson volume_settings_json(const container::State& state);
+/// Those of failover, and the others below `volumes`.
+ApiJson settings_json(const container::State& state);
 
 /// `2026-12-17T05:57:25.123Z`; null for 0.
 ApiJson time_json(core::WallMs at_ms);

@@ -20,6 +20,15 @@ bool exclude(const std::vector<Claim>& left, const std::vector<Claim>& right) {
 
 }  // namespace
 
+bool is_unknown(const container::State& state, const container::InstanceRow& row) {
+  using container::RunState;
+  const RunState seen = row.seen.state;
+  const bool was_up =
+      seen == RunState::starting || seen == RunState::running || seen == RunState::unhealthy;
+  const auto node = state.nodes.find(row.node);
+  return was_up && node != state.nodes.end() && !node->second.facts.has_engine;
+}
+
 /// When the old copy that it waits for must have stopped, as the leader counts it (rule Q26).
 std::string Reasons::why_not_yet(const container::InstanceKey& key) const {
   const container::State& state = *moment_.view;
@@ -40,6 +49,9 @@ std::string Reasons::why(const container::InstanceKey& key) {
   const auto found = moment_.view->instances.find(key);
   if (found == moment_.view->instances.end()) return "";
   const container::InstanceRow& row = found->second;
+  if (is_unknown(*moment_.view, row)) {
+    return std::string("its node's Docker does not answer; it was ") + name_of(row.seen.state);
+  }
   if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
   if (!board_) board_.emplace(*moment_.view);
   return container::explain(*board_, key) + why_not_yet(key);

@@ -8,6 +8,9 @@
 
 namespace drivers {
 
+/// It was up when its node's Docker last answered, and that does not any more (rule Q43).
+bool is_unknown(const container::State& state, const container::InstanceRow& row);
+
 /// Why instances are not running as they should, at one moment.
 class Reasons {
  public:

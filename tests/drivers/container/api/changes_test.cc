@@ -94,6 +94,11 @@ TEST_F(ContainerApiTest, OnlyASilentNodeIsConfirmedToBeDownAndByItsName) {  // Q
   EXPECT_EQ(confirm(R"({"confirm":"b"})"), "200 ");
 }
 
+TEST_F(ContainerApiTest, AHandOverThatWaitsForNothingIsWarnedOfAsLongAsItIsSet) {  // Q27
+  EXPECT_EQ(refusal(HttpMethod::put, "/v1/settings/failover", R"({"handover":"prompt"})"), "200 ");
+  EXPECT_THAT(get("/v1/settings/failover")["warnings"].dump(), HasSubstr("handover is prompt"));
+}
+
 TEST_F(ContainerApiTest,
        ANodeThatWasRemovedWhileItWasSilentIsConfirmedToBeDownAsWell) {  // Q27, Q28
   service.world.deploy("shop", tests::stack({tests::writer("web", "data")}));
@@ -103,6 +108,7 @@ TEST_F(ContainerApiTest,
   ASSERT_EQ(service.view()->leaving.size(), 1u);
   EXPECT_EQ(refusal(HttpMethod::post, "/v1/nodes/b/confirm-down", R"({"confirm":"b"})"), "200 ");
   EXPECT_TRUE(service.view()->leaving.empty());
+  EXPECT_EQ(service.view()->events.back().what, "node-confirmed-down");
 }
 
 TEST_F(ContainerApiTest, AnInstanceIsMovedAsTheOperatorSawIt) {  // C04

@@ -9,9 +9,9 @@ using core::HttpMethod;
 using testing::HasSubstr;
 
 TEST_F(ContainerApiTest, ReadinessSaysWhoLeadsAndWhatIsMissing) {
-  EXPECT_EQ(
-      get("/ready").dump(),
-      R"({"ready":true,"quorum":true,"fenced":false,"leader":"a","role":"voter","node":"a"})");
+  EXPECT_EQ(get("/ready").dump(),
+            R"({"ready":true,"quorum":true,"fenced":false,"leader":"a","role":"voter","node":"a",)"
+            R"("quorum_age":null,"guard_stops_in":null})");
   service.now.has_quorum = false;
   service.now.is_fenced = true;
   service.now.fenced_because = "no quorum for 16s";
@@ -21,7 +21,7 @@ TEST_F(ContainerApiTest, ReadinessSaysWhoLeadsAndWhatIsMissing) {
   EXPECT_EQ(
       json_of(response).dump(),
       R"({"ready":false,"quorum":false,"fenced":true,"leader":null,"role":"voter","node":"a",)"
-      R"("reason":"no quorum for 16s"})");
+      R"("quorum_age":null,"guard_stops_in":null,"reason":"no quorum for 16s"})");
   EXPECT_EQ(get("/health").dump(), R"({"status":"up"})");
 }
 
@@ -51,6 +51,7 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
 
 TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30
   upgrade();
+  EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), R"(["shared"])");
   EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr);
   container::NodeFacts facts = service.view()->nodes.at(core::NodeId{2}).facts;
   facts.fences = {"shared"};
@@ -58,6 +59,7 @@ TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q
   EXPECT_THAT(get("/v1/nodes/a")["problem"].get<std::string>(),
               HasSubstr("no fence_command for the drive shared"));
   EXPECT_EQ(get("/v1/nodes/b")["problem"], nullptr);
+  EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), "[]");
 }
 
 TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
@@ -70,10 +72,11 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
   EXPECT_EQ(instances[0]["state"], "pending");
   ApiJson web = instances[1];
   web.erase("epoch");
-  EXPECT_EQ(web.dump(),
-            R"({"id":"shop.web.1","stack":"shop","service":"web","slot":1,"node":"b",)"
-            R"("desired":"running","state":"running","outdated":false,"container":"c0ffee",)"
-            R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z"})");
+  EXPECT_EQ(
+      web.dump(),
+      R"({"id":"shop.web.1","stack":"shop","service":"web","slot":1,"node":"b",)"
+      R"("desired":"running","state":"running","ports":[],"outdated":false,"container":"c0ffee",)"
+      R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z"})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);
@@ -113,7 +116,31 @@ TEST_F(ContainerApiTest, EventsGoOnWhereAReaderWas) {
   EXPECT_EQ(all[0]["what"], "cluster-founded");
   const std::string after = all[0]["index"].dump();
   EXPECT_EQ(get("/v1/events?after=" + after)["events"].size(), all.size() - 1);
+  EXPECT_EQ(get("/v1/events?limit=1&after=" + after)["events"][0], all[1]);
   EXPECT_EQ(get("/v1/events?limit=1")["events"][0], all.back());
+}
+
+TEST_F(ContainerApiTest, ANodeTellsWhenItsGuardWouldStopWhatItRuns) {
+  service.now.quorum_age = std::chrono::milliseconds(250);
+  service.now.guard_until = clock.now() + std::chrono::seconds(15);
+  for (const ApiJson& own : {get("/ready"), get("/v1/nodes")["nodes"][0], get("/v1/nodes/a")}) {
+    EXPECT_EQ(own["quorum_age"], "250ms");
+    EXPECT_EQ(own["guard_stops_in"], "15s");
+  }
+}
+
+TEST_F(ContainerApiTest, AnInstanceShowsItsPortsAndIsUnknownWithoutItsDocker) {  // Q43, Q44
+  container::ServiceSpec web = tests::service("web");
+  web.ports = {{.host_ip = "", .host_port = 8080, .container_port = 80}};
+  service.world.deploy("shop", tests::stack({web}));
+  run("shop.web.1", 2);
+  EXPECT_EQ(get("/v1/instances/shop.web.1")["ports"].dump(), R"(["8080:80/tcp"])");
+  container::NodeFacts facts = service.view()->nodes.at(core::NodeId{2}).facts;
+  facts.has_engine = false;
+  service.world.apply(container::DescribeNode{.life = service.world.life(2), .facts = facts});
+  const ApiJson instance = get("/v1/instances/shop.web.1");
+  EXPECT_EQ(instance["state"], "unknown");
+  EXPECT_EQ(instance["why"], "its node's Docker does not answer; it was running");
 }
 
 TEST_F(ContainerApiTest, MetricsTellOfTheClusterAndOfEachNode) {

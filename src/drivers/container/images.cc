@@ -1,0 +1,32 @@
+#include "drivers/container/images.h"
+
+#include <utility>
+
+#include "container/spec/parts.h"
+
+namespace drivers {
+
+ports::Task<core::Result<void>> Images::pull(std::string image, bool always) {
+  auto done = co_await engine_.pull(image, always);
+  if (done) {
+    lacked_.erase(image);
+  } else {
+    lacked_.insert(std::move(image));
+  }
+  co_return done;
+}
+
+container::Words Images::lacked(const container::State& view) const {
+  if (lacked_.empty()) return {};
+  std::set<std::string> used;
+  for (const auto& [name, stack] : view.stacks) {
+    for (const auto& [key, service] : stack.spec.services) {
+      if (std::string image = image_of(service); lacked_.contains(image)) {
+        used.insert(std::move(image));
+      }
+    }
+  }
+  return {used.begin(), used.end()};
+}
+
+}  // namespace drivers

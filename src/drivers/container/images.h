@@ -1,0 +1,28 @@
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "container/state/state.h"
+#include "ports/container_engine.h"
+
+namespace drivers {
+
+/// Fetches images, and remembers which ones this node could not get: the leader gives what needs
+/// them to others (rule Q44).
+class Images {
+ public:
+  explicit Images(ports::ContainerEngine& engine) : engine_(engine) {}
+
+  /// As ports::ContainerEngine::pull.
+  ports::Task<core::Result<void>> pull(std::string image, bool always);
+
+  /// Those that a service of the view has, ascending.
+  container::Words lacked(const container::State& view) const;
+
+ private:
+  ports::ContainerEngine& engine_;
+  std::set<std::string> lacked_;
+};
+
+}  // namespace drivers

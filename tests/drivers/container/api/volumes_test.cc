@@ -1,0 +1,59 @@
+#include <gmock/gmock.h>
+
+#include "tests/drivers/container/api/api_fixture.h"
+
+namespace drivers {
+namespace {
+
+using core::HttpMethod;
+using testing::HasSubstr;
+
+/// Rule Q13: `volumes.default_drive`.
+class DefaultDriveTest : public ContainerApiTest {
+ protected:
+  DefaultDriveTest() { upgrade(); }
+
+  std::string set(const std::string& drive) {
+    return refusal(HttpMethod::put, "/v1/settings/volumes",
+                   ApiJson{{"default_drive", drive}}.dump());
+  }
+
+  /// Where its volume lies afterwards.
+  std::string deploy(const std::string& stack, const ApiJson& variables = ApiJson::object()) {
+    const std::string compose =
+        "services: {db: {image: pg, volumes: ['data:/data']}}\nvolumes: {data: }\n";
+    const ApiJson body{{"compose", compose}, {"variables", variables}};
+    EXPECT_EQ(refusal(HttpMethod::put, "/v1/stacks/" + stack, body.dump()), "200 ");
+    const container::Mount mount = find_spec(*service.view(), {stack, "db", 1})->mounts.at(0);
+    return mount.kind == container::MountKind::drive ? mount.source + "/" + mount.path : "a node";
+  }
+};
+
+TEST_F(DefaultDriveTest, NewStacksHaveTheirVolumesThereAndNoStacksVolumesEverMove) {
+  EXPECT_EQ(deploy("old"), "a node");
+  EXPECT_EQ(set("shared"), "200 ");
+  EXPECT_EQ(get("/v1/settings")["volumes"]["default_drive"], "shared");
+  EXPECT_EQ(deploy("old"), "a node");
+  EXPECT_EQ(deploy("new"), "shared/new/data");
+  EXPECT_EQ(set(""), "200 ");
+  EXPECT_EQ(deploy("new"), "shared/new/data");
+  EXPECT_EQ(deploy("newer"), "a node");
+}
+
+TEST_F(DefaultDriveTest, AStackThatHasLeftVolumesOnANodeIsNotNew) {
+  deploy("old");
+  service.world.place("old.db.1", 2);
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/old"), "200 ");
+  set("shared");
+  EXPECT_EQ(deploy("old"), "a node");
+}
+
+TEST_F(DefaultDriveTest, AStackMaySayItself) {
+  set("shared");
+  EXPECT_EQ(deploy("one", {{"CLOUDULER_VOLUMES", ""}}), "a node");
+  EXPECT_EQ(deploy("two", {{"CLOUDULER_VOLUMES", "shared/x/y"}}), "shared/x/y/data");
+  EXPECT_THAT(set("no/drive"), HasSubstr("400 volumes.default_drive 'no/drive' must be"));
+}
+
+}  // namespace
+}  // namespace drivers
