@@ -16,6 +16,13 @@ function Warnings({ warnings }: { warnings: string[] }) {
   </Notice>
 }
 
+/** Rule Q30. */
+function UnfencedDrives({ drives }: { drives: string[] }) {
+  if (drives.length === 0) return null
+  return <p>The storage itself is not fenced: no node has a <code>fence_command</code> for {drives.join(", ")}. What a killed container
+    had written, and its machine had not sent yet, may still arrive there.</p>
+}
+
 /** Everything about what happens when a node drops out: what is going on, then what is set, then what was. */
 export function FailoverPage({ ready }: { ready: Ready }) {
   const settings = useLive<Settings>("/v1/settings/failover")
@@ -26,6 +33,7 @@ export function FailoverPage({ ready }: { ready: Ready }) {
   return <>
     <h1>Failover</h1>
     {settings.data && <Warnings warnings={settings.data.warnings} />}
+    {settings.data && <UnfencedDrives drives={settings.data.unfenced_drives} />}
     <div class="columns">
       <section aria-labelledby="nodes-now">
         <h2 id="nodes-now">Nodes</h2>

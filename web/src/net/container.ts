@@ -88,6 +88,7 @@ export interface Settings {
   handover: "safe" | "prompt"
   version: number
   warnings: string[]
+  unfenced_drives: string[]
   /** Services with a stop_grace_period of their own. */
   graces: { service: string, stop_grace: string }[]
 }
