@@ -84,11 +84,12 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         cli(node, "config", "create", "motd", folder / "motd")
         cli(node, "secret", "create", "kept", folder / "kept")
         cli(node, "stack", "deploy", "-c", folder / "compose.yaml", "shop")
+        cli(node, "settings", "set", "volumes.default_drive=shared")
         had = output_of(node)
         wait_for("the backup to have it all", lambda: state(node) == "saved", PATIENCE_SEC)
         history = git(remote, "log", "-p", "--all").decode()
         assert "stack shop was deployed" in history and "+    env_file: app.env" in history
-        assert "as in the backup already: 4" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
+        assert "as in the backup already: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
 
         # The machine's disk is gone, but for what Docker has.
         node.terminate()
@@ -110,7 +111,9 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         assert "new: stack shop" in told and "node_timeout: 30s -> 6s" in told
         cluster.wait_running("shop.web.1")
         assert output_of(node) == had
-        assert "as in the backup already: 4" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
+        assert node.get("/v1/settings/volumes") == {"default_drive": "shared"}
+        assert "CLOUDULER_VOLUMES" not in node.get("/v1/stacks/shop")["variables"], "it is older than the setting"
+        assert "as in the backup already: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
 
         # The new cluster goes on with the history of the old one only if it is told to.
         cli(node, "backup", "set", remote)

@@ -170,7 +170,7 @@ class ContainerCluster:
             token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))
             node.run("join", "--config", node.config, "--token-file", token)
         else:
-            node.run("init", "--config", node.config)
+            assert json.loads(node.run("init", "--config", node.config, "--json"))["id"] == 1
         self.nodes[name] = node.start()
         return node
 

@@ -43,6 +43,9 @@ def check_tokens(commands, node):
     assert commands.json("node", "token", "--role", "learner")["token"] not in ("", token.strip())
     assert "voter or learner" in commands.refusal(SENSELESS, "node", "token", "--role", "king")
     assert [row["role"] for row in node.get("/v1/tokens")["tokens"]].count("learner") == 2
+    for id, *_ in commands.rows("node", "tokens"):
+        commands.text("node", "revoke-token", id)
+    assert commands.json("node", "tokens") == {"tokens": []}
 
 
 def check_settings(commands, node):
@@ -51,7 +54,7 @@ def check_settings(commands, node):
     assert [changed[name] for name in ("node_timeout", "fence_timeout", "stop_grace")] == ["50s", "40s", "2s"]
     assert "fence_timeout" in commands.refusal(SENSELESS, "settings", "set", "failover.stop_grace=3s", "failover.fence_timeout=55s")
     assert "colour" in commands.refusal(SENSELESS, "settings", "set", "failover.colour=red")
-    assert commands.json("settings", "get") == node.get("/v1/settings/failover") == changed
+    assert commands.json("settings", "get") == changed | {"volumes": {"default_drive": ""}}
     assert any("node_timeout" in line and "50s" in line for line in commands.text("settings", "get").splitlines())
 
 
@@ -61,6 +64,7 @@ def check_lists(commands, cluster):
     homes = {id: cluster.wait_running(id) for id in ("one.web.1", "two.web.1")}
     assert [row[:3] for row in commands.rows("instance", "ls")] == [[id, home, "running"] for id, home in homes.items()]
     assert [one["id"] for one in commands.json("instance", "ls", "--stack", "two")["instances"]] == ["two.web.1"]
+    assert commands.json("instance", "logs", "one.web.1") == {"logs": ""}
     assert [row[0] for row in commands.rows("stack", "ls")] == ["one", "two"]
     assert [(one["name"], one["instance_count"], one["up"]) for one in commands.json("stack", "ls")["stacks"]] == [("one", 1, 1), ("two", 1, 1)]
 
@@ -82,6 +86,7 @@ def test_commands_answer_scripts_with_data_on_stdout_and_an_exit_status(docker_n
     check_settings(commands, a)
     check_lists(commands, cluster)
     check_demotion(commands, a, b)
+    assert json.loads(a.run("mark-drive", "shared", "--config", a.config, "--json"))["drive"] == "shared"
     no_role = commands.refusal(SENSELESS, "node", "token", "--role", "king")
     assert a.terminate() == 0
     assert a.host.address in commands.refusal(FAILED, "stack", "ls")

@@ -16,7 +16,8 @@ def test_the_storage_shuts_a_silent_node_out_before_others_write(cluster):  # Q3
     refuses.touch()
     try:
         lost.power_off()
-        wait_for("it to wait for the storage", lambda: "the storage is busy" in (left[0].instance(id)["why"] or ""), PATIENCE_SEC)
+        for node in left:
+            wait_for(f"{node.name} to say what it waits for", lambda: "the storage is busy" in (node.instance(id)["why"] or ""), PATIENCE_SEC)
     finally:
         refuses.unlink()
     cluster.wait_running(id, on=away_from(cluster, lost), at=left[0])

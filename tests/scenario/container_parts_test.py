@@ -30,6 +30,25 @@ def guards(node):
     return [row[0] for row in rows if "guard" in row and "--directory" in row]
 
 
+def test_a_guard_that_dies_on_a_node_without_quorum_and_docker_still_ends_its_writer(cluster):  # noqa: F811; Q22
+    home = cluster.followers()[0]
+    id = cluster.deploy_writer_on(home, "alone")
+    old, = guards(home)
+    home.host.hang_docker()
+    home.host.cut()
+    try:
+        wait_for("it to miss its quorum", lambda: not home.ready_inside()["quorum"], PATIENCE_SEC)
+        home.host.run("busybox", "kill", "-KILL", old)
+        cluster.wait_running(id, on=away_from(cluster, home), at=others(cluster, home)[0])
+        next_writes(cluster, "alone")
+        cluster.check_one_writer("alone")
+    finally:
+        home.host.resume_docker()
+        home.host.heal()
+    cluster.wait_healthy()
+    cluster.remove("alone")
+
+
 @pytest.mark.parametrize("how", ["kill", "stop"])
 def test_a_guard_that_fails_is_replaced_by_one_that_guards(cluster, how):  # noqa: F811; Q07, Q22
     id = cluster.deploy_writer(how)

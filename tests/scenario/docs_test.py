@@ -57,14 +57,12 @@ def test_every_test_and_mutant_that_container_failover_names_is_there():
     assert len(named) > 30
     assert named - names_there() == set()
     mutants = {name for names in re.findall(r"mutants? ([\w, ]+) \|", text) for name in names.split(", ")}
-    assert mutants == {file.stem for file in (ROOT / "tests/mutants").rglob("containers/*.mutant")}
+    assert mutants == {file.stem for folder in ("containers", "quorum") for file in (ROOT / "tests/mutants").rglob(f"{folder}/*.mutant")}
 
 
 def test_every_claim_and_rule_of_the_container_service_has_a_test_or_mutant_that_names_it():  # Q34
     files = [file for kind in ("*_test.cc", "*_test.py", "*.mutant") for file in (ROOT / "tests").rglob(kind)]
     named = {name for file in files for name in re.findall(r"\b[CQ]\d\d\b", file.read_text())}
-    for names, _, tests, *_ in table_rows((ROOT / "docs/container-failover.md").read_text(), r"[CQ]\d\d"):
-        named |= set(names.split(", ")) if "::" in tests else set()
     wanted = {f"C{number:02}" for number in range(1, 21)} | {f"Q{number:02}" for number in range(1, 52)}
     assert wanted - named == set()
 
