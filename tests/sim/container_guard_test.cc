@@ -64,6 +64,18 @@ TEST_F(ContainerGuardTest, AWriterThatRunsOutsideOfItsCgroupIsStoppedAndNoneFoll
   EXPECT_THAT(problem(2), HasSubstr("outside of the guard's cgroups"));
 }
 
+// Q07, Q09.
+TEST_F(ContainerGuardTest, AKillOfAnEmptyCgroupConfirmsNothingOfWhatRunsOutsideOfIt) {
+  start_all();
+  host(2).machine().ignores_parents = true;
+  deploy_writer();
+  host(2).machine().is_stuck = true;
+  ASSERT_TRUE(wait([&] { return !facts(2).has_guard; }));
+  propose(container::MoveInstance{
+      .instance = kWriter, .epoch = view()->instances.at(kWriter).epoch, .to = NodeId{3}});
+  EXPECT_FALSE(wait([&] { return runs(1) || runs(3); }));
+}
+
 // Q33, Q42.
 TEST_F(ContainerGuardTest, WhoWritesToALostDriveEndsAlsoWithoutDocker) {
   start_all();
@@ -78,14 +90,17 @@ TEST_F(ContainerGuardTest, WhoWritesToALostDriveEndsAlsoWithoutDocker) {
 // Q33, Q42.
 TEST_F(ContainerGuardTest, ADaemonThatKeepsRestartingGivesTheWriterOfALostDriveNoMoreTime) {
   start_all();
-  deploy_writer();
+  deploy_writer(5000);
   lose_drives();
-  for (int restarts = 0; restarts < 5; ++restarts) {
+  host(2).machine().stop_engine();
+  // Each life sees the fence close, and ends before the writer would be overdue by its own count.
+  for (int restarts = 0; restarts < 3; ++restarts) {
     host(2).kill_daemon();
     host(2).start_daemon();
-    world_.run_for(seconds(1));
+    world_.run_for(seconds(4));
   }
   EXPECT_FALSE(runs(2));
+  EXPECT_TRUE(wait([&] { return is_open(2); }));
 }
 
 // Q09, Q27.

@@ -57,9 +57,8 @@ bool Fence::may_open(const FenceFacts& facts) {
     because_ = "this node is not in the cluster's roster";
   } else if (facts.is_flagged) {
     because_ = "the cluster calls this node unreachable";
-  } else if (state_ == FenceState::holding && !facts.unread_drive.empty()) {
-    because_ = fmt::format("the drive {}, to which something here writes, cannot be read",
-                           facts.unread_drive);
+  } else if (facts.has_undated_writer) {
+    because_ = "something here writes to a replicated drive that cannot be read";
   } else {
     return true;
   }

@@ -26,9 +26,9 @@ struct FenceFacts {
   bool is_flagged = false;  // The applied state calls this node unreachable (rule Q21).
   /// The cluster goes on without this node, which may never run anything again; empty: it does not.
   std::string is_over = {};
-  /// While it is holding: a drive that is written to here, and was not read since the start. What
-  /// an earlier process left gets no more time before it is (rule Q33). Empty: none.
-  std::string unread_drive = {};
+  /// An earlier process has left a writer on a drive that this one could not read yet. To open
+  /// would give it more time (rule Q33).
+  bool has_undated_writer = false;
   bool operator==(const FenceFacts&) const = default;
 };
 

@@ -27,11 +27,13 @@ std::set<Run> find_overdue_writers(const State& state, core::NodeId self,
   return overdue;
 }
 
-std::string find_unread_drive(const State& state, core::NodeId self, const LastingDrives& drives) {
+std::set<Run> find_undated_writers(const State& state, core::NodeId self,
+                                   const LastingDrives& drives) {
+  std::set<Run> undated;
   for (const auto& [claim, run] : state.writers) {
-    if (!drives.has_seen(claim.drive) && node_of(state, run) == self) return claim.drive;
+    if (!drives.has_seen(claim.drive) && node_of(state, run) == self) undated.insert(run);
   }
-  return "";
+  return undated;
 }
 
 }  // namespace container

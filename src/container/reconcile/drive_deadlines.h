@@ -1,7 +1,6 @@
 #pragma once
 
 #include <set>
-#include <string>
 
 #include "container/reconcile/lasting_drives.h"
 #include "container/state/state.h"
@@ -16,8 +15,9 @@ namespace container {
 std::set<Run> find_overdue_writers(const State& state, core::NodeId self,
                                    const LastingDrives& drives, core::Time now);
 
-/// A drive that a run of this node writes to, and that this process has never read: it does not
-/// know when that deadline is. Empty: none.
-std::string find_unread_drive(const State& state, core::NodeId self, const LastingDrives& drives);
+/// Those that write to a drive which this process has never read: it does not know when that
+/// deadline is.
+std::set<Run> find_undated_writers(const State& state, core::NodeId self,
+                                   const LastingDrives& drives);
 
 }  // namespace container

@@ -96,6 +96,7 @@ class Scheduler {
     // What is wrong with a node as such may pass: those that wait go on waiting.
     const Seat& seat = board_.seats()[unit.seat];
     if (!takes_work(*seat.row) || move_to_images(unit, service)) return;
+    if (unit.waiting.empty() && unit.apart.empty() && !unit.is_misplaced) return;
     for (const Member& member : unit.apart) add_to(need, member);
     const bool fits_there = !unit.is_misplaced && fits(lasting_filters(), need, seat) &&
                             fits(present_filters(), need, seat) && spread_->has_room(unit.seat);

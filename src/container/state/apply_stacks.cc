@@ -113,6 +113,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
       found->second.variables == command.variables && found->second.inputs == command.inputs) {
     return {.verdict = Verdict::redundant, .value = core::raw(found->second.version)};
   }
+  if (is_there && command.is_new) return {.verdict = Verdict::changed_since};
   if (!check(state, command.name, command.spec)) return {.verdict = Verdict::invalid};
 
   if (state.cluster.format_level >= kFormatOfInheritedHomes) {

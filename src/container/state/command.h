@@ -215,6 +215,9 @@ struct DeployStack {
   /// is no reason for new containers.
   Words kept_environments = {};
   core::Index seen{};
+  /// Its proposer knew of no such stack, and chose by that where its volumes lie (rule Q13).
+  /// changed_since: there is one.
+  bool is_new = false;
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };

@@ -30,6 +30,7 @@ std::uint32_t format_of(const Command& command) {
   // Raises the level itself, once all nodes read it.
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    if (deploy->is_new) return kFormatOfDefaultDrive;
     StackSpec earlier = deploy->spec;
     drop_exposed_and_uncopied(earlier);
     if (earlier != deploy->spec) return kFormatOfExposedPorts;

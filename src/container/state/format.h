@@ -22,6 +22,7 @@ inline constexpr std::uint32_t kFormatOfInheritedHomes = 4;
 /// Earlier builds refuse what has these fields: nobody fills them below the level.
 inline constexpr std::uint32_t kFormatOfLackedImages = 4;  // NodeFacts::lacked_images.
 inline constexpr std::uint32_t kFormatOfFullNews = 4;  // Beat::handovers, ProbeNews::is_unheard.
+inline constexpr std::uint32_t kFormatOfDefaultDrive = 4;  // DeployStack::is_new.
 inline constexpr std::uint32_t kFormatOfExposedPorts = 4;  // And Mount::is_uncopied.
 
 /// Takes out of a spec what came with kFormatOfExposedPorts: earlier builds ignored those keys.

@@ -230,6 +230,9 @@ Task<Result<void>> EngineSteps::act(container::StopContainer step) {
 
 Task<Result<void>> EngineSteps::kill(std::string start) {
   if (ports_.guard == nullptr) co_return core::fail(Errc::unavailable, "this node has no guard");
+  if (const auto known = guarded_.find(start); known != guarded_.end() && known->second.is_stray) {
+    co_return core::fail(Errc::unknown, "it runs outside of the guard's cgroup");
+  }
   co_return co_await ports_.guard->kill(std::move(start));
 }
 
@@ -258,7 +261,8 @@ void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watc
     Guarded& known = guarded_.try_emplace(one.run).first->second;
     if (one.is_populated && !known.was_populated) has_stray_run_ = false;
     known.was_populated = known.was_populated || one.is_populated;
-    if (one.is_killed && !one.is_populated) killed_.insert(one.run);
+    known.is_doomed = known.is_doomed || one.is_killed;
+    if (one.is_killed && !one.is_populated && !known.is_stray) killed_.insert(one.run);
   }
 }
 
@@ -267,12 +271,12 @@ bool EngineSteps::has_living_start() const {
                      [this](const auto& entry) { return !killed_.contains(entry.first); });
 }
 
-std::vector<std::string> EngineSteps::living_starts(const std::set<container::Run>& of) const {
+std::vector<std::string> EngineSteps::spared_starts(const std::set<container::Run>& of) const {
   std::vector<std::string> starts;
   if (of.empty()) return starts;
   for (const auto& [start, guarded] : guarded_) {
     const auto run = container::run_of_start(start);
-    if (run && of.contains(*run) && !killed_.contains(start)) starts.push_back(start);
+    if (run && of.contains(*run) && !guarded.is_doomed) starts.push_back(start);
   }
   return starts;
 }
@@ -290,7 +294,8 @@ void EngineSteps::look_for_strays(const std::vector<ports::FenceGuard::Watched>&
     Guarded& guarded = known->second;
     if (guarded.was_populated) continue;
     if (!guarded.astray_since) guarded.astray_since = now;
-    if (now - *guarded.astray_since >= container::kAstray) has_stray_run_ = true;
+    if (now - *guarded.astray_since >= container::kAstray) guarded.is_stray = true;
+    has_stray_run_ = has_stray_run_ || guarded.is_stray;
   }
 }
 

@@ -56,7 +56,8 @@ class EngineSteps {
 
   /// Starts that the guard knows, and has not killed and found empty.
   bool has_living_start() const;
-  std::vector<std::string> living_starts(const std::set<container::Run>& of) const;
+  /// Of those runs, the starts that it has not even begun to kill.
+  std::vector<std::string> spared_starts(const std::set<container::Run>& of) const;
 
   /// Rule Q07: a kill of its cgroup does not end a container that runs outside of it. `watched` was
   /// asked for after `found`.
@@ -103,7 +104,9 @@ class EngineSteps {
     container::Run run;                        // Of nobody, if an earlier process began it.
     std::optional<core::Time> grace;           // None: unknown, of an earlier process.
     bool was_populated = false;                // Its container lies where the guard looks.
-    std::optional<core::Time> astray_since{};  // It runs, and was never seen there.
+    std::optional<core::Time> astray_since{};  // It runs, and was never seen there,
+    bool is_stray = false;   // for so long that no kill of the guard's will end it.
+    bool is_doomed = false;  // The guard kills whatever is in it.
   };
 
   const ContainerNodePorts& ports_;

@@ -1,5 +1,6 @@
 #include "drivers/container/images.h"
 
+#include <set>
 #include <utility>
 
 #include "container/spec/parts.h"
@@ -11,9 +12,14 @@ ports::Task<core::Result<void>> Images::pull(std::string image, bool always) {
   if (done) {
     lacked_.erase(image);
   } else {
-    lacked_.insert(std::move(image));
+    lacked_[image] = always;
   }
   co_return done;
+}
+
+ports::Task<core::Result<void>> Images::pull_ahead(std::string image) {
+  const auto failed = lacked_.find(image);
+  return pull(std::move(image), failed != lacked_.end() && failed->second);
 }
 
 container::Words Images::lacked(const container::State& view) const {

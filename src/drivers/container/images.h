@@ -1,6 +1,6 @@
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
 
 #include "container/state/state.h"
@@ -17,12 +17,15 @@ class Images {
   /// As ports::ContainerEngine::pull.
   ports::Task<core::Result<void>> pull(std::string image, bool always);
 
+  /// Gets it if it is not here; one that is lacked in the way that has failed.
+  ports::Task<core::Result<void>> pull_ahead(std::string image);
+
   /// Those that a service of the view has, ascending.
   container::Words lacked(const container::State& view) const;
 
  private:
   ports::ContainerEngine& engine_;
-  std::set<std::string> lacked_;
+  std::map<std::string, bool> lacked_;  // With `always`, as it was asked for.
 };
 
 }  // namespace drivers

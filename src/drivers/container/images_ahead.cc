@@ -40,7 +40,7 @@ ports::Task<void> ImagesAhead::run() {
     std::erase_if(again_, [&images](const auto& one) { return !images.contains(one.first); });
     for (const std::string& image : images) {
       if (again_[image] > ports_.timers.now()) continue;
-      const auto done = co_await images_.pull(image, false);
+      const auto done = co_await images_.pull_ahead(image);
       again_[image] = ports_.timers.now() + (done ? kLookAgain : kTryAgain);
     }
   }

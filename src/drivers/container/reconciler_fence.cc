@@ -37,15 +37,15 @@ bool Reconciler::look_at_fence(const State& view) {
   look_at_marks();
   const auto row = view.nodes.find(self_);
   const bool is_member = row != view.nodes.end();
-  const bool is_holding = fence_.state() == FenceState::holding;
-  const bool has_turned =
-      fence_.look({.now = ports_.timers.now(),
-                   .fence_timeout = fence_timeout(view),
-                   .applied = view.applied,
-                   .is_member = is_member,
-                   .is_flagged = is_member && !row->second.is_reachable,
-                   .is_over = is_over_,
-                   .unread_drive = is_holding ? find_unread_drive(view, self_, drives_) : ""});
+  const bool is_undated = fence_.state() != FenceState::open &&
+                          !steps_.spared_starts(find_undated_writers(view, self_, drives_)).empty();
+  const bool has_turned = fence_.look({.now = ports_.timers.now(),
+                                       .fence_timeout = fence_timeout(view),
+                                       .applied = view.applied,
+                                       .is_member = is_member,
+                                       .is_flagged = is_member && !row->second.is_reachable,
+                                       .is_over = is_over_,
+                                       .has_undated_writer = is_undated});
   const bool is_open = fence_.state() == FenceState::open;
   if (has_turned) log_line(is_open ? "the fence is open" : "fenced: " + fence_.because());
   if (ports_.guard != nullptr && is_open) {
@@ -95,7 +95,7 @@ void Reconciler::look_at_guard(const State& view) {
   const core::Time now = ports_.timers.now();
   std::vector<std::string> overdue;
   if (fence_.state() == FenceState::open) {
-    overdue = steps_.living_starts(find_overdue_writers(view, self_, drives_, now));
+    overdue = steps_.spared_starts(find_overdue_writers(view, self_, drives_, now));
   }
   const bool is_quiet = now - guard_asked_ > container::kWatchInterval && steps_.has_living_start();
   if (overdue.empty() && !is_quiet) return;

@@ -17,6 +17,7 @@ class ScheduleImagesTest : public testing::Test {
     spec.networks["default"] = {};
     for (auto& [name, service] : spec.services) {
       service.image = name;
+      service.most_per_node = 1;
       service.networks = {{.network = "default", .aliases = {}}};
     }
     world_.deploy("shop", spec);

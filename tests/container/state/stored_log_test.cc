@@ -260,9 +260,12 @@ std::vector<Command> commands_of_level_4(Command new_one) {
   service.mounts.emplace_back().is_uncopied = true;
   NodeFacts facts = full_facts();
   facts.lacked_images = {"busybox"};
-  return {
-      std::move(new_one), DescribeNode{.life = kLife, .facts = facts},
-      DeployStack{.name = "web", .spec = tests::stack({service}), .source = "", .variables = {}}};
+  return {std::move(new_one), DescribeNode{.life = kLife, .facts = facts},
+          DeployStack{.name = "web",
+                      .spec = tests::stack({service}),
+                      .source = "",
+                      .variables = {},
+                      .is_new = true}};
 }
 
 /// Each behind its length, four bytes, lowest first.

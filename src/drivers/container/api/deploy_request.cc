@@ -71,9 +71,28 @@ core::Result<std::string> volumes_folder(const container::State& state, const st
     return secrets.open(container::place_of_variable(stack, kVolumesVariable),
                         inputs->variables.at(kVolumesVariable));
   }
+  return state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
+}
+
+/// A stack that was removed has left something on a node, and nobody knows any more whether its
+/// named volumes are among that.
+core::Result<void> check_is_new(const container::State& state, const std::string& stack,
+                                const container::StackSpec& spec) {
   const auto home = state.homes.lower_bound({stack, "", 0});
   const bool has_left_data = home != state.homes.end() && home->first.stack == stack;
-  return has_left_data || state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
+  if (!has_left_data || state.default_drive.empty()) return {};
+  for (const auto& [name, service] : spec.services) {
+    for (const container::Mount& mount : service.mounts) {
+      if (mount.source != state.default_drive || !mount.path.starts_with(stack + "/")) continue;
+      return fail(
+          Errc::invalid,
+          fmt::format("stack {0} was here before, and has left data on a node: say where its "
+                      "named volumes are, with the variable {1}={2}/{0}, or with {1}= for "
+                      "those of the node",
+                      stack, kVolumesVariable, state.default_drive));
+    }
+  }
+  return {};
 }
 
 /// What is needed to deploy the same again, of all that came along.
@@ -115,6 +134,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (!text.is_string()) return fail(Errc::invalid, "'compose' must be the text of a compose file");
   const auto stack = own_name.get<std::string>();
   TRY(container::Texts variables, variables_in(asked));
+  const bool is_new = !variables.contains(kVolumesVariable) && !state.stacks.contains(stack);
   TRY(const std::string folder, volumes_folder(state, stack, secrets));
   if (variables.try_emplace(kVolumesVariable, folder).first->second.empty()) {
     variables.erase(kVolumesVariable);
@@ -141,6 +161,8 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     }
   }
   if (parsed.has_errors()) return fail(Errc::invalid, errors);
+  if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
+  request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
     request.warnings.push_back(std::move(warning));
   }

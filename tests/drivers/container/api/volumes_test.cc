@@ -8,6 +8,9 @@ namespace {
 using core::HttpMethod;
 using testing::HasSubstr;
 
+constexpr const char* kCompose =
+    "services: {db: {image: pg, volumes: ['data:/data']}}\nvolumes: {data: }\n";
+
 /// Rule Q13: `volumes.default_drive`.
 class DefaultDriveTest : public ContainerApiTest {
  protected:
@@ -20,9 +23,7 @@ class DefaultDriveTest : public ContainerApiTest {
 
   /// Where its volume lies afterwards.
   std::string deploy(const std::string& stack, const ApiJson& variables = ApiJson::object()) {
-    const std::string compose =
-        "services: {db: {image: pg, volumes: ['data:/data']}}\nvolumes: {data: }\n";
-    const ApiJson body{{"compose", compose}, {"variables", variables}};
+    const ApiJson body{{"compose", kCompose}, {"variables", variables}};
     EXPECT_EQ(refusal(HttpMethod::put, "/v1/stacks/" + stack, body.dump()), "200 ");
     const container::Mount mount = find_spec(*service.view(), {stack, "db", 1})->mounts.at(0);
     return mount.kind == container::MountKind::drive ? mount.source + "/" + mount.path : "a node";
@@ -40,12 +41,22 @@ TEST_F(DefaultDriveTest, NewStacksHaveTheirVolumesThereAndNoStacksVolumesEverMov
   EXPECT_EQ(deploy("newer"), "a node");
 }
 
-TEST_F(DefaultDriveTest, AStackThatHasLeftVolumesOnANodeIsNotNew) {
+TEST_F(DefaultDriveTest, AStackThatHasLeftDataOnANodeHasToSayWhereItsVolumesAre) {
   deploy("old");
   service.world.place("old.db.1", 2);
   EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/old"), "200 ");
   set("shared");
-  EXPECT_EQ(deploy("old"), "a node");
+  EXPECT_THAT(refusal(HttpMethod::put, "/v1/stacks/old", ApiJson{{"compose", kCompose}}.dump()),
+              AllOf(HasSubstr("400 "), HasSubstr("CLOUDULER_VOLUMES=shared/old")));
+  EXPECT_EQ(deploy("old", {{"CLOUDULER_VOLUMES", ""}}), "a node");
+}
+
+TEST_F(DefaultDriveTest, ANodeThatHasNotHeardOfAStackDoesNotChooseAnewForIt) {
+  set("shared");
+  service.overtaken_by = container::DeployStack{
+      .name = "old", .spec = tests::stack({tests::service("db")}), .source = "", .variables = {}};
+  EXPECT_THAT(refusal(HttpMethod::put, "/v1/stacks/old", ApiJson{{"compose", kCompose}}.dump()),
+              HasSubstr("409 "));
 }
 
 TEST_F(DefaultDriveTest, AStackMaySayItself) {
