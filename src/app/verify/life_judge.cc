@@ -92,15 +92,17 @@ class LifeJudge {
 
   std::optional<Mismatch> step(World& world, std::size_t call) {
     auto wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
-    if (wrong && wrong->fault == Fault::untrimmed) untrimmed_.emplace(call, *wrong);
+    if (wrong && (wrong->fault == Fault::untrimmed || wrong->missing)) {
+      earlier_.emplace(call, *wrong);
+    }
     return wrong;
   }
 
   /// A read that was under way when its stream went is not blamed for having seen the stream.
   Mismatch explain(std::size_t call, Mismatch last) const {
-    const auto earlier = untrimmed_.find(call);
+    const auto earlier = earlier_.find(call);
     const bool is_gone = last.fault == Fault::undead || last.fault == Fault::phantom;
-    return is_gone && earlier != untrimmed_.end() ? earlier->second : last;
+    return is_gone && earlier != earlier_.end() ? earlier->second : last;
   }
 
   /// What `world` becomes by any one open call but `call`.
@@ -151,7 +153,7 @@ class LifeJudge {
   std::vector<std::size_t> open_;
   std::vector<std::size_t> lost_;
   std::map<std::string, std::size_t> last_removals_;  // By stream.
-  std::map<std::size_t, Mismatch> untrimmed_;  // By call: what spoke against it at some moment.
+  std::map<std::size_t, Mismatch> earlier_;  // By call: what spoke against it at some moment.
 };
 
 /// Whether a call after `at` shows the record, or a tail beyond it: then it was there all the time.
