@@ -5,11 +5,17 @@
 #include <string_view>
 
 #include "core/result.h"
+#include "core/time.h"
 
 namespace core {
 
 // Durations as people write them: `250ms`, `30s`, `10m`, `1h30m`, `1.5s`. Milliseconds, since
 // nothing that is configured needs less.
+
+/// Whole ones, rounded down; 0 for less than no time.
+constexpr std::uint64_t ms_of(Time time) {
+  return time < Time(0) ? 0 : static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
+}
 
 /// The shortest text that parse_duration_ms() reads back: `90s` is `1m30s`, 0 is `0s`.
 std::string duration_text(std::uint64_t ms);

@@ -12,11 +12,6 @@
 namespace container {
 namespace {
 
-std::uint64_t ms_of(core::Time time) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
-  return ms < 0 ? 0 : static_cast<std::uint64_t>(ms);
-}
-
 core::Time time_of(std::uint64_t ms) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
 }
@@ -84,7 +79,7 @@ class Handovers {
     }
     wait(run, ends - now_,
          fmt::format("node {} is silent: it has stopped by itself in {} at the latest", node.name,
-                     core::duration_text(ms_of(ends - now_))));
+                     core::duration_text(core::ms_of(ends - now_))));
   }
 
   void wait(const Run& run, core::Time safe_in, std::string why) {
@@ -96,7 +91,7 @@ class Handovers {
                                        .run = run,
                                        .flagged = node.flagged,
                                        .why = why,
-                                       .waited_ms = ms_of(waited),
+                                       .waited_ms = core::ms_of(waited),
                                        .at_ms = at_ms_});
   }
 

@@ -14,6 +14,7 @@
 #include "container/schedule/schedule.h"
 #include "container/state/format.h"
 #include "core/codec.h"
+#include "core/duration.h"
 
 namespace drivers {
 
@@ -252,16 +253,13 @@ Task<void> Leader::carry_out(container::GroupChange change) {
 
 container::News Leader::news() const {
   constexpr std::size_t kMostHandovers = 200;  // A beat has to be quick.
-  const auto ms_of = [](core::Time time) {
-    return static_cast<std::uint64_t>(std::max(time, core::Time(0)) / milliseconds(1));
-  };
   container::News all;
   if (!lead_) return all;
   const StatePtr view = proposer_.view();
   const bool is_full = view->cluster.format_level >= container::kFormatOfFullNews;
   for (const auto& [node, row] : view->nodes) {
     all.probes.push_back({.node = node,
-                          .answered_ago_ms = ms_of(lead_->tracker.silence(node)),
+                          .answered_ago_ms = core::ms_of(lead_->tracker.silence(node)),
                           .problem = lead_->tracker.problem(node),
                           .is_fenced = lead_->tracker.is_fenced(node),
                           .is_unheard = is_full && !lead_->tracker.has_answered(node)});
@@ -269,7 +267,7 @@ container::News Leader::news() const {
   for (const auto& [run, handover] : handovers_) {
     if (!is_full || all.handovers.size() == kMostHandovers) break;
     all.handovers.push_back(
-        {.run = run, .safe_in_ms = ms_of(handover.safe_in), .why = handover.why});
+        {.run = run, .safe_in_ms = core::ms_of(handover.safe_in), .why = handover.why});
   }
   return all;
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/duration.h"
+
 namespace stream {
 namespace {
 
@@ -14,11 +16,6 @@ Owned owned_by(const View& view, core::NodeId node) {
     sum.open += at->second.open;
   }
   return sum;
-}
-
-std::uint64_t ms_of(core::Time time) {
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
 }  // namespace
@@ -42,7 +39,7 @@ FailoverPlan plan_failover(const View& view, core::Life self, const cluster::Hea
 }
 
 bool is_another_stuck(const cluster::Nodes& nodes, core::Life self, core::Time node_timeout) {
-  const std::uint64_t limit = ms_of(node_timeout);
+  const std::uint64_t limit = core::ms_of(node_timeout);
   return std::any_of(nodes.rows.begin(), nodes.rows.end(), [&](const auto& node) {
     const auto& [id, row] = node;
     return id != self.node && !row.fenced && row.stuck_ms > limit / 16;
@@ -52,7 +49,7 @@ bool is_another_stuck(const cluster::Nodes& nodes, core::Life self, core::Time n
 bool should_give_up(const cluster::Nodes& nodes, core::Life self, core::Time stuck,
                     core::Time node_timeout) {
   if (stuck < node_timeout) return false;
-  const std::uint64_t limit = ms_of(node_timeout);
+  const std::uint64_t limit = core::ms_of(node_timeout);
   return std::any_of(nodes.rows.begin(), nodes.rows.end(), [&](const auto& node) {
     const auto& [id, row] = node;
     return id != self.node && !row.fenced && row.beats > 0 && row.stuck_ms < limit / 4;

@@ -22,11 +22,6 @@ namespace {
 using container::NodeRow;
 using container::State;
 
-std::uint64_t ms_of(core::Time time) {
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(std::max(time, core::Time(0))).count());
-}
-
 ApiJson text_or_null(const std::string& text) {
   return text.empty() ? ApiJson(nullptr) : ApiJson(text);
 }
@@ -54,7 +49,7 @@ ApiJson last_probe(const ApiMoment& moment, core::NodeId id) {
   if (id == moment.status.self) return time_json(moment.wall_ms);
   const ContainerStatus::Probe* probe = probe_of(moment, id);
   if (probe == nullptr || !probe->answered_ago) return nullptr;
-  return time_json(moment.wall_ms - static_cast<core::WallMs>(ms_of(*probe->answered_ago)));
+  return time_json(moment.wall_ms - static_cast<core::WallMs>(core::ms_of(*probe->answered_ago)));
 }
 
 /// What keeps it from work, or is about to.
@@ -113,10 +108,11 @@ void add_own_clocks(const ApiMoment& moment, ApiJson& node) {
   const ContainerStatus& status = moment.status;
   node["quorum"] = status.has_quorum;
   node["quorum_age"] =
-      status.quorum_age ? ApiJson(core::duration_text(ms_of(*status.quorum_age))) : ApiJson();
+      status.quorum_age ? ApiJson(core::duration_text(core::ms_of(*status.quorum_age))) : ApiJson();
   node["guard_stops_in"] =
-      status.guard_until ? ApiJson(core::duration_text(ms_of(*status.guard_until - moment.now)))
-                         : ApiJson();
+      status.guard_until
+          ? ApiJson(core::duration_text(core::ms_of(*status.guard_until - moment.now)))
+          : ApiJson();
 }
 
 }  // namespace
