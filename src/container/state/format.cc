@@ -17,6 +17,13 @@ bool has_digest(const StackSpec& spec) {
                      [](const auto& service) { return !service.second.digest.empty(); });
 }
 
+bool has_exposed_or_uncopied(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return !service.second.engine.exposed.empty() ||
+           std::ranges::any_of(service.second.mounts, &Mount::is_uncopied);
+  });
+}
+
 }  // namespace
 
 void drop_exposed_and_uncopied(StackSpec& spec) {
@@ -31,9 +38,7 @@ std::uint32_t format_of(const Command& command) {
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
     if (deploy->is_new) return kFormatOfDefaultDrive;
-    StackSpec earlier = deploy->spec;
-    drop_exposed_and_uncopied(earlier);
-    if (earlier != deploy->spec) return kFormatOfExposedPorts;
+    if (has_exposed_or_uncopied(deploy->spec)) return kFormatOfExposedPorts;
     if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;
     return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
   }

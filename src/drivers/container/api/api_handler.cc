@@ -75,14 +75,14 @@ bool take_dry_run(ApiJson& asked) {
   return is_dry;
 }
 
-/// A number in a query; `usual` if it is not there. invalid: it is something else, or above `most`.
-core::Result<std::uint64_t> number_in(const std::string& query, const char* name,
-                                      std::uint64_t usual, std::uint64_t most) {
+/// A number in a query; none if it is not there. invalid: it is something else, or above `most`.
+core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
+                                                     std::uint64_t most) {
   const auto parsed = durable::Query::parse(query);
   const std::string text = parsed ? parsed->first(name) : "?";
-  if (text.empty()) return usual;
+  if (text.empty()) return std::nullopt;
   const auto value = core::parse_number<std::uint64_t>(text);
-  if (value && *value <= most) return *value;
+  if (value && *value <= most) return value;
   return core::fail(core::Errc::invalid,
                     fmt::format("{} must be a number of at most {}", name, most));
 }
@@ -193,14 +193,13 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
     if (kind == "configs") co_return json_answer(200, kept_files_json(now, false));
     if (kind == "secrets") co_return json_answer(200, kept_files_json(now, true));
     if (kind == "events") {
-      const auto after = number_in(query, "after", 0, ~std::uint64_t{0});
-      const auto limit = number_in(query, "limit", kUsualEvents, kMostEvents);
+      const auto after = number_in(query, "after", ~std::uint64_t{0});
+      const auto limit = number_in(query, "limit", kMostEvents);
       if (!after) co_return refused(after.error());
       if (!limit) co_return refused(limit.error());
       std::optional<core::Index> from;
-      const auto asked = durable::Query::parse(query);
-      if (asked && !asked->first("after").empty()) from = core::Index{*after};
-      co_return json_answer(200, events_json(now, from, *limit));
+      if (*after) from = core::Index{**after};
+      co_return json_answer(200, events_json(now, from, limit->value_or(kUsualEvents)));
     }
   }
   if (const auto file = file_at(path)) {
@@ -269,9 +268,10 @@ ports::Task<core::HttpResponse> ContainerApi::logs(std::string id, std::string q
   if (!key || !service_.view()->instances.contains(*key)) {
     co_return error_answer(404, "not_found", fmt::format("there is no instance '{}'", id));
   }
-  const auto lines = number_in(query, "lines", kUsualLines, kMostLines);
+  const auto lines = number_in(query, "lines", kMostLines);
   if (!lines) co_return refused(lines.error());
-  auto text = co_await service_.logs(*key, static_cast<std::uint32_t>(*lines));
+  auto text =
+      co_await service_.logs(*key, static_cast<std::uint32_t>(lines->value_or(kUsualLines)));
   if (!text) co_return refused(text.error());
   co_return text_answer(200, "text/plain; charset=utf-8", std::move(*text));
 }
