@@ -14,7 +14,10 @@ std::string cell(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_boolean()) return value.get<bool>() ? "yes" : "no";
   if (value.is_null() || (value.is_array() && value.empty())) return "-";
-  return value.dump();
+  if (!value.is_array()) return value.dump();
+  std::vector<std::string> items;
+  for (const Json& item : value) items.push_back(cell(item));
+  return fmt::format("{}", fmt::join(items, ","));
 }
 
 std::string padded_row(const std::vector<std::string>& cells,

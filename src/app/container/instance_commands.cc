@@ -138,13 +138,8 @@ CommandSpec ls_command() {
 }  // namespace
 
 std::string instance_table(const ApiJson& answer) {
-  ApiJson instances = answer["instances"];
-  for (ApiJson& one : instances) {
-    const auto ports = one.value("ports", std::vector<std::string>());
-    if (!ports.empty()) one["ports"] = fmt::format("{}", fmt::join(ports, ","));
-  }
-  std::string text =
-      table_of(instances, {"id", "node", "state", "restarts", "container", "ports", "why"});
+  std::string text = table_of(answer["instances"],
+                              {"id", "node", "state", "restarts", "container", "ports", "why"});
   if (!answer["leaving"].empty()) {
     text += "\non their way out:\n" +
             table_of(answer["leaving"], {"id", "node", "epoch", "safe_in", "why"});
