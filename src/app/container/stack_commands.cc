@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "app/admin_table.h"
@@ -31,6 +32,7 @@ struct DeployWish {
   ApiWish wish;
   std::string name;
   ApiJson body;
+  std::set<std::string> told;  // What was said against the file before it was sent.
   bool is_detached = false;
   core::Time patience{};
 };
@@ -65,9 +67,8 @@ ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish de
   auto answer = co_await client.change(HttpMethod::put, stack_target(deploying.name),
                                        std::move(deploying.body));
   if (!answer) co_return complain(command, answer.error());
-  // Those that begin with their place in the file were told before it was sent.
   for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
-    if (warning.starts_with("warning: ")) say(warning + "\n");
+    if (!deploying.told.contains(warning)) say(warning + "\n");
   }
   if (!deploying.is_detached) answer = co_await await_stack(client, deploying);
   if (!answer) co_return complain(command, answer.error());
@@ -77,11 +78,14 @@ ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish de
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
-core::Result<ApiJson> read_stack(const std::string& file) {
+core::Result<ApiJson> read_stack(const std::string& file, std::set<std::string>& told) {
   ComposeFolder folder(file);
   TRY(const std::string text, folder.text());
   const auto parsed = folder.parse(text);
-  for (const auto& message : parsed.messages) say(fmt::format("{}:{}\n", file, text_of(message)));
+  for (const auto& message : parsed.messages) {
+    say(fmt::format("{}:{}\n", file, text_of(message)));
+    told.insert(text_of(message));
+  }
   if (parsed.has_errors()) {
     return core::fail(core::Errc::invalid, file + " cannot be deployed as it is");
   }
@@ -99,7 +103,7 @@ core::Result<DeployWish> deploy_wish(const std::string& command, const Invocatio
   TRY(deploying.is_detached, flags.on("detach"));
   TRY(deploying.patience, flags.seconds("patience", core::Time(0)));
   deploying.name = invocation.arguments.at(0);
-  TRY(deploying.body, read_stack(flags.text("compose-file")));
+  TRY(deploying.body, read_stack(flags.text("compose-file"), deploying.told));
   return deploying;
 }
 
