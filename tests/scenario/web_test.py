@@ -111,3 +111,10 @@ def test_operators_work_with_containers_on_the_page(docker_network, tmp_path):  
     wait_for("b to be back", lambda: a.node("b")["reachable"] and not a.node("b")["fenced"], PATIENCE_SEC)
     run("test/moves_back.mjs", a.url, id, "b")
     cluster.wait_running(id, on="b")
+
+
+def test_the_page_says_what_the_removal_of_a_node_asks_for(docker_network, tmp_path):  # noqa: F811; Q47
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", names="ab")
+    wait_for("b to vote", lambda: cluster.first.node("b")["role"] == "voter", PATIENCE_SEC)
+    leader = cluster.leader()
+    run("test/removes_leader.mjs", leader.url, leader.name)

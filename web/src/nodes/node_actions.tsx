@@ -5,6 +5,7 @@ import type { NodeRow } from "../net/container.ts"
 import { go } from "../net/route.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
+import { removeNode } from "./removal.ts"
 
 interface Action {
   title: string
@@ -29,7 +30,7 @@ const CONFIRM_DOWN: Action = { title: "Confirm that it is off", button: "It is o
   tells: "Nobody waits for its containers any more. If they still run, two copies write to the same drive: look at the machine first." }
 const REMOVE: Action = { title: "Remove", button: "Remove for good", isDanger: true, confirms: true,
   run: async name => {
-    await change("DELETE", pathOf(name))
+    await removeNode(pathOf(name))
     go("nodes")
   },
   tells: "It leaves the cluster for good, and what it ran goes elsewhere. It can only come back by joining again." }

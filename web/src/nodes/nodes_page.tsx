@@ -1,3 +1,4 @@
+import { useState } from "preact/hooks"
 import type { NodeRow } from "../net/container.ts"
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
@@ -6,12 +7,15 @@ import { Table } from "../parts/table.tsx"
 import { agoText } from "../text/time.ts"
 import { drivesText } from "./drives.ts"
 import { NodeState } from "./node_state.tsx"
+import { takeRemovalWarnings } from "./removal.ts"
 
 export function NodesPage() {
   const { data, error } = useLive<{ nodes: NodeRow[], warnings: string[] }>("/v1/nodes")
+  const [ofRemoval] = useState(takeRemovalWarnings)
+  const warnings = [...new Set([...ofRemoval, ...data?.warnings ?? []])]
   return <>
     <h1>Nodes</h1>
-    {data?.warnings.map(warning => <Notice tone="wait" title="Mind the voters">{warning}</Notice>)}
+    {warnings.map(warning => <Notice tone="wait" title="Mind the voters">{warning}</Notice>)}
     {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.name} empty="No node is known yet."
       columns={[
         { title: "node", kind: "name", show: node => <a href={linkTo("nodes", node.name)}>{node.name}</a> },
