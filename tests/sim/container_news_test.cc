@@ -46,5 +46,16 @@ TEST_F(ContainerNewsTest, ANewLeaderKnowsOfNoAnswerFromANodeThatWasGoneBefore) {
   EXPECT_TRUE(probes.at(NodeId{3}).answered_ago);
 }
 
+// Q18.
+TEST_F(ContainerNewsTest, AReleaseThatIsTooOldForItsClusterSaysSo) {
+  founding_level_ = container::kNewestFormat + 1;
+  make_host(1);
+  std::string why;
+  host(1).on_fatal = [&](const core::Error& error) { why = error.context; };
+  host(1).start_daemon();
+  ASSERT_TRUE(wait([&] { return !why.empty(); }));
+  EXPECT_TRUE(why.ends_with("start a newer one")) << why;
+}
+
 }  // namespace
 }  // namespace sim

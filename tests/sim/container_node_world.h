@@ -42,7 +42,7 @@ class ContainerNodeWorld : public testing::Test {
                                               .node = "n1",
                                               .address = "n1:1",
                                               .key = "k1",
-                                              .format_level = container::kNewestFormat};
+                                              .format_level = founding_level_};
     }
     ContainerWorld shared{world_, net_, judge_};
     shared.backups = &remote_;
@@ -162,6 +162,7 @@ class ContainerNodeWorld : public testing::Test {
   }
 
   static constexpr core::ClusterIdentity kIdentity{7, 8};
+  std::uint32_t founding_level_ = container::kNewestFormat;
   SimWorld world_{1};
   SimTimers timers_{world_};
   PeerNet net_{timers_, world_.random()};

@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "container/state/format.h"
+
 namespace drivers {
 
 using container::StatePtr;
@@ -22,6 +24,16 @@ constexpr core::Time kFactsPatience = seconds(3);
 constexpr core::Time kFactsPause = milliseconds(50);
 // Facts change without a new view: a drive goes away, Docker hangs.
 constexpr core::Time kLookAgain = seconds(1);
+
+std::string why_refused(const container::State& state, cmdlog::Verdict verdict) {
+  const std::uint32_t level = state.cluster.format_level;
+  if (level <= container::kNewestFormat) {
+    return fmt::format("the cluster says {}", cmdlog::name_of(verdict));
+  }
+  return fmt::format(
+      "the cluster writes format {}, and this release reads up to {}: start a newer one", level,
+      container::kNewestFormat);
+}
 
 }  // namespace
 
@@ -64,8 +76,8 @@ Task<Result<void>> Registration::begin_life() {
   CO_TRY(const cmdlog::Outcome outcome, co_await proposer_.propose_until_known(std::move(start)));
   if (!outcome.holds()) {
     co_return core::fail(Errc::fenced,
-                         fmt::format("node {} cannot start: the cluster says {}",
-                                     core::raw(options_.node), cmdlog::name_of(outcome.verdict)));
+                         fmt::format("node {} cannot start: {}", core::raw(options_.node),
+                                     why_refused(*proposer_.view(), outcome.verdict)));
   }
   life_ = core::Life{.node = options_.node, .epoch = core::Epoch{outcome.value}};
   co_return Result<void>();
