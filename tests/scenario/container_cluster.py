@@ -208,9 +208,9 @@ class ContainerCluster:
     def deploy(self, stack, compose, at=None):
         return (at or self.first).put(f"/v1/stacks/{stack}", {"compose": compose})
 
-    def deploy_writer(self, stack, more=""):
+    def deploy_writer(self, stack, more="", pulls=False):
         """A service that writes all the time; returns its instance once it does. `more`: further lines of it."""
-        self.deploy(stack, WRITER % (IMAGE, stack) + more)
+        self.deploy(stack, WRITER % (IMAGE, stack) + ("" if pulls else NO_PULL) + more)
         self.wait_running(f"{stack}.writer.1")
         wait_for(f"{stack} to write", lambda: self.writes(stack))
         return f"{stack}.writer.1"

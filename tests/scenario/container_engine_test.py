@@ -15,6 +15,7 @@ services:
     image: %s
     command: ["true"]
 """ % (IMAGE, IMAGE)
+SPREAD = "services: {web: {image: %s, pull_policy: never, init: true, command: [sleep, '100000'], network_mode: none, deploy: {replicas: 3}}}" % IMAGE
 
 
 @pytest.fixture(scope="module")
@@ -49,13 +50,19 @@ def test_what_ended_with_docker_comes_back(cluster, how):  # Q37, Q43
     cluster.remove(how)
 
 
-def test_a_docker_that_does_not_come_back_costs_its_node_what_ended(cluster):  # Q10
-    id = cluster.deploy_writer("gone", more="    stop_grace_period: 1s\n")
-    lost = cluster.nodes[cluster.wait_running(id)]
+@pytest.mark.parametrize("role", ["follower", "leader"])
+def test_a_docker_that_does_not_come_back_costs_its_node_what_ended(cluster, role):  # Q10, Q38
+    lost = cluster.leader() if role == "leader" else cluster.followers()[0]
+    id = cluster.deploy_writer_on(lost, role, more="    stop_grace_period: 1s\n")
+    copies = cluster.check_one_writer(role)
     left = [node for node in cluster.nodes.values() if node is not lost]
     lost.host.terminate_docker()
     cluster.wait_running(id, on={node.name for node in left}, at=left[0])
     assert left[0].node(lost.name)["reachable"], "only its Docker is gone"
+    cluster.deploy("spread", SPREAD)
+    assert lost.name not in {cluster.wait_running(f"spread.web.{slot}") for slot in (1, 2, 3)}
     lost.host.start_docker()
     wait_for("it to have a Docker again", lambda: not left[0].node(lost.name).get("problem"), PATIENCE_SEC)
-    assert cluster.check_one_writer("gone") == 2
+    assert cluster.check_one_writer(role) == copies + 1
+    cluster.remove(role)
+    cluster.remove("spread")

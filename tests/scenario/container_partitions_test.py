@@ -52,7 +52,7 @@ def test_an_absence_between_the_two_timeouts_stops_a_writer_and_does_not_move_it
     """A daemon that is cut off stops it by itself; for one that is gone the guard does."""
     cluster.first.put("/v1/settings/failover", {"fence_timeout": FAST["fence_timeout"]})
     stack = f"between-{how}"
-    id = cluster.deploy_writer(stack, NO_PULL)
+    id = cluster.deploy_writer(stack)
     home = cluster.nodes[cluster.wait_running(id)]
     with home.absent(how):
         wait_for("its containers to stop", lambda: not home.containers(), PATIENCE_SEC)
@@ -110,7 +110,7 @@ def test_a_node_that_was_removed_and_is_elected_all_the_same_makes_way(cluster, 
     heir.host.heal()
     removed.start()
     wait_for("its heir to lead", lambda: "leads, in term" in heir.output(), PATIENCE_SEC)
-    two.deploy("heir", WRITER % (IMAGE, "heir"), at=heir)
+    two.deploy("heir", WRITER % (IMAGE, "heir") + NO_PULL, at=heir)
     two.wait_running("heir.writer.1", on={heir.name}, at=heir)
     removed.power_off()
     heir.run("stack", "rm", "heir", "--api", heir.url)

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from container_cluster import NO_PULL, PATIENCE_SEC
+from container_cluster import PATIENCE_SEC
 from conftest import wait_for
 from containers_test import away_from, cluster, healthy, next_writes, others, patient  # noqa: F401 (fixtures)
 from docker_host import IMAGE
@@ -100,7 +100,7 @@ def test_containers_outlive_a_short_absence_of_daemon_or_docker(cluster, patient
 
 def test_what_runs_on_without_docker_stays_beyond_the_node_timeout(cluster):  # noqa: F811; Q10, Q37
     home = with_live_restore(cluster.nodes["b"])
-    stays, ends = (cluster.deploy_writer_on(home, stack, NO_PULL) for stack in ("stays", "ends"))
+    stays, ends = (cluster.deploy_writer_on(home, stack) for stack in ("stays", "ends"))
     container, writers = cluster.first.instance(stays)["container"], cluster.check_one_writer("stays")
     pid = home.host.docker("inspect", "--format", "{{.State.Pid}}", cluster.first.instance(ends)["container"])
     home.host.terminate_docker()

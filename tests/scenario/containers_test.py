@@ -88,8 +88,8 @@ def next_writes(cluster, stack, count=20):
 # ---- the cluster gives up on a node --------------------------------------------------------------
 
 
-def test_what_ran_on_a_machine_without_power_runs_elsewhere(cluster):  # C01, C02, C03, C04, C12, Q01, Q26
-    id = cluster.deploy_writer("power")
+def test_what_ran_on_a_machine_without_power_runs_elsewhere(cluster):  # C01, C02, C03, C04, C12, Q01, Q26, Q44
+    id = cluster.deploy_writer("power", pulls=True)  # From a registry that is not there.
     lost = cluster.nodes[cluster.wait_running(id)]
     left = others(cluster, lost)
     cluster.deploy("bystanders", (SLEEPER % IMAGE).replace("replicas: 3", "mode: global") + NO_PULL)
@@ -199,7 +199,7 @@ def test_a_short_cut_stops_nothing(cluster, patient):  # C11
 
 @pytest.mark.parametrize("how", ["killed", "stopped", "terminated"])
 def test_a_daemon_that_is_gone_leaves_no_writer_behind(cluster, how):  # Q07, Q22, Q24
-    id = cluster.deploy_writer(how, NO_PULL)
+    id = cluster.deploy_writer(how)
     lost = cluster.nodes[cluster.wait_running(id)]
     with lost.absent(how):
         cluster.wait_running(id, on=away_from(cluster, lost), at=others(cluster, lost)[0])

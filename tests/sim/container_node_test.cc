@@ -1,3 +1,4 @@
+#include "container/quorum/timing.h"
 #include "container/reconcile/labels.h"
 #include "container/state/drives.h"
 #include "tests/sim/container_node_world.h"
@@ -74,6 +75,20 @@ TEST_F(ContainerNodeTest, ANodeThatIsBackStartsNothingBeforeItKnowsWhatHasMoved)
   world_.run_for(seconds(5));
   EXPECT_FALSE(is_open(before));
   EXPECT_EQ(host(before).machine().spans().size(), starts);
+}
+
+// Q01: what it calls committed is what it knew as a follower, and more may have been.
+TEST_F(ContainerNodeTest, ANewLeaderIsNoWitnessBeforeAnEntryOfItsOwnIsCommitted) {
+  start_all();
+  host(2).raft().longest_write = host(3).raft().longest_write = std::chrono::hours(1);
+  host(1).cut_power();
+  const auto standing = [&](std::uint32_t number) { return host(number).consensus().standing(); };
+  ASSERT_TRUE(wait([&] { return standing(2).is_leader || standing(3).is_leader; }));
+  const auto has_quorum = [&] {
+    return host(2).daemon()->status().has_quorum || host(3).daemon()->status().has_quorum;
+  };
+  EXPECT_TRUE(world_.run_until([&] { return !has_quorum(); }, container::kRecent));
+  EXPECT_FALSE(world_.run_until(has_quorum, seconds(10)));
 }
 
 // Q02.
