@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "container/quorum/timing.h"
+#include "core/duration.h"
 
 namespace container {
 namespace {
@@ -48,11 +49,8 @@ std::vector<Command> DriveWatch::look(const State& state, core::Time now, core::
   for (const auto& [name, since] : marked_) {
     const core::Time waited = now - since;
     if (waited <= hold) continue;
-    commands.push_back(
-        ReclaimDrive{.lead = state.lead.index,
-                     .drive = name,
-                     .waited_ms = static_cast<std::uint64_t>(waited / std::chrono::milliseconds(1)),
-                     .at_ms = at_ms});
+    commands.push_back(ReclaimDrive{
+        .lead = state.lead.index, .drive = name, .waited_ms = core::ms_of(waited), .at_ms = at_ms});
   }
   return commands;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "container/quorum/timing.h"
+#include "core/duration.h"
 
 namespace container {
 
@@ -35,7 +36,7 @@ void ProbeTracker::on_answer(core::NodeId from, Probe probe, const ProbeAnswer& 
                               core::raw(answer.applied), core::raw(probe.needed));
     return;
   }
-  if (answer.pass_age_ms > static_cast<std::uint64_t>(kStalePass / std::chrono::milliseconds(1))) {
+  if (answer.pass_age_ms > core::ms_of(kStalePass)) {
     row.problem = fmt::format("its reconcile loop stands still for {} ms", answer.pass_age_ms);
     return;
   }
@@ -83,7 +84,7 @@ std::vector<SetReachable> plan_reachability(const State& state, const ProbeTrack
                     .node = id,
                     .reachable = !row.is_reachable,
                     .seen = row.flagged,
-                    .silent_ms = static_cast<std::uint64_t>(silence / std::chrono::milliseconds(1)),
+                    .silent_ms = core::ms_of(silence),
                     .at_ms = at_ms});
   }
   return plan;

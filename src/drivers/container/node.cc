@@ -9,6 +9,7 @@
 #include "container/state/drives.h"
 #include "container/state/format.h"
 #include "core/codec.h"
+#include "core/duration.h"
 
 namespace drivers {
 
@@ -267,7 +268,7 @@ std::string ContainerNode::problem() const {
 
 container::ProbeAnswer ContainerNode::answer_probe() const {
   return {.applied = proposer_.view()->applied,
-          .pass_age_ms = static_cast<std::uint64_t>(reconciler_.pass_age() / milliseconds(1)),
+          .pass_age_ms = core::ms_of(reconciler_.pass_age()),
           .problem = problem(),
           .is_fenced = reconciler_.fence().state() != FenceState::open,
           .is_stopping = is_stepping_down_};

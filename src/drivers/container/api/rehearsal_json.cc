@@ -1,6 +1,5 @@
 #include "drivers/container/api/rehearsal_json.h"
 
-#include <chrono>
 #include <memory>
 #include <set>
 #include <utility>
@@ -17,7 +16,7 @@ using container::InstanceKey;
 using container::Rehearsal;
 
 std::string duration_text(core::Time time) {
-  return core::duration_text(static_cast<std::uint64_t>(time / std::chrono::milliseconds(1)));
+  return core::duration_text(core::ms_of(time));
 }
 
 /// The moment after all of it, as its nodes would tell of it.
