@@ -16,7 +16,7 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       timers_(shared.world),
       machine_(shared.world),
       guard_(shared.world, machine_),
-      files_(shared.world, shared.marks),
+      files_(shared.world, shared.marks, machine_.missing_paths),
       memory_(shared.world),
       raft_(shared.world, shared.judge, options_.node),
       has_guard_(has_guard) {

@@ -15,6 +15,23 @@ using core::fail;
 using core::Result;
 using ports::Task;
 
+namespace {
+
+using LabelsByName = std::map<std::string, std::map<std::string, std::string>>;
+
+template <class Config>
+LabelsByName with_label(const std::map<std::string, Config>& all, const std::string& label,
+                        const std::string& value) {
+  LabelsByName found;
+  for (const auto& [name, config] : all) {
+    const auto held = config.labels.find(label);
+    if (held != config.labels.end() && held->second == value) found.emplace(name, config.labels);
+  }
+  return found;
+}
+
+}  // namespace
+
 SimEngine::SimEngine(SimWorld& world, SimMachine& machine, asio::any_io_executor executor)
     : world_(world), machine_(machine), changed_(std::move(executor)) {
   machine_.links_.push_back(this);
@@ -152,10 +169,9 @@ Task<Result<std::string>> SimEngine::digest(std::string image) {
   co_return co_await ask(std::move(look), ports::kLookLimit);
 }
 
-Task<Result<void>> SimEngine::ensure_network(ports::NetworkConfig config) {
-  std::function<Result<void>()> work = [&machine = machine_, config] {
-    machine.networks_.emplace(config.name, config.labels);
-    return Result<void>();
+Task<Result<ports::NetworkConfig>> SimEngine::ensure_network(ports::NetworkConfig config) {
+  std::function<Result<ports::NetworkConfig>()> work = [&machine = machine_, config] {
+    return machine.networks_.emplace(config.name, config).first->second;
   };
   co_return co_await ask(std::move(work), ports::kChangeLimit);
 }
@@ -173,16 +189,41 @@ Task<Result<void>> SimEngine::remove_network(std::string name) {
   co_return co_await ask(std::move(work), ports::kChangeLimit);
 }
 
-Task<Result<std::map<std::string, std::map<std::string, std::string>>>> SimEngine::networks(
-    std::string label, std::string value) {
-  using Networks = std::map<std::string, std::map<std::string, std::string>>;
-  std::function<Result<Networks>()> work = [&machine = machine_, label, value] {
-    Networks found;
-    for (const auto& [name, labels] : machine.networks_) {
-      const auto held = labels.find(label);
-      if (held != labels.end() && held->second == value) found.emplace(name, labels);
-    }
-    return Result<Networks>(std::move(found));
+Task<Result<LabelsByName>> SimEngine::networks(std::string label, std::string value) {
+  std::function<Result<LabelsByName>()> work = [&machine = machine_, label, value] {
+    return with_label(machine.networks_, label, value);
+  };
+  co_return co_await ask(std::move(work), ports::kLookLimit);
+}
+
+Task<Result<LabelsByName>> SimEngine::volumes(std::string label, std::string value) {
+  std::function<Result<LabelsByName>()> work = [&machine = machine_, label, value] {
+    return with_label(machine.volumes, label, value);
+  };
+  co_return co_await ask(std::move(work), ports::kLookLimit);
+}
+
+Task<Result<void>> SimEngine::ensure_volume(ports::VolumeConfig config) {
+  std::function<Result<void>()> work = [&machine = machine_, config] {
+    machine.volumes.emplace(config.name, config);
+    return Result<void>();
+  };
+  co_return co_await ask(std::move(work), ports::kChangeLimit);
+}
+
+Task<Result<void>> SimEngine::remove_view(std::string name) {
+  std::function<Result<void>()> work = [&machine = machine_, name] {
+    return machine.remove_view(name);
+  };
+  co_return co_await ask(std::move(work), ports::kChangeLimit);
+}
+
+Task<Result<std::vector<std::string>>> SimEngine::image_volumes(std::string image) {
+  using Paths = Result<std::vector<std::string>>;
+  std::function<Paths()> work = [&machine = machine_, image]() -> Paths {
+    if (!machine.images.contains(image)) return fail(Errc::not_found, "No such image: " + image);
+    const auto program = machine.programs.find(image);
+    return program == machine.programs.end() ? std::vector<std::string>() : program->second.volumes;
   };
   co_return co_await ask(std::move(work), ports::kLookLimit);
 }

@@ -42,11 +42,17 @@ class SimEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<void>> remove(std::string id) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
-  ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
+  ports::Task<core::Result<ports::NetworkConfig>> ensure_network(
+      ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
   ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
       std::string label, std::string value) override;
   ports::Task<core::Result<bool>> has_volume(std::string name) override;
+  ports::Task<core::Result<void>> ensure_volume(ports::VolumeConfig config) override;
+  ports::Task<core::Result<void>> remove_view(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
+      std::string label, std::string value) override;
+  ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
 

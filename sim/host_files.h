@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "ports/host_files.h"
@@ -19,8 +21,12 @@ using DriveMarks = std::map<std::string, std::uint64_t>;
 class SimHostFiles final : public ports::HostFiles {
  public:
   /// Without `marks` all is of the first generation.
-  SimHostFiles(SimWorld& world, DriveMarks* marks) : world_(world), marks_(marks) {}
+  /// `missing_paths` is that of the machine.
+  SimHostFiles(SimWorld& world, DriveMarks* marks, std::set<std::string>& missing_paths)
+      : world_(world), marks_(marks), missing_paths_(missing_paths) {}
 
+  std::set<std::string> seeded;  // Directories on drives that this machine has seeded.
+  std::set<std::string> staged;  // Tokens of seedings in progress.
   std::map<std::string, ports::HostDrive> mounted;  // What is not in here is not there.
   std::uint64_t generation = 1;                     // Of the node that runs here.
 
@@ -59,6 +65,38 @@ class SimHostFiles final : public ports::HostFiles {
     co_return found->second.path + "/" + path;
   }
 
+  ports::Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,
+                                                                   std::string path,
+                                                                   std::string token) override {
+    CO_TRY(const std::string directory, co_await prepare(std::move(drive), std::move(path)));
+    if (seeded.contains(directory)) co_return std::nullopt;
+    staged.insert(token);
+    co_return "/staged/" + token;
+  }
+
+  ports::Task<core::Result<void>> commit_seed(std::string drive, std::string path,
+                                              std::string token) override {
+    CO_TRY(const std::string directory, co_await prepare(std::move(drive), std::move(path)));
+    if (staged.erase(token) > 0) seeded.insert(directory);
+    co_return core::Result<void>();
+  }
+
+  ports::Task<core::Result<void>> abort_seed(std::string drive, std::string path,
+                                             std::string token) override {
+    CO_TRY_VOID(co_await prepare(std::move(drive), std::move(path)));
+    staged.erase(token);
+    co_return core::Result<void>();
+  }
+
+  ports::Task<core::Result<void>> create_once(std::string path, std::string owner,
+                                              std::uint64_t version) override {
+    co_await world_.pass(std::chrono::milliseconds(1));
+    const auto [known, is_new] = prepared_.try_emplace(owner + " " + path, version);
+    if (is_new || known->second != version) missing_paths_.erase(path);
+    known->second = version;
+    co_return core::Result<void>();
+  }
+
   ports::Task<core::Result<std::string>> keep(std::string content,
                                               bool /*is_executable*/) override {
     co_await world_.pass(std::chrono::milliseconds(1));
@@ -68,6 +106,8 @@ class SimHostFiles final : public ports::HostFiles {
  private:
   SimWorld& world_;
   DriveMarks* marks_;
+  std::set<std::string>& missing_paths_;
+  std::map<std::string, std::uint64_t> prepared_;      // Versions by owner and path.
   mutable std::map<std::string, std::uint64_t> seen_;  // By name.
 };
 

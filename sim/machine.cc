@@ -91,7 +91,10 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
     }
   }
   for (const auto& mount : config.mounts) {
-    if (mount.kind == ports::ContainerConfig::Mount::Kind::volume) volumes.insert(mount.source);
+    const auto volume = volumes.find(mount.source);
+    if (volume != volumes.end() && !volume->second.directory.empty() && !copy_error.empty()) {
+      return fail(Errc::invalid, copy_error);
+    }
     if (mount.kind == ports::ContainerConfig::Mount::Kind::bind &&
         missing_paths.contains(mount.source)) {
       return fail(Errc::invalid, "bind source path does not exist: " + mount.source);
@@ -104,7 +107,40 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   made.seen.id = id;
   made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
   made.seen.labels = config.labels;
+  mount_volumes(made);
   return id;
+}
+
+/// As in Docker, a path without a named volume gets an anonymous one.
+void SimMachine::mount_volumes(Container& container) {
+  std::map<std::string, std::string>& mounted = container.seen.volumes;
+  const SimProgram program = program_of(container);
+  for (const std::string& target : program.volumes) {
+    mounted[target.substr(0, target.find_last_not_of('/') + 1)];
+  }
+  for (const auto& mount : container.config.mounts) {
+    mounted.erase(mount.target);
+    if (mount.kind == ports::ContainerConfig::Mount::Kind::volume) {
+      mounted[mount.target] = mount.source;
+    }
+  }
+  for (auto& [target, name] : mounted) {
+    if (name.empty()) name = fmt::format("{:064x}", ++last_id_);
+    volumes[name].name = name;
+  }
+}
+
+core::Result<void> SimMachine::remove_view(const std::string& name) {
+  const auto found = volumes.find(name);
+  if (found == volumes.end()) return {};
+  if (found->second.directory.empty()) return fail(Errc::invalid, name + " may hold data");
+  for (const auto& [id, container] : containers_) {
+    for (const auto& [target, volume] : container.seen.volumes) {
+      if (volume == name) return fail(Errc::conflict, name + " is in use");
+    }
+  }
+  volumes.erase(found);
+  return {};
 }
 
 core::Result<void> SimMachine::start(const std::string& id) {

@@ -21,6 +21,7 @@ struct SimProgram {
   std::optional<core::Time> ends_after;                       // By itself.
   std::int64_t exit_code = 0;                                 // Then.
   core::Time healthy_after = std::chrono::milliseconds(100);  // If it has a health check.
+  std::vector<std::string> volumes = {};                      // The image's VOLUME paths.
 };
 
 class SimEngine;
@@ -37,7 +38,8 @@ class SimMachine {
   std::set<std::string> images;                // That are here.
   std::set<std::string> registry;              // That can be fetched.
   std::map<std::string, std::string> digests;  // What it says of some names.
-  std::set<std::string> volumes;
+  std::map<std::string, ports::VolumeConfig> volumes;
+  std::string copy_error;  // If set, copying an image's files into a view fails with this text.
   std::set<std::string> missing_paths;  // Binds of them are refused.
   core::Time pull_takes = std::chrono::milliseconds(500);
   bool keeps_containers =
@@ -75,9 +77,7 @@ class SimMachine {
     end(id, exit_code, ports::EndedBy::itself);
   }
 
-  const std::map<std::string, std::map<std::string, std::string>>& networks() const {
-    return networks_;
-  }
+  const std::map<std::string, ports::NetworkConfig>& networks() const { return networks_; }
 
  private:
   friend class SimEngine;
@@ -93,6 +93,8 @@ class SimMachine {
   SimProgram program_of(const Container& container) const;
 
   core::Result<std::string> create(const ports::ContainerConfig& config);
+  void mount_volumes(Container& container);
+  core::Result<void> remove_view(const std::string& name);
   core::Result<void> start(const std::string& id);
   core::Result<void> signal(const std::string& id);
   core::Result<void> remove(const std::string& id);
@@ -106,7 +108,7 @@ class SimMachine {
 
   SimWorld& world_;
   std::map<std::string, Container> containers_;
-  std::map<std::string, std::map<std::string, std::string>> networks_;  // Labels by name.
+  std::map<std::string, ports::NetworkConfig> networks_;
   std::map<std::string, ports::EndedBy> endings_;  // That the engine's present process has seen.
   std::set<std::string> dead_groups_;
   std::vector<Span> spans_;

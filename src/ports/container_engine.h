@@ -88,6 +88,7 @@ struct ContainerSeen {
   Health health = Health::none;
   std::int64_t exit_code = 0;  // If it has exited.
   core::Time ran_for{};        // Until now or until it ended; at least, as far as the engine tells.
+  std::map<std::string, std::string> volumes = {};  // Volume names by path in the container.
   bool operator==(const ContainerSeen&) const = default;
 };
 
@@ -104,6 +105,14 @@ struct NetworkConfig {
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> driver_options;
   bool operator==(const NetworkConfig&) const = default;
+};
+
+struct VolumeConfig {
+  std::string name;
+  std::map<std::string, std::string> labels;
+  /// An absolute path. If it is set, the volume is a view of that directory and stores nothing.
+  std::string directory = {};
+  bool operator==(const VolumeConfig&) const = default;
 };
 
 /// What the engine says of itself and of its machine.
@@ -159,8 +168,7 @@ class ContainerEngine {
   /// (C08).
   virtual Task<core::Result<void>> stop(std::string id, std::string signal, core::Time grace) = 0;
 
-  /// Kills it if it runs. Its volumes stay, but for those that nobody named. Also fine if it is
-  /// gone.
+  /// Kills it if it runs. All its volumes stay. Also fine if it is gone.
   virtual Task<core::Result<void>> remove(std::string id) = 0;
 
   /// Makes sure that the image is here; fetches it if it is not, or if `always`.
@@ -170,8 +178,9 @@ class ContainerEngine {
   /// not tell everybody. unknown: it does not answer.
   virtual Task<core::Result<std::string>> digest(std::string image) = 0;
 
-  /// Makes it if there is none of that name.
-  virtual Task<core::Result<void>> ensure_network(NetworkConfig config) = 0;
+  /// Creates the network if there is none of that name. Returns the settings that it has, which
+  /// may differ from `config` if it existed.
+  virtual Task<core::Result<NetworkConfig>> ensure_network(NetworkConfig config) = 0;
   /// conflict: something runs in it.
   virtual Task<core::Result<void>> remove_network(std::string name) = 0;
 
@@ -181,6 +190,21 @@ class ContainerEngine {
 
   /// Whether there is a volume of that name: an engine makes one that it is asked to mount.
   virtual Task<core::Result<bool>> has_volume(std::string name) = 0;
+
+  /// Creates the volume if there is none of that name. While a volume is empty, creating a
+  /// container that mounts it copies the image's owner, mode and files into it.
+  virtual Task<core::Result<void>> ensure_volume(VolumeConfig config) = 0;
+
+  /// Removes a volume that has a `directory`; the directory and its files stay. Succeeds if there
+  /// is no such volume. invalid: the volume stores data. conflict: a container uses it.
+  virtual Task<core::Result<void>> remove_view(std::string name) = 0;
+
+  /// The labels of all volumes that have this label with this value, by volume name.
+  virtual Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
+      std::string label, std::string value) = 0;
+
+  /// The paths that an image declares as VOLUME. not_found: the image is not on this machine.
+  virtual Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) = 0;
 
   /// Returns when something may have happened to a container with that label; at the latest when
   /// the engine closes the connection.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "core/result.h"
@@ -37,6 +38,27 @@ class HostFiles {
   /// Makes sure that there is a folder (or a file) at `path` on the drive; returns its absolute
   /// path. unavailable: the drive cannot be used now. unknown: it hangs.
   virtual Task<core::Result<std::string>> prepare(std::string drive, std::string path) = 0;
+
+  /// Starts to seed the directory at `path` on the drive. Returns the absolute path of an empty,
+  /// private directory for the caller to fill, or none if `path` needs no seeding. `token` must be
+  /// new for each call. Completes a seeding that was committed and then interrupted.
+  virtual Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,
+                                                                    std::string path,
+                                                                    std::string token) = 0;
+
+  /// Gives `path` the owner, mode and files of the private directory, durably. If another caller
+  /// has seeded `path` or written to it since begin_seed(), succeeds and changes nothing there.
+  virtual Task<core::Result<void>> commit_seed(std::string drive, std::string path,
+                                               std::string token) = 0;
+
+  /// Deletes the private directory of a seeding that failed.
+  virtual Task<core::Result<void>> abort_seed(std::string drive, std::string path,
+                                              std::string token) = 0;
+
+  /// Creates the directory `path` if it is missing, unless an earlier call with the same `owner`,
+  /// `path` and `version` has succeeded on this machine.
+  virtual Task<core::Result<void>> create_once(std::string path, std::string owner,
+                                               std::uint64_t version) = 0;
 
   /// Keeps a file of that content, which containers only read; returns its absolute path.
   virtual Task<core::Result<std::string>> keep(std::string content, bool is_executable) = 0;

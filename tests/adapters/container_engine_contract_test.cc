@@ -225,8 +225,9 @@ TEST_P(ContainerEngineContract, ANetworkThatSeveralNeedAtOnceIsMadeOnce) {
   constexpr int kAtOnce = 8;
   int made = 0;
   for (int i = 0; i < kAtOnce; ++i) {
-    twin_->place().start(engine().ensure_network(network),
-                         [&](const core::Result<void>& done) { made += done.has_value(); });
+    twin_->place().start(
+        engine().ensure_network(network),
+        [&](const core::Result<ports::NetworkConfig>& done) { made += done.has_value(); });
   }
   ASSERT_TRUE(twin_->place().run_until([&] { return made == kAtOnce; }));
   ContainerConfig inside = config(Does::sleep);
@@ -238,6 +239,49 @@ TEST_P(ContainerEngineContract, ANetworkThatSeveralNeedAtOnceIsMadeOnce) {
   EXPECT_TRUE(started) << started.error().context;  // Two of one name would be ambiguous.
   ASSERT_TRUE(run(engine().remove(*id)));
   EXPECT_TRUE(run(engine().remove_network(network.name)));
+}
+
+TEST_P(ContainerEngineContract, AnExistingNetworkIsReturnedWithItsOwnSettings) {
+  const ports::NetworkConfig open{"contract-settings", false, {{"a", "b"}}, {}};
+  ports::NetworkConfig internal = open;
+  internal.is_internal = true;
+  ASSERT_TRUE(run(engine().ensure_network(open)));
+  const auto existing = run(engine().ensure_network(internal));
+  ASSERT_TRUE(existing) << existing.error().context;
+  EXPECT_FALSE(existing->is_internal);
+  EXPECT_EQ(existing->labels, open.labels);
+  ASSERT_TRUE(run(engine().remove_network(open.name)));
+  EXPECT_TRUE(run(engine().ensure_network(internal)).value().is_internal);
+  EXPECT_TRUE(run(engine().remove_network(open.name)));
+}
+
+TEST_P(ContainerEngineContract, AnAnonymousVolumeOutlivesItsContainer) {
+  ContainerConfig user = config(Does::sleep);
+  user.labels["contract-anonymous"] = "yes";
+  user.mounts.push_back({ContainerConfig::Mount::Kind::volume, "", "/data", false, 0});
+  const auto id = run(engine().create(user));
+  ASSERT_TRUE(id) << id.error().context;
+  const std::string name =
+      run(engine().list("contract-anonymous", "yes")).value().at(0).volumes.at("/data");
+  ASSERT_TRUE(run(engine().remove(*id)));
+  EXPECT_EQ(run(engine().has_volume(name)), true);
+}
+
+TEST_P(ContainerEngineContract, OnlyAVolumeThatIsAViewOfADirectoryCanBeRemoved) {
+  const std::map<std::string, std::string> labels{{"contract-view", "yes"}};
+  ASSERT_TRUE(run(engine().ensure_volume({"contract-data", labels, ""})));
+  ASSERT_TRUE(run(engine().ensure_volume({"contract-data", {}, ""})));
+  ASSERT_TRUE(run(engine().ensure_volume({"contract-view", labels, "/contract/nowhere"})));
+  EXPECT_EQ(run(engine().remove_view("contract-data")).error().code, Errc::invalid);
+  EXPECT_TRUE(run(engine().remove_view("contract-view")));
+  EXPECT_TRUE(run(engine().remove_view("contract-view")));
+  const std::map<std::string, std::map<std::string, std::string>> left{{"contract-data", labels}};
+  EXPECT_EQ(run(engine().volumes("contract-view", "yes")).value(), left);
+}
+
+TEST_P(ContainerEngineContract, TheVolumesOfAMissingImageAreNotKnown) {
+  EXPECT_TRUE(run(engine().image_volumes(config(Does::sleep).image)).value().empty());
+  EXPECT_EQ(run(engine().image_volumes("contract/missing:1")).error().code, Errc::not_found);
 }
 
 // Rule Q13.

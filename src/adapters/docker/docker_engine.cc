@@ -11,6 +11,7 @@
 
 #include "adapters/docker/docker_events.h"
 #include "adapters/docker/docker_json.h"
+#include "adapters/docker/docker_request.h"
 #include "adapters/docker/registry_login.h"
 #include "adapters/s3/signature.h"
 
@@ -20,6 +21,9 @@ using core::Errc;
 using core::fail;
 using core::HttpMethod;
 using core::Result;
+using docker::encoded;
+using docker::error_of;
+using docker::filters;
 using ports::Task;
 
 namespace {
@@ -34,35 +38,6 @@ constexpr core::Time kEventPatience = std::chrono::minutes(5);
 
 // Docker tells of an end a moment before its list shows it. More events of the kind come meanwhile.
 constexpr core::Time kEventLead = std::chrono::milliseconds(50);
-
-// Between two looks whether a network that others make is made.
-constexpr core::Time kTurnPause = std::chrono::milliseconds(10);
-
-std::string encoded(std::string_view text) {
-  return s3::percent_encode(text, false);
-}
-
-std::string filters(const std::string& label, const std::string& value) {
-  const std::string which = value.empty() ? label : label + "=" + value;
-  return encoded(nlohmann::json{{"label", {which}}}.dump());
-}
-
-/// What Docker's status means, with what it says about it.
-core::Error error_of(const DockerAnswer& answer) {
-  std::string said = text_in(answer.body, "message");
-  if (said.empty()) said = fmt::format("status {}", answer.status);
-  const auto code = [&] {
-    switch (answer.status) {
-      case 400: return Errc::invalid;
-      case 403:
-      case 409: return Errc::conflict;
-      case 404: return Errc::not_found;
-      case 503: return Errc::unavailable;
-      default: return Errc::unknown;
-    }
-  }();
-  return {code, "Docker: " + said};
-}
 
 bool is_done(unsigned status) {
   return (status >= 200 && status < 300) || status == 304;
@@ -121,22 +96,25 @@ Task<Result<void>> DockerEngine::tell(HttpMethod method, std::string target, std
   co_return tl::unexpected(error_of(answer));
 }
 
+Task<Result<std::string>> DockerEngine::get(std::string target) {
+  CO_TRY(DockerAnswer answer,
+         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return std::move(answer.body);
+}
+
 // ---- looking -----------------------------------------------------------------------------------
 
 Task<Result<ports::EngineFacts>> DockerEngine::facts() {
-  CO_TRY(const DockerAnswer answer,
-         co_await ask(HttpMethod::get, "/info", std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return facts_of(answer.body);
+  CO_TRY(const std::string body, co_await get("/info"));
+  co_return facts_of(body);
 }
 
 Task<Result<std::vector<ports::ContainerSeen>>> DockerEngine::list(std::string label,
                                                                    std::string value) {
   std::string target = "/containers/json?all=1&filters=" + filters(label, value);
-  CO_TRY(const DockerAnswer answer,
-         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return containers_of(answer.body, clock_.wall_now());
+  CO_TRY(const std::string body, co_await get(std::move(target)));
+  co_return containers_of(body, clock_.wall_now());
 }
 
 Task<Result<std::string>> DockerEngine::past_events(std::string filters) {
@@ -144,10 +122,7 @@ Task<Result<std::string>> DockerEngine::past_events(std::string filters) {
   const core::WallMs now = clock_.wall_now();
   std::string target = fmt::format("/events?since=0&until={}.{:03}000000", now / 1000, now % 1000);
   if (!filters.empty()) target += "&filters=" + filters;
-  CO_TRY(const DockerAnswer answer,
-         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return answer.body;
+  co_return co_await get(std::move(target));
 }
 
 Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
@@ -163,14 +138,6 @@ Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
   const auto otherwise = is_whole_past(all) ? ports::EndedBy::engine : ports::EndedBy::unknown;
   for (const std::string& id : ids) endings.emplace(id, otherwise);
   co_return endings;
-}
-
-Task<Result<bool>> DockerEngine::has_volume(std::string name) {
-  CO_TRY(const DockerAnswer answer, co_await ask(HttpMethod::get, "/volumes/" + encoded(name),
-                                                 std::string(), ports::kLookLimit));
-  if (answer.status == 404) co_return false;
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return true;
 }
 
 Task<Result<void>> DockerEngine::wait(std::string label, std::string value) {
@@ -279,11 +246,11 @@ Task<Result<void>> DockerEngine::stop(std::string id, std::string signal, core::
 }
 
 Task<Result<void>> DockerEngine::remove(std::string id) {
-  co_return co_await tell(HttpMethod::remove, "/containers/" + encoded(id) + "?force=1&v=1",
+  co_return co_await tell(HttpMethod::remove, "/containers/" + encoded(id) + "?force=1",
                           std::string(), 404, ports::kChangeLimit);
 }
 
-// ---- images and networks -----------------------------------------------------------------------
+// ---- images ------------------------------------------------------------------------------------
 
 Task<Result<void>> DockerEngine::pull(std::string image, bool always) {
   if (!always) {
@@ -354,31 +321,6 @@ Task<Result<void>> DockerEngine::fetch(std::string image) {
   if (std::string why = error_in_progress(line); !why.empty()) error = std::move(why);
   if (error.empty()) co_return Result<void>();
   co_return fail(Errc::unavailable, fmt::format("cannot fetch {}: Docker: {}", image, error));
-}
-
-Task<Result<void>> DockerEngine::ensure_network(ports::NetworkConfig config) {
-  // Asked for one network twice at once, Docker makes two of one name, and starts nothing in either
-  // from then on.
-  while (!network_turn_.expired()) co_await clock_.sleep_until(clock_.now() + kTurnPause);
-  const auto turn = std::make_shared<bool>();
-  network_turn_ = turn;
-  std::string body = network_body(config);
-  co_return co_await tell(HttpMethod::post, "/networks/create", std::move(body), 409,
-                          ports::kChangeLimit);
-}
-
-Task<Result<std::map<std::string, std::map<std::string, std::string>>>> DockerEngine::networks(
-    std::string label, std::string value) {
-  std::string target = "/networks?filters=" + filters(label, value);
-  CO_TRY(const DockerAnswer answer,
-         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return networks_in(answer.body);
-}
-
-Task<Result<void>> DockerEngine::remove_network(std::string name) {
-  co_return co_await tell(HttpMethod::remove, "/networks/" + encoded(name), std::string(), 404,
-                          ports::kChangeLimit);
 }
 
 }  // namespace adapters

@@ -31,11 +31,17 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<void>> remove(std::string id) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
-  ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
+  ports::Task<core::Result<ports::NetworkConfig>> ensure_network(
+      ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
   ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
       std::string label, std::string value) override;
   ports::Task<core::Result<bool>> has_volume(std::string name) override;
+  ports::Task<core::Result<void>> ensure_volume(ports::VolumeConfig config) override;
+  ports::Task<core::Result<void>> remove_view(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
+      std::string label, std::string value) override;
+  ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
 
@@ -47,6 +53,8 @@ class DockerEngine final : public ports::ContainerEngine {
   /// The same, for who takes nothing but success and the one status that says the same.
   ports::Task<core::Result<void>> tell(core::HttpMethod method, std::string target,
                                        std::string body, unsigned also_fine, core::Time limit);
+  /// Sends a GET request and returns the body of a 200 response.
+  ports::Task<core::Result<std::string>> get(std::string target);
   /// `/v1.41`, say: the newest version that both sides know.
   ports::Task<core::Result<std::string>> version();
   ports::Task<core::Result<void>> fetch(std::string image);

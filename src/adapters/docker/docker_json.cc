@@ -127,6 +127,14 @@ ContainerSeen container_of(const simdjson::dom::element& json, core::WallMs now)
   if (json["Labels"].get(labels) == simdjson::SUCCESS) {
     for (const auto& [key, value] : labels) seen.labels.emplace(key, std::string_view(value));
   }
+  simdjson::dom::array mounts;
+  if (json["Mounts"].get(mounts) == simdjson::SUCCESS) {
+    for (const simdjson::dom::element mount : mounts) {
+      std::string_view volume;  // Mounts of other types have no name.
+      if (mount["Name"].get(volume) != simdjson::SUCCESS || volume.empty()) continue;
+      seen.volumes.emplace(std::string_view(mount["Destination"]), volume);
+    }
+  }
   seen.state = state_named(text("State"));
   seen.health = health_in(text("Status"));
   seen.exit_code = exit_code_in(text("Status"));

@@ -14,6 +14,7 @@
 #include <variant>
 
 #include "adapters/drives/drive_marker.h"
+#include "adapters/drives/seed_directory.h"
 #include "adapters/files/file.h"
 #include "adapters/files/shared_folder.h"
 #include "adapters/files/whole_file.h"
@@ -27,6 +28,8 @@ namespace fs = std::filesystem;
 constexpr core::Time kBetweenTries = std::chrono::seconds(2);
 /// A drive that takes longer hangs.
 constexpr core::Time kPatience = std::chrono::seconds(3);
+/// Seeding syncs all files that it copied from an image.
+constexpr core::Time kSeedTimeout = std::chrono::minutes(2);
 
 /// A folder or file at `path` on the drive that is mounted at `root`.
 core::Result<std::string> prepare_path(const std::string& root, const std::string& path) {
@@ -64,6 +67,23 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
   return path;
 }
 
+/// The absolute path of `path`, whose parent exists on return.
+core::Result<std::string> prepare_parent(const std::string& root, const std::string& path) {
+  TRY_VOID(prepare_path(root, fs::path(path).parent_path().string()));
+  return root + "/" + path;
+}
+
+core::Result<void> create_directory(const std::string& path) {
+  TRY(const bool is_there, exists(path));
+  const int error = is_there ? 0 : make_shared_directories(path);
+  if (error != 0) return tl::unexpected<core::Error>(disk_error("cannot create", path, error));
+  return {};
+}
+
+std::string hang_text(const DriveMount& mount) {
+  return fmt::format("the drive {} hangs: {} does not answer", mount.name, mount.path);
+}
+
 }  // namespace
 
 struct DriveFiles::Drive {
@@ -74,6 +94,7 @@ struct DriveFiles::Drive {
   DriveMark mark;       // Without an id: it cannot be used now.
   std::string problem;  // Why.
   WorkerPool worker{1};
+  WorkerPool seeder{1};  // On `worker`, a long seeding would make the drive look as if it hung.
 };
 
 DriveFiles::DriveFiles(ports::Timers& timers, Options options, std::vector<DriveMount> mounts)
@@ -87,15 +108,19 @@ DriveFiles::DriveFiles(ports::Timers& timers, Options options, std::vector<Drive
 
 DriveFiles::~DriveFiles() = default;
 
-/// Runs `work` on the drive's thread. unknown: it has not ended in time; it goes on.
+/// Runs `work` on `pool`. unknown: it has not ended in time; it goes on.
+template <class Work>
+auto DriveFiles::within_limit(WorkerPool& pool, core::Time limit, std::string timeout_text,
+                              Work work) -> ports::Task<std::invoke_result_t<Work&>> {
+  using namespace boost::asio::experimental::awaitable_operators;
+  auto done = co_await (pool.run(std::move(work)) || timers_.sleep_until(timers_.now() + limit));
+  if (done.index() == 0) co_return std::get<0>(std::move(done));
+  co_return core::fail(core::Errc::unknown, std::move(timeout_text));
+}
+
 template <class Work>
 auto DriveFiles::within_limit(Drive& drive, Work work) -> ports::Task<std::invoke_result_t<Work&>> {
-  using namespace boost::asio::experimental::awaitable_operators;
-  auto done = co_await (drive.worker.run(std::move(work)) ||
-                        timers_.sleep_until(timers_.now() + kPatience));
-  if (done.index() == 0) co_return std::get<0>(std::move(done));
-  co_return core::fail(core::Errc::unknown, fmt::format("the drive {} hangs: {} does not answer",
-                                                        drive.mount.name, drive.mount.path));
+  return within_limit(drive.worker, kPatience, hang_text(drive.mount), std::move(work));
 }
 
 ports::Task<void> DriveFiles::try_one(Drive& drive) {
@@ -152,17 +177,77 @@ std::map<std::string, ports::HostDrive> DriveFiles::drives() const {
   return usable;
 }
 
+core::Result<DriveFiles::Drive*> DriveFiles::usable_drive(const std::string& name) const {
+  const auto found = drives_.find(name);
+  if (found != drives_.end() && !found->second->mark.id.empty()) return found->second.get();
+  return core::fail(core::Errc::unavailable,
+                    fmt::format("the drive {} cannot be used here now", name));
+}
+
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {
-  const auto found = drives_.find(drive);
-  if (found == drives_.end() || found->second->mark.id.empty()) {
-    co_return core::fail(core::Errc::unavailable,
-                         fmt::format("the drive {} cannot be used here now", drive));
-  }
-  const auto work = [root = found->second->mount.path, path = std::move(path)] {
+  CO_TRY(Drive* const found, usable_drive(drive));
+  const auto work = [root = found->mount.path, path = std::move(path)] {
     return prepare_path(root, path);
   };
-  auto preparing = within_limit(*found->second, work);
+  auto preparing = within_limit(*found, work);
   co_return co_await std::move(preparing);
+}
+
+ports::Task<core::Result<std::optional<std::string>>> DriveFiles::begin_seed(std::string drive,
+                                                                             std::string path,
+                                                                             std::string token) {
+  CO_TRY(Drive* const found, usable_drive(drive));
+  const auto work = [root = found->mount.path, path,
+                     token]() -> core::Result<std::optional<std::string>> {
+    if (path.empty()) return std::nullopt;
+    TRY(const std::string directory, prepare_parent(root, path));
+    return begin_seeding(directory, token);
+  };
+  // Not on the seeder: every start calls this, and must not wait for another instance's seeding.
+  auto beginning = within_limit(*found, work);
+  co_return co_await std::move(beginning);
+}
+
+ports::Task<core::Result<void>> DriveFiles::end_seed(SeedEnd end, std::string drive,
+                                                     std::string path, std::string token) {
+  CO_TRY(Drive* const found, usable_drive(drive));
+  const auto work = [end, root = found->mount.path, path, token]() -> core::Result<void> {
+    TRY(const std::string directory, prepare_parent(root, path));
+    return end(directory, token);
+  };
+  auto ending = within_limit(found->seeder, kSeedTimeout, hang_text(found->mount), work);
+  co_return co_await std::move(ending);
+}
+
+ports::Task<core::Result<void>> DriveFiles::commit_seed(std::string drive, std::string path,
+                                                        std::string token) {
+  return end_seed(commit_seeding, std::move(drive), std::move(path), std::move(token));
+}
+
+ports::Task<core::Result<void>> DriveFiles::abort_seed(std::string drive, std::string path,
+                                                       std::string token) {
+  return end_seed(abort_seeding, std::move(drive), std::move(path), std::move(token));
+}
+
+ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::string owner,
+                                                        std::uint64_t version) {
+  const std::string folder = options_.keep_dir + "/binds";
+  const std::string name = fingerprint_of(owner + " " + path);
+  const std::string record = fmt::format("{} {} {}\n", owner, version, path);
+  const auto read = [folder, name] { return read_file(folder + "/" + name); };
+  auto reading = keeper_.run(read);
+  CO_TRY(const auto stored, co_await std::move(reading));
+  if (stored == record) co_return core::Result<void>();
+
+  const auto create = [path] { return create_directory(path); };
+  auto creating = within_limit(binder_, kPatience, "timeout while creating " + path, create);
+  CO_TRY_VOID(co_await std::move(creating));
+  const auto write = [folder, name, record]() -> core::Result<void> {
+    TRY_VOID(create_directory(folder));
+    return replace_file(folder, name, record);
+  };
+  auto writing = keeper_.run(write);
+  co_return co_await std::move(writing);
 }
 
 ports::Task<core::Result<std::string>> DriveFiles::keep(std::string content, bool is_executable) {

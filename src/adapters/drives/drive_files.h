@@ -44,12 +44,28 @@ class DriveFiles final : public ports::HostFiles {
 
   std::map<std::string, ports::HostDrive> drives() const override;
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override;
+  ports::Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,
+                                                                   std::string path,
+                                                                   std::string token) override;
+  ports::Task<core::Result<void>> commit_seed(std::string drive, std::string path,
+                                              std::string token) override;
+  ports::Task<core::Result<void>> abort_seed(std::string drive, std::string path,
+                                             std::string token) override;
+  ports::Task<core::Result<void>> create_once(std::string path, std::string owner,
+                                              std::uint64_t version) override;
   ports::Task<core::Result<std::string>> keep(std::string content, bool is_executable) override;
 
  private:
   struct Drive;
 
+  core::Result<Drive*> usable_drive(const std::string& name) const;
+  using SeedEnd = core::Result<void> (*)(const std::string& directory, const std::string& token);
+  ports::Task<core::Result<void>> end_seed(SeedEnd end, std::string drive, std::string path,
+                                           std::string token);
   ports::Task<void> try_one(Drive& drive);
+  template <class Work>
+  auto within_limit(WorkerPool& pool, core::Time limit, std::string timeout_text, Work work)
+      -> ports::Task<std::invoke_result_t<Work&>>;
   template <class Work>
   auto within_limit(Drive& drive, Work work) -> ports::Task<std::invoke_result_t<Work&>>;
 
@@ -57,6 +73,7 @@ class DriveFiles final : public ports::HostFiles {
   const Options options_;
   std::map<std::string, std::unique_ptr<Drive>> drives_;
   WorkerPool keeper_{1};
+  WorkerPool binder_{1};  // Creates bind directories, which may be on storage that hangs.
 };
 
 }  // namespace adapters

@@ -144,6 +144,10 @@ std::string instance_table(const ApiJson& answer) {
     text += "\non their way out:\n" +
             table_of(answer["leaving"], {"id", "node", "epoch", "safe_in", "why"});
   }
+  if (const ApiJson volumes = answer.value("volumes", ApiJson::array()); !volumes.empty()) {
+    text += "\nvolumes that stay on their node:\n" +
+            table_of(volumes, {"instance", "path", "node", "state", "name"});
+  }
   return text;
 }
 

@@ -72,6 +72,11 @@ ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish de
   }
   if (!deploying.is_detached) answer = co_await await_stack(client, deploying);
   if (!answer) co_return complain(command, answer.error());
+  if (!deploying.is_detached) {
+    for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
+      say(warning + "\n");
+    }
+  }
   const std::string done =
       fmt::format("{} is {}\n", deploying.name, deploying.is_detached ? "deployed" : "up");
   co_return show(deploying.wish, *answer, [&](const ApiJson&) { return done; });

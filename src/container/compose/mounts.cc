@@ -10,6 +10,7 @@
 #include "container/compose/service.h"
 #include "container/compose/travel.h"
 #include "container/compose/volumes.h"
+#include "container/spec/parts.h"
 
 namespace container::compose {
 namespace {
@@ -22,6 +23,7 @@ struct MountDraft {
   std::string subpath;
   bool read_only = false;
   bool is_uncopied = false;
+  bool creates_source = false;
   std::uint64_t tmpfs_bytes = 0;
 };
 
@@ -75,7 +77,9 @@ void read_named(const Place& place, const std::string& name, Mount& mount) {
 void read_source(const Place& place, const MountDraft& draft, Mount& mount) {
   const std::string& source = draft.source;
   if (source.empty()) {
-    place.warn("a volume without a name: what is in it goes with the container");
+    place.warn(
+        "a volume without a name keeps the instance on its node, and is not reused once the "
+        "stack is removed: name it, or use a drive");
   } else if (source.starts_with("drive:")) {
     read_drive(place, std::string_view(source).substr(6), mount);
   } else if (source.front() == '~') {
@@ -105,7 +109,11 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
   } else {
     read_source(place, draft, mount);
   }
-  mount.is_uncopied = draft.is_uncopied && mount.kind == MountKind::volume;
+  const bool is_seeded = mount.kind == MountKind::volume || mount.kind == MountKind::drive;
+  mount.is_uncopied = draft.is_uncopied && is_seeded;
+  // A directory in place of a missing socket or device would keep its owner from creating it.
+  mount.creates_source = draft.creates_source && draft.source.starts_with('/') &&
+                         mount.kind == MountKind::bind && !is_of_the_machine(mount.source);
   if (!draft.subpath.empty()) {
     if (mount.kind == MountKind::drive) {
       set_drive(place, mount.source, mount.path + "/" + draft.subpath, mount);
@@ -158,6 +166,7 @@ void read_short(const Place& place, ServiceDraft& service) {
   if (place.kind() != Kind::text) return;
   std::vector<std::string_view> parts = split(text, ':');
   MountDraft draft;
+  draft.creates_source = true;
   // `drive:/data` is a volume that somebody called drive.
   if (parts.size() > 2 && parts[0] == "drive" && !parts[1].starts_with('/')) {
     draft.source = fmt::format("drive:{}", parts[1]);
@@ -180,9 +189,7 @@ void read_short(const Place& place, ServiceDraft& service) {
 constexpr Key<MountDraft> kBindKeys[] = {
     {"propagation", [](const Place& at, MountDraft&) { read_propagation(at, read_text(at)); }},
     {"create_host_path",
-     [](const Place& at, MountDraft&) {
-       if (read_truth(at)) at.warn("is ignored: a service waits for a path that its node lacks");
-     }},
+     [](const Place& at, MountDraft& to) { to.creates_source = read_truth(at); }},
     {"selinux", nullptr, Severity::warning, kNoLabels},
     {"recursive", nullptr, Severity::error, ""},
 };

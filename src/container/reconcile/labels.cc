@@ -39,17 +39,21 @@ Words split(const std::string& text) {
 
 }  // namespace
 
+Texts owner_labels(const core::ClusterIdentity& cluster, const Run& run) {
+  return {{kClusterLabel, core::text_of(cluster)},
+          {kInstance, text_of(run.instance)},
+          {kStack, run.instance.stack},
+          {kService, run.instance.service},
+          {kSlot, std::to_string(run.instance.slot)},
+          {kEpoch, std::to_string(run.epoch)}};
+}
+
 Texts to_labels(const RunLabels& labels) {
-  const InstanceKey& instance = labels.run.instance;
-  return {{kClusterLabel, core::text_of(labels.cluster)},
-          {kInstance, text_of(instance)},
-          {kStack, instance.stack},
-          {kService, instance.service},
-          {kSlot, std::to_string(instance.slot)},
-          {kEpoch, std::to_string(labels.run.epoch)},
-          {kRun, labels.start},
-          {kNetworks, fmt::format("{}", fmt::join(labels.networks, " "))},
-          {kRestarts, std::to_string(labels.restarts)}};
+  Texts texts = owner_labels(labels.cluster, labels.run);
+  texts[kRun] = labels.start;
+  texts[kNetworks] = fmt::format("{}", fmt::join(labels.networks, " "));
+  texts[kRestarts] = std::to_string(labels.restarts);
+  return texts;
 }
 
 RunLabels from_labels(const Texts& labels) {

@@ -25,6 +25,9 @@ struct RunLabels {
   bool operator==(const RunLabels&) const = default;
 };
 
+/// The labels that name a cluster and a run. Containers and instance volumes have them.
+Texts owner_labels(const core::ClusterIdentity& cluster, const Run& run);
+
 Texts to_labels(const RunLabels& labels);
 
 /// What is missing or makes no sense stays empty: such a container is of nobody.

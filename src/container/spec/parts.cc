@@ -20,14 +20,8 @@ ServiceSpec container_part(ServiceSpec spec) {
   spec.reservations = {};
   spec.pull_policy.clear();
   spec.updates_at_once = 1;
+  for (Mount& mount : spec.mounts) drop_first_start_options(mount);
   return spec;
-}
-
-/// Every machine has these, sockets of daemons above all: no data of the service's own.
-bool is_of_the_machine(std::string_view path) {
-  const auto is_within = [path](std::string_view folder) { return path.starts_with(folder); };
-  constexpr std::string_view kFolders[] = {"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"};
-  return std::any_of(std::begin(kFolders), std::end(kFolders), is_within);
 }
 
 bool is_local(const Mount& mount) {
@@ -47,6 +41,17 @@ std::set<std::string> ties_of(const ServiceSpec& spec) {
 
 }  // namespace
 
+bool is_of_the_machine(std::string_view path) {
+  const auto is_within = [path](std::string_view folder) { return path.starts_with(folder); };
+  constexpr std::string_view kFolders[] = {"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"};
+  return std::any_of(std::begin(kFolders), std::end(kFolders), is_within);
+}
+
+void drop_first_start_options(Mount& mount) {
+  mount.creates_source = false;
+  if (mount.kind == MountKind::drive) mount.is_uncopied = false;
+}
+
 bool makes_same_containers(const ServiceSpec& left, const ServiceSpec& right) {
   return container_part(left) == container_part(right);
 }
@@ -63,6 +68,13 @@ std::string volume_name(const StackSpec& stack, const std::string& stack_name,
                         const std::string& key) {
   const auto found = stack.volumes.find(key);
   const bool is_named = found != stack.volumes.end() && !found->second.name.empty();
+  return is_named ? found->second.name : stack_name + "_" + key;
+}
+
+std::string network_name(const StackSpec& stack, const std::string& stack_name,
+                         const std::string& key) {
+  const auto found = stack.networks.find(key);
+  const bool is_named = found != stack.networks.end() && !found->second.name.empty();
   return is_named ? found->second.name : stack_name + "_" + key;
 }
 

@@ -2,6 +2,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "container/spec/service_spec.h"
@@ -10,6 +11,13 @@
 namespace container {
 
 // What follows from a stack's spec alone.
+
+/// Whether a host path is one of the system's own (devices, sockets of daemons) and so holds no
+/// data of a service.
+bool is_of_the_machine(std::string_view path);
+
+/// Clears the options that only control how a mount's missing source is created.
+void drop_first_start_options(Mount& mount);
 
 /// Whether containers made of one fit the other as they are: what differs is how many there are and
 /// where, when they are started, and what becomes of them when they end.
@@ -25,6 +33,10 @@ bool is_tied(const ServiceSpec& spec);
 /// What Docker calls the stack's volume `key`.
 std::string volume_name(const StackSpec& stack, const std::string& stack_name,
                         const std::string& key);
+
+/// Docker's name of the stack's network `key`.
+std::string network_name(const StackSpec& stack, const std::string& stack_name,
+                         const std::string& key);
 
 /// What ties it: Docker's names of volumes, and paths, which begin with a slash.
 std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,

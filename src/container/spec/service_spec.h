@@ -36,7 +36,7 @@ struct RestartPolicy {
 enum class MountKind : std::uint8_t {
   drive,   // `source` is a drive's name and `path` lies in it.
   volume,  // A volume of the node where it was made; the instance stays there (rule Q13). `source`
-           // is a key of StackSpec::volumes; empty: one that nobody named, gone with its container.
+           // is a key of StackSpec::volumes; empty: an instance volume (instance_volumes.h).
   bind,    // `source` is an absolute path on the node.
   tmpfs,
   file,  // `content` travels with the spec: a read-only file that lay beside the compose file.
@@ -51,7 +51,8 @@ struct Mount {
   std::string content;
   std::uint64_t tmpfs_bytes = 0;  // 0: Docker's default.
   bool is_executable = false;     // file: it may be run, as it could beside the compose file.
-  bool is_uncopied = false;       // volume: a new one does not get what the image has there.
+  bool is_uncopied = false;       // volume, drive: a new one is not seeded from the image.
+  bool creates_source = false;    // bind: the instance's first start creates a missing directory.
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
 };

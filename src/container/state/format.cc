@@ -24,6 +24,14 @@ bool has_exposed_or_uncopied(const StackSpec& spec) {
   });
 }
 
+bool has_first_start_options(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return std::ranges::any_of(service.second.mounts, [](const Mount& mount) {
+      return mount.creates_source || (mount.kind == MountKind::drive && mount.is_uncopied);
+    });
+  });
+}
+
 }  // namespace
 
 void drop_exposed_and_uncopied(StackSpec& spec) {
@@ -37,6 +45,7 @@ std::uint32_t format_of(const Command& command) {
   // Raises the level itself, once all nodes read it.
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    if (has_first_start_options(deploy->spec)) return kFormatOfInstanceVolumes;
     if (deploy->is_new) return kFormatOfDefaultDrive;
     if (has_exposed_or_uncopied(deploy->spec)) return kFormatOfExposedPorts;
     if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;

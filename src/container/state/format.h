@@ -10,7 +10,7 @@ namespace container {
 // with SetFormatLevel and the commands behind it, 3 with RotateKeys, sealed environments and
 // State::drive_ids, 4 with SetDefaultDrive and what is named below. docs/container-log.md.
 inline constexpr std::uint32_t kOldestFormat = 1;
-inline constexpr std::uint32_t kNewestFormat = 4;
+inline constexpr std::uint32_t kNewestFormat = 5;
 
 /// From this level on apply() judges some commands otherwise than before: whatever changes that has
 /// to ask for the cluster's level.
@@ -24,6 +24,9 @@ inline constexpr std::uint32_t kFormatOfLackedImages = 4;  // NodeFacts::lacked_
 inline constexpr std::uint32_t kFormatOfFullNews = 4;  // Beat::handovers, ProbeNews::is_unheard.
 inline constexpr std::uint32_t kFormatOfDefaultDrive = 4;  // DeployStack::is_new.
 inline constexpr std::uint32_t kFormatOfExposedPorts = 4;  // And Mount::is_uncopied.
+/// InstanceRow::arrived and has_moved, NodeFacts::volumes, Mount::creates_source, and
+/// Mount::is_uncopied of a drive.
+inline constexpr std::uint32_t kFormatOfInstanceVolumes = 5;
 
 /// Takes out of a spec what came with kFormatOfExposedPorts: earlier builds ignored those keys.
 void drop_exposed_and_uncopied(StackSpec& spec);

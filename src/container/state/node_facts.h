@@ -6,8 +6,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "container/spec/service_spec.h"
+#include "container/state/instance_key.h"
 
 namespace container {
 
@@ -35,6 +37,17 @@ struct Drive {
   bool operator==(const Drive&) const = default;
 };
 
+/// A Docker volume that a node created for an instance, at a path for which the compose file names
+/// no storage.
+struct InstanceVolume {
+  std::string name;  // Docker's name of the volume that holds the data.
+  InstanceKey instance;
+  std::string target;         // The path in the container.
+  std::uint64_t arrived = 0;  // InstanceRow::arrived of the runs that use it.
+  bool is_detached = false;   // The instance's newest container on this node did not mount it.
+  bool operator==(const InstanceVolume&) const = default;
+};
+
 /// What a node tells of itself, at its start and when it changes.
 struct NodeFacts {
   std::string address;  // HOST:PORT where its peers reach it.
@@ -53,6 +66,7 @@ struct NodeFacts {
   Words fences = {};
   /// That it has not, and could not fetch when it last tried (rule Q44). Ascending.
   Words lacked_images = {};
+  std::vector<InstanceVolume> volumes = {};  // At most kMaxReportedVolumes.
   bool operator==(const NodeFacts&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 12;
 };

@@ -5,6 +5,7 @@
 
 #include "container/spec/parts.h"
 #include "container/state/constraints.h"
+#include "container/state/format.h"
 #include "core/check.h"
 
 namespace container {
@@ -41,9 +42,13 @@ void want(State& state, core::Index version, InstanceKey key) {
 void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId node) {
   const ServiceSpec* spec = find_spec(state, key);
   CHECK(row.node == core::NodeId{} && spec != nullptr);
+  row.epoch = core::raw(next(state.applied));
+  if (row.last != node && state.cluster.format_level >= kFormatOfInstanceVolumes) {
+    row.arrived = row.epoch;
+    row.has_moved = row.last != core::NodeId{};
+  }
   row.node = node;
   row.last = node;
-  row.epoch = core::raw(next(state.applied));
   row.wanted = {};
   row.seen = {};
   row.claims = claims_of(*spec, state.nodes.at(node).facts.drives);

@@ -90,7 +90,12 @@ struct InstanceRow {
   core::NodeId last{};        // Who has or had its newest run.
   std::vector<Claim> claims;  // Of the run that it has.
   bool is_outdated = false;   // It runs as an earlier version of its service asked: Updates.
+  /// The epoch of its first run on `last` since it was created or ran elsewhere. 0: it was placed
+  /// there below kFormatOfInstanceVolumes.
+  std::uint64_t arrived = 0;
+  bool has_moved = false;  // It has had a run on another node than `last`.
   bool operator==(const InstanceRow&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 9;
 };
 
 /// A run that was taken away and is not known to have stopped. Outlives instance, stack and node:

@@ -18,10 +18,6 @@ namespace {
 
 using Config = ports::ContainerConfig;
 
-std::string name_in_stack(const std::string& stack_name, const std::string& key) {
-  return stack_name + "_" + key;
-}
-
 Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
                        const container::Mount& mount, const std::string& source) {
   Config::Mount made;
@@ -43,6 +39,16 @@ Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
       break;
   }
   return made;
+}
+
+void add_instance_volumes(container::Texts volumes, Config& config) {
+  for (Config::Mount& mount : config.mounts) {
+    if (auto listed = volumes.extract(mount.target)) mount.source = listed.mapped();
+  }
+  for (const auto& [target, name] : volumes) {
+    config.mounts.push_back(
+        {.kind = Config::Mount::Kind::volume, .source = name, .target = target});
+  }
 }
 
 void add_networks(const StackSpec& stack, const ServiceSpec& service, const std::string& stack_name,
@@ -71,29 +77,6 @@ void add_limits(const ServiceSpec& service, Config& config) {
 
 }  // namespace
 
-std::string network_name(const StackSpec& stack, const std::string& stack_name,
-                         const std::string& key) {
-  const auto found = stack.networks.find(key);
-  const bool is_named = found != stack.networks.end() && !found->second.name.empty();
-  return is_named ? found->second.name : name_in_stack(stack_name, key);
-}
-
-std::vector<ports::NetworkConfig> networks_of(const StackSpec& stack, const ServiceSpec& service,
-                                              const std::string& stack_name) {
-  std::vector<ports::NetworkConfig> networks;
-  for (const container::NetworkUse& use : service.networks) {
-    const auto found = stack.networks.find(use.network);
-    const container::NetworkSpec spec =
-        found == stack.networks.end() ? container::NetworkSpec() : found->second;
-    if (spec.is_external) continue;
-    networks.push_back({.name = network_name(stack, stack_name, use.network),
-                        .is_internal = spec.is_internal,
-                        .labels = spec.labels,
-                        .driver_options = spec.driver_options});
-  }
-  return networks;
-}
-
 Config container_config(const StackSpec& stack, const ServiceSpec& service,
                         const ContainerPlace& place) {
   const container::InstanceKey& instance = place.labels.run.instance;
@@ -115,6 +98,7 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
     const std::string source = i < place.sources.size() ? place.sources[i] : std::string();
     config.mounts.push_back(mount_of(stack, instance.stack, service.mounts[i], source));
   }
+  add_instance_volumes(place.volumes, config);
   for (std::size_t i = 0; i < place.files.size(); ++i) {
     config.mounts.push_back({.kind = Config::Mount::Kind::bind,
                              .source = place.files[i],

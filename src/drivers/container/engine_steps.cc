@@ -10,6 +10,7 @@
 #include "container/spec/parts.h"
 #include "container/state/files.h"
 #include "drivers/container/container_config.h"
+#include "drivers/container/stack_networks.h"
 
 namespace drivers {
 
@@ -31,21 +32,6 @@ Task<Result<void>> EngineSteps::act(container::PullImage step) {
   if (service == nullptr || service->pull_policy == "never") co_return Result<void>();
   std::string image = image_of(*service);
   co_return co_await images_.pull(std::move(image), service->pull_policy == "always");
-}
-
-/// The paths on this node for each mount of it.
-Task<Result<std::vector<std::string>>> EngineSteps::prepare(container::ServiceSpec service) {
-  std::vector<std::string> sources;
-  for (const container::Mount& mount : service.mounts) {
-    std::string source = mount.source;
-    if (mount.kind == MountKind::drive) {
-      CO_TRY(source, co_await ports_.files.prepare(mount.source, mount.path));
-    } else if (mount.kind == MountKind::file) {
-      CO_TRY(source, co_await ports_.files.keep(mount.content, mount.is_executable));
-    }
-    sources.push_back(std::move(source));
-  }
-  co_return sources;
 }
 
 Result<std::string> EngineSteps::text_of_file(const container::State& view, const std::string& name,
@@ -102,7 +88,11 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   const container::StatePtr view = view_();
   const container::InstanceKey& instance = step.run.instance;
   const container::ServiceSpec* service = find_spec(*view, instance);
-  if (service == nullptr) co_return core::fail(Errc::not_found, "its service is gone");
+  const auto row = view->instances.find(instance);
+  if (service == nullptr || row == view->instances.end()) {
+    co_return core::fail(Errc::not_found, "its service is gone");
+  }
+  if (row->second.epoch != step.run.epoch) co_return core::fail(Errc::conflict, "it was replaced");
   const container::StackSpec& stack = view->stacks.at(instance.stack).spec;
 
   ContainerPlace place;
@@ -110,19 +100,18 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.run = step.run;
   place.labels.start = container::start_name(step.run, ports_.random.next());
   place.labels.restarts = step.restarts;
-  for (ports::NetworkConfig& network : networks_of(stack, *service, instance.stack)) {
-    place.labels.networks.push_back(network.name);
-    network.labels.merge(container::network_labels(cluster_, instance.stack));
-    CO_TRY_VOID(co_await ports_.engine.ensure_network(std::move(network)));
-  }
+  CO_TRY(place.labels.networks, co_await ensure_networks(ports_.engine, view, instance, log_));
   CO_TRY_VOID(co_await find_volumes(stack, *service, instance.stack));
-  CO_TRY(place.sources, co_await prepare(*service));
+  CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(*service)));
+  CO_TRY(place.sources, co_await sources_.prepare(view, step.run, declared));
+  CO_TRY(place.volumes, co_await volumes_.provide(step.run, row->second.arrived,
+                                                  instance_volume_targets(*service, declared)));
   CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));
   const std::string start = place.labels.start;
   if (ports_.guard != nullptr) {
     // Before it is created: a start that a hung engine carries out later is covered, too (Q24).
     auto parent = co_await watch(start, step.run);
-    const bool is_needed = !view->instances.at(instance).claims.empty();
+    const bool is_needed = !row->second.claims.empty();
     if (!parent && (is_needed || parent.error().code != Errc::unavailable)) {
       co_await forget(start);
       // Without the start's own name: what is told again and again must not differ.
@@ -148,6 +137,9 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
 
 Task<Result<std::string>> EngineSteps::create(ports::ContainerConfig config) {
   auto id = co_await ports_.engine.create(config);
+  if (!id && id.error().context.find("bind source path does not exist") != std::string::npos) {
+    id.error().context += "; restore or mount that path on this node, or create it to start empty";
+  }
   if (id || id.error().code != Errc::conflict) co_return id;
   if (!co_await clear_name(config.name)) co_return id;
   co_return co_await ports_.engine.create(std::move(config));
@@ -237,6 +229,7 @@ Task<Result<void>> EngineSteps::kill(std::string start) {
 }
 
 Task<Result<void>> EngineSteps::act(container::RemoveContainer step) {
+  CO_TRY_VOID(co_await volumes_.adopt(step.id));
   CO_TRY_VOID(co_await ports_.engine.remove(step.id));
   co_await forget(step.start);
   // Others of the stack may use them still: the last one's removal works.

@@ -13,7 +13,9 @@
 #include "container/reconcile/without_engine.h"
 #include "drivers/container/endings.h"
 #include "drivers/container/images.h"
+#include "drivers/container/mount_sources.h"
 #include "drivers/container/node_ports.h"
+#include "drivers/container/volume_registry.h"
 
 namespace drivers {
 
@@ -24,11 +26,14 @@ class EngineSteps {
   using View = std::function<container::StatePtr()>;
 
   EngineSteps(const ContainerNodePorts& ports, Images& images, core::ClusterIdentity cluster,
-              View view)
+              View view, VolumeRegistry::Log log)
       : ports_(ports),
         images_(images),
         cluster_(cluster),
         view_(std::move(view)),
+        log_(std::move(log)),
+        sources_(ports, cluster, log_),
+        volumes_(ports, cluster, log_),
         endings_(ports) {}
 
   ports::Task<core::Result<void>> carry_out(container::Step step);
@@ -46,6 +51,9 @@ class EngineSteps {
 
   /// Who ended what has exited: to be known before `found` says so.
   Endings& endings() { return endings_; }
+
+  VolumeRegistry& volumes() { return volumes_; }
+  const VolumeRegistry& volumes() const { return volumes_; }
 
   container::Found found(const ports::ContainerSeen& seen) const;
 
@@ -83,7 +91,6 @@ class EngineSteps {
   ports::Task<core::Result<void>> find_volumes(container::StackSpec stack,
                                                container::ServiceSpec service,
                                                std::string stack_name);
-  ports::Task<core::Result<std::vector<std::string>>> prepare(container::ServiceSpec service);
   core::Result<std::string> text_of_file(const container::State& view, const std::string& name,
                                          const container::FileUse& use) const;
   ports::Task<core::Result<std::vector<std::string>>> put_files(container::StatePtr view,
@@ -113,6 +120,9 @@ class EngineSteps {
   Images& images_;
   const core::ClusterIdentity cluster_;
   View view_;
+  VolumeRegistry::Log log_;
+  MountSources sources_;
+  VolumeRegistry volumes_;
   std::set<std::string> made_;     // Starts, by this process.
   std::set<std::string> stopped_;  // By it.
   std::set<std::string> killed_;   // By the guard; nothing of them is left.

@@ -102,6 +102,7 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(pulse_.run());
   loops_.spawn(reconciler_.run());
   loops_.spawn(reconciler_.run_engine());
+  loops_.spawn(reconciler_.volumes().run());
   loops_.spawn(run_registration());
   loops_.spawn(leader_.run());
   loops_.spawn(backup_keeper_.run());
@@ -226,6 +227,9 @@ container::NodeFacts ContainerNode::facts() const {
   }
   if (view->cluster.format_level >= container::kFormatOfLackedImages) {
     facts.lacked_images = images_.lacked(*view);
+  }
+  if (view->cluster.format_level >= container::kFormatOfInstanceVolumes) {
+    facts.volumes = reconciler_.volumes().report(*view, options_.node);
   }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();

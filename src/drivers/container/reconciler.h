@@ -54,6 +54,8 @@ class Reconciler {
   /// Closes the fence for good.
   void give_up(std::string why);
 
+  VolumeRegistry& volumes() { return steps_.volumes(); }
+  const VolumeRegistry& volumes() const { return steps_.volumes(); }
   const container::Fence& fence() const { return fence_; }
   const std::vector<container::Found>& found() const { return found_; }
   /// Since the last turn ended.

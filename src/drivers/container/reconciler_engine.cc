@@ -86,6 +86,7 @@ Task<bool> Reconciler::list_containers() {
 void Reconciler::take(const std::vector<ports::ContainerSeen>& seen, std::uint64_t number) {
   found_.clear();
   for (const ports::ContainerSeen& one : seen) found_.push_back(steps_.found(one));
+  steps_.volumes().observe(seen);
   lists_done_ = number;
   std::erase_if(work_, [this](const auto& entry) {
     return entry.second.under_way == 0 && entry.second.stale_until < lists_done_;

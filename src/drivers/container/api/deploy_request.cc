@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "container/compose/compose.h"
+#include "container/reconcile/network_change.h"
+#include "container/state/first_start.h"
 #include "container/state/format.h"
 #include "container/state/homes.h"
 #include "core/base64.h"
@@ -164,6 +166,10 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
+    request.warnings.push_back(std::move(warning));
+  }
+  TRY_VOID(check_network_changes(state, stack, parsed.spec));
+  for (std::string& warning : restrict_first_start_options(state, stack, parsed.spec)) {
     request.warnings.push_back(std::move(warning));
   }
   if (state.cluster.format_level < container::kFormatOfExposedPorts) {

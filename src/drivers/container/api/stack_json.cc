@@ -7,6 +7,7 @@
 #include "core/duration.h"
 #include "drivers/container/api/names.h"
 #include "drivers/container/api/view_json.h"
+#include "drivers/container/api/volumes_json.h"
 #include "drivers/container/api/why.h"
 
 namespace drivers {
@@ -123,7 +124,9 @@ ApiJson instances_json(const ApiMoment& moment, const std::string& stack) {
       leaving.push_back(leaving_row(moment, run, row));
     }
   }
-  return ApiJson{{"instances", std::move(list)}, {"leaving", std::move(leaving)}};
+  return ApiJson{{"instances", std::move(list)},
+                 {"leaving", std::move(leaving)},
+                 {"volumes", volumes_json(*moment.view, stack)}};
 }
 
 std::optional<ApiJson> instance_json(const ApiMoment& moment, const InstanceKey& key) {
@@ -163,6 +166,7 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
   }
   json["services"] = std::move(services);
   json.update(instances_json(moment, name));
+  json["warnings"] = volume_warnings_json(*moment.view, name);
   json["compose"] = row.source;
   ApiJson variables = ApiJson::array();  // Their values may be secrets.
   for (const auto& [name_of_one, value] : row.inputs ? row.inputs->variables : row.variables) {
