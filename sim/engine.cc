@@ -142,6 +142,13 @@ Task<Result<void>> SimEngine::pull(std::string image, bool always) {
   co_return co_await ask(std::move(fetch), ports::kPullSilence);
 }
 
+Task<Result<bool>> SimEngine::has_image(std::string image) {
+  std::function<Result<bool>()> look = [&machine = machine_, image] {
+    return machine.images.contains(image);
+  };
+  co_return co_await ask(std::move(look), ports::kLookLimit);
+}
+
 Task<Result<std::string>> SimEngine::digest(std::string image) {
   std::function<Result<std::string>()> look = [&machine = machine_, image] {
     const auto known = machine.digests.find(image);

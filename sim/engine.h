@@ -41,6 +41,7 @@ class SimEngine final : public ports::ContainerEngine {
                                        core::Time grace) override;
   ports::Task<core::Result<void>> remove(std::string id) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
+  ports::Task<core::Result<bool>> has_image(std::string image) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;

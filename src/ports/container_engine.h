@@ -163,6 +163,9 @@ class ContainerEngine {
   /// gone.
   virtual Task<core::Result<void>> remove(std::string id) = 0;
 
+  /// Whether the image is on this machine. Contacts no registry.
+  virtual Task<core::Result<bool>> has_image(std::string image) = 0;
+
   /// Makes sure that the image is here; fetches it if it is not, or if `always`.
   virtual Task<core::Result<void>> pull(std::string image, bool always) = 0;
 

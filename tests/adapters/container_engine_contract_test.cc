@@ -166,6 +166,11 @@ TEST_P(ContainerEngineContract, ItTellsWhoEndedAContainer) {
   EXPECT_EQ(both->at(stopped), ports::EndedBy::engine);
 }
 
+TEST_P(ContainerEngineContract, ItReportsWhetherAnImageIsPresent) {
+  EXPECT_TRUE(run(engine().has_image(config(Does::sleep).image)).value());
+  EXPECT_FALSE(run(engine().has_image("clouduler/no-such-image:1")).value());
+}
+
 TEST_P(ContainerEngineContract, HealthIsInTheList) {
   ContainerConfig checked = config(Does::sleep);
   checked.health = ContainerConfig::Health{{"CMD", "true"}, 100ms, 30s, 0s, 3};
@@ -298,6 +303,23 @@ TEST(DockerEngineTest, WhatAContainerWroteIsRead) {
   std::string text;
   while (text.empty()) text = docker.here.run(docker.docker.logs(*id, 10)).value();
   EXPECT_EQ(text, "ready\n");
+  EXPECT_TRUE(docker.here.run(docker.docker.remove(*id)));
+}
+
+// Tearing down the network delays the list. A missed exit blocks wait() until the test times out.
+TEST(DockerEngineTest, EventsAloneAreEnoughToSeeAnExitInTheList) {
+  DockerTwin docker;
+  ContainerConfig config;
+  docker.make(Does::end_with_3, config);
+  config.labels = {{"exit", "listed"}};
+  config.network_mode = "bridge";
+  const auto id = docker.here.run(docker.docker.create(config));
+  ASSERT_TRUE(id) << id.error().context;
+  ASSERT_TRUE(docker.here.run(docker.docker.start(*id)));
+  while (docker.here.run(docker.docker.list("exit", "listed")).value().at(0).state !=
+         State::exited) {
+    ASSERT_TRUE(docker.here.run(docker.docker.wait("exit", "listed")));
+  }
   EXPECT_TRUE(docker.here.run(docker.docker.remove(*id)));
 }
 

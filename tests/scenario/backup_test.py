@@ -145,7 +145,7 @@ def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, 
         node.run("recovery-key", "create", "--api", node.url)
         url = f"ssh://root@127.0.0.1:2222{tmp_path}/backup.git"
         cli(node, "backup", "set", url, "--ssh-key-file", tmp_path / "deploy", "--host-key", fingerprint)
-        wait_for("the backup to be there", lambda: cli(node, "backup", "now") and state(node) == "saved", PATIENCE_SEC)
+        wait_for("the backup to be there", lambda: node.post("/v1/backup/now", {})["state"] == "saved", PATIENCE_SEC)
         cli(node, "backup", "set", url, "--host-key", "SHA256:" + "A" * 43)
         problem = wait_for("the backup to fail", lambda: node.get("/v1/backup")["problem"], PATIENCE_SEC)
         assert f"shows the key {fingerprint}" in problem

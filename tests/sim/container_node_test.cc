@@ -415,7 +415,7 @@ TEST_F(ContainerNodeTest, AnyNodeTellsWhatAnInstanceWrote) {
   const std::uint32_t before = deploy_writer();
   ASSERT_TRUE(wait([&] { return view()->instances.at(kWriter).seen.container != ""; }));
   const std::uint32_t asked = other_than(before);
-  const auto text = world_.run(NodeId{asked}, host(asked).daemon()->logs(kWriter, 10));
+  const auto text = world_.run(NodeId{asked}, host(asked).daemon()->logs(kWriter, 10, false));
   ASSERT_TRUE(text) << text.error().context;
   EXPECT_NE(text->find("started at"), std::string::npos);
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A registry with one image, busybox:1, for Docker to fetch: registry.py PORT [USER:PASSWORD]
+"""A registry for Docker to fetch from: registry.py PORT [USER:PASSWORD]
 
-Every other image is unknown. With a login it is shown to nobody else."""
+It has the images of COMMANDS, with the same digests in every process. Every other image is unknown. With a login it is shown to nobody else."""
 import base64
 import gzip
 import hashlib
@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 
 
 def layer():
@@ -31,18 +32,26 @@ def digest(data):
 
 KIND = "application/vnd.docker."
 plain = layer()
-packed = gzip.compress(plain, 1)
-config = json.dumps({"architecture": subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip(), "os": "linux",
-                     "config": {"Cmd": ["sh"]}, "rootfs": {"type": "layers", "diff_ids": [digest(plain)]}}).encode()
-manifest = json.dumps({
-    "schemaVersion": 2, "mediaType": KIND + "distribution.manifest.v2+json",
-    "config": {"mediaType": KIND + "container.image.v1+json", "size": len(config), "digest": digest(config)},
-    "layers": [{"mediaType": KIND + "image.rootfs.diff.tar.gzip", "size": len(packed), "digest": digest(packed)}]}).encode()
-THERE = {"/v2/": (b"{}", "application/json"),
-         "/v2/busybox/manifests/1": (manifest, KIND + "distribution.manifest.v2+json"),
-         f"/v2/busybox/manifests/{digest(manifest)}": (manifest, KIND + "distribution.manifest.v2+json")}
-for blob in (config, packed):
-    THERE[f"/v2/busybox/blobs/{digest(blob)}"] = (blob, "application/octet-stream")
+packed = gzip.compress(plain, 1, mtime=0)
+ARCHITECTURE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+COMMANDS = {"busybox:1": ["sh"], "web:1": ["sleep", "100001"], "web:2": ["sleep", "100002"], "web:slow": ["sleep", "100003"],
+            "web:bad": ["sh", "-c", "echo cannot open the database >&2; exit 3"]}
+THERE = {"/v2/": (b"{}", "application/json")}
+SLOW = set()  # Paths that are served after a delay.
+for image, command in COMMANDS.items():
+    repository, tag = image.split(":")
+    config = json.dumps({"architecture": ARCHITECTURE, "os": "linux", "config": {"Cmd": command},
+                         "rootfs": {"type": "layers", "diff_ids": [digest(plain)]}}).encode()
+    manifest = json.dumps({
+        "schemaVersion": 2, "mediaType": KIND + "distribution.manifest.v2+json",
+        "config": {"mediaType": KIND + "container.image.v1+json", "size": len(config), "digest": digest(config)},
+        "layers": [{"mediaType": KIND + "image.rootfs.diff.tar.gzip", "size": len(packed), "digest": digest(packed)}]}).encode()
+    for name in (tag, digest(manifest)):
+        THERE[f"/v2/{repository}/manifests/{name}"] = (manifest, KIND + "distribution.manifest.v2+json")
+    for blob in (config, packed):
+        THERE[f"/v2/{repository}/blobs/{digest(blob)}"] = (blob, "application/octet-stream")
+    if tag == "slow":
+        SLOW.add(f"/v2/{repository}/blobs/{digest(config)}")
 LOGIN = "Basic " + base64.b64encode(sys.argv[2].encode()).decode() if len(sys.argv) > 2 else None
 
 
@@ -53,6 +62,8 @@ class Registry(http.server.BaseHTTPRequestHandler):
         status, (body, kind) = 200, THERE.get(self.path, (b'{"errors":[{"code":"MANIFEST_UNKNOWN"}]}', "application/json"))
         if self.path not in THERE:
             status = 404
+        if self.path in SLOW:
+            time.sleep(3)
         if LOGIN and self.headers.get("Authorization") != LOGIN:
             status, body, kind = 401, b'{"errors":[{"code":"UNAUTHORIZED"}]}', "application/json"
         self.send_response(status)

@@ -32,8 +32,13 @@ constexpr int kNewestMinor = 44;
 // A list of events that says nothing for so long may be one that hangs: whoever waits looks again.
 constexpr core::Time kEventPatience = std::chrono::minutes(5);
 
-// Docker tells of an end a moment before its list shows it. More events of the kind come meanwhile.
+// Events come in bursts. One list after this pause covers a burst.
 constexpr core::Time kEventLead = std::chrono::milliseconds(50);
+
+// One wait for Docker to clean up an exited container. After it other events get their turn.
+constexpr core::Time kExitWait = std::chrono::seconds(1);
+// An exit that is still not listed after this time is left to the caller's periodic list.
+constexpr std::uint64_t kMaxExitAgeMs = 10'000;
 
 // Between two looks whether a network that others make is made.
 constexpr core::Time kTurnPause = std::chrono::milliseconds(10);
@@ -189,16 +194,33 @@ Task<Result<void>> DockerEngine::wait(std::string label, std::string value) {
     CO_TRY(const DockerAnswer answer, co_await call.finish());
     co_return tl::unexpected(error_of(answer));
   }
-  CO_TRY(const std::string events, co_await call.read_some(kEventPatience));
-  // One a line, in order.
-  constexpr std::string_view kTime = "\"timeNano\":";
-  if (const std::size_t last = events.rfind(kTime); last != std::string::npos) {
-    const char* digits = events.data() + last + kTime.size();
-    std::from_chars(digits, events.data() + events.size(), events_since_ns_);
-    ++events_since_ns_;
+  std::string lines;
+  // An event with many labels can be longer than one piece.
+  while (lines.find('\n') == std::string::npos) {
+    CO_TRY(const std::string piece, co_await call.read_some(kEventPatience));
+    if (piece.empty()) break;
+    lines += piece;
   }
   co_await clock_.sleep_until(clock_.now() + kEventLead);
+  // The position advances only past handled events, so a cancelled call loses none.
+  const std::vector<ContainerEvent> events = events_in(lines);
+  for (const ContainerEvent& event : events) {
+    const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now());
+    if (event.is_exit && event.at_ns / 1'000'000 + kMaxExitAgeMs > now_ms) {
+      const bool is_listed = co_await await_exit_listed(event.container);
+      if (!is_listed) break;
+    }
+    events_since_ns_ = event.at_ns + 1;
+  }
   co_return Result<void>();
+}
+
+/// Docker 20.10 sends `die` before it tears down the container's network, and updates the list only
+/// afterwards. It holds the container's lock throughout, and an inspect waits for that lock.
+Task<bool> DockerEngine::await_exit_listed(std::string id) {
+  std::string target = "/containers/" + encoded(id) + "/json";
+  const auto answer = co_await ask(HttpMethod::get, std::move(target), std::string(), kExitWait);
+  co_return answer.has_value();
 }
 
 Task<Result<std::string>> DockerEngine::logs(std::string id, std::uint32_t lines) {
@@ -285,13 +307,19 @@ Task<Result<void>> DockerEngine::remove(std::string id) {
 
 // ---- images and networks -----------------------------------------------------------------------
 
+Task<Result<bool>> DockerEngine::has_image(std::string image) {
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::get, "/images/" + encoded(image) + "/json", std::string(),
+                      ports::kLookLimit));
+  if (answer.status == 404) co_return false;
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return true;
+}
+
 Task<Result<void>> DockerEngine::pull(std::string image, bool always) {
   if (!always) {
-    CO_TRY(const DockerAnswer here,
-           co_await ask(HttpMethod::get, "/images/" + encoded(image) + "/json", std::string(),
-                        ports::kLookLimit));
-    if (here.status == 200) co_return Result<void>();
-    if (here.status != 404) co_return tl::unexpected(error_of(here));
+    CO_TRY(const bool is_here, co_await has_image(image));
+    if (is_here) co_return Result<void>();
   }
   co_return co_await fetch(std::move(image));
 }

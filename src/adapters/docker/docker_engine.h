@@ -30,6 +30,7 @@ class DockerEngine final : public ports::ContainerEngine {
                                        core::Time grace) override;
   ports::Task<core::Result<void>> remove(std::string id) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
+  ports::Task<core::Result<bool>> has_image(std::string image) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<void>> ensure_network(ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
@@ -50,6 +51,8 @@ class DockerEngine final : public ports::ContainerEngine {
   /// `/v1.41`, say: the newest version that both sides know.
   ports::Task<core::Result<std::string>> version();
   ports::Task<core::Result<void>> fetch(std::string image);
+  /// Waits until the container list shows that the container has exited. False: it timed out.
+  ports::Task<bool> await_exit_listed(std::string id);
   /// All that its present process remembers, one a line.
   ports::Task<core::Result<std::string>> past_events(std::string filters);
   /// With the login for the image's registry, as it is at this moment: logins come and go.

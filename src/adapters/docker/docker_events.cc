@@ -18,19 +18,37 @@ bool is_news(const std::string& signal) {
   return std::find(kNews.begin(), kNews.end(), signal) != kNews.end();
 }
 
+/// The complete events among the lines.
+std::vector<Json> parse_events(const std::string& lines) {
+  std::vector<Json> events;
+  for (std::size_t at = 0; at < lines.size();) {
+    const std::size_t end = std::min(lines.find('\n', at), lines.size());
+    Json event = Json::parse(lines.begin() + static_cast<std::ptrdiff_t>(at),
+                             lines.begin() + static_cast<std::ptrdiff_t>(end), nullptr, false);
+    at = end + 1;
+    if (event.is_object() && event.contains("Actor")) events.push_back(std::move(event));
+  }
+  return events;
+}
+
 }  // namespace
+
+std::vector<ContainerEvent> events_in(const std::string& lines) {
+  std::vector<ContainerEvent> events;
+  for (const Json& event : parse_events(lines)) {
+    if (!event.contains("timeNano") || !event["timeNano"].is_number_unsigned()) continue;
+    events.push_back({.container = event["Actor"].value("ID", ""),
+                      .at_ns = event["timeNano"].get<std::uint64_t>(),
+                      .is_exit = event.value("Action", "") == "die"});
+  }
+  return events;
+}
 
 std::map<std::string, EndedBy> endings_in(const std::string& events,
                                           const std::vector<std::string>& ids) {
   std::map<std::string, EndedBy> endings;
   std::set<std::string> told;  // To end, since they were started last.
-  for (std::size_t at = 0; at < events.size();) {
-    const std::size_t end = std::min(events.find('\n', at), events.size());
-    const Json event =
-        Json::parse(events.begin() + static_cast<std::ptrdiff_t>(at),
-                    events.begin() + static_cast<std::ptrdiff_t>(end), nullptr, false);
-    at = end + 1;
-    if (!event.is_object() || !event.contains("Actor")) continue;
+  for (const Json& event : parse_events(events)) {
     const Json& actor = event["Actor"];
     const std::string id = actor.value("ID", "");
     if (std::find(ids.begin(), ids.end(), id) == ids.end()) continue;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -11,6 +12,15 @@ namespace adapters {
 
 /// So many events Docker's process keeps, and forgets the oldest first. None of an earlier process.
 constexpr std::size_t kEventsKept = 256;
+
+struct ContainerEvent {
+  std::string container;
+  std::uint64_t at_ns = 0;  // Since 1970.
+  bool is_exit = false;
+};
+
+/// Parses events, one per line. Skips incomplete lines.
+std::vector<ContainerEvent> events_in(const std::string& lines);
 
 /// Who ended each of `ids`, by the events of those containers, one a line, oldest first. Those of
 /// whose end nothing is said are left out.

@@ -117,6 +117,35 @@ CommandSpec simple_command(const std::string& name, const std::string& summary,
           }};
 }
 
+/// Succeeds only if the repository has the cluster's current state.
+ports::Task<int> run_now(ports::asio::any_io_executor executor, ApiWish wish) {
+  ApiClient client(std::move(executor), wish.nodes);
+  const auto answer = co_await client.change(HttpMethod::post, "/v1/backup/now", nullptr);
+  if (!answer) co_return complain(wish.command, answer.error());
+  const int status = show(wish, *answer, status_text);
+  const bool is_checked = answer->value("checked", true);
+  if (status != kDone || (is_checked && (*answer)["state"] == "saved")) co_return status;
+  const ApiJson& problem = (*answer)["problem"];
+  const std::string why = problem.is_string()
+                              ? "the backup failed: " + problem.get<std::string>()
+                              : "the backup has not finished; see `clouduler backup status`";
+  co_return complain(wish.command, why, kFailed);
+}
+
+CommandSpec now_command() {
+  const std::string command = "backup now";
+  return {.path = command,
+          .summary = "Back up at once, and fail if the repository is not up to date afterwards",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples = "  clouduler backup now\n",
+          .run = [command](const Invocation& invocation) {
+            const auto wish = api_wish(command, invocation.flags);
+            if (!wish) return complain(command, wish.error());
+            return run_client([&](auto executor) { return run_now(executor, *wish); });
+          }};
+}
+
 int run_worker(const Invocation&) {
   return adapters::run_git_worker(0, 1);
 }
@@ -127,9 +156,7 @@ std::vector<CommandSpec> backup_commands() {
   return {create_key_command(), set_command(),
           simple_command("status", "Print where the backup goes, and whether it has everything",
                          "  clouduler backup status\n", {.target = kTarget}),
-          simple_command("now", "Have the leader look at the repository at once",
-                         "  clouduler backup now\n",
-                         {.method = HttpMethod::post, .target = "/v1/backup/now"}),
+          now_command(),
           simple_command("off", "Back nothing up any more; what is in the repository stays",
                          "  clouduler backup off\n",
                          {.method = HttpMethod::remove, .target = kTarget})};

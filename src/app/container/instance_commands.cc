@@ -7,12 +7,11 @@
 #include "app/admin_table.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
+#include "app/container/await_instances.h"
 #include "app/container/commands.h"
 
 namespace app {
 namespace {
-
-constexpr auto kPollPause = std::chrono::milliseconds(100);
 
 std::string instance_target(const std::string& id) {
   return "/v1/instances/" + escaped(id);
@@ -26,21 +25,21 @@ struct MoveWish {
   core::Time patience{};
 };
 
-/// Until it runs where it was sent.
+/// Until it is up where it was sent.
 ports::Task<core::Result<ApiJson>> await_move(ApiClient& client, MoveWish moving) {
-  const auto give_up_at = std::chrono::steady_clock::now() + moving.patience;
-  for (;;) {
-    CO_TRY(ApiJson instance, co_await client.get(instance_target(moving.id)));
-    if (instance["node"] == moving.body["to"] && instance["state"] == "running") co_return instance;
-    if (std::chrono::steady_clock::now() >= give_up_at) {
-      const ApiJson& why = instance["why"];
-      co_return core::fail(
-          core::Errc::unavailable,
-          fmt::format("the move is under way, and --patience is over; it goes on{}",
-                      why.is_string() ? ": " + why.get<std::string>() : ""));
-    }
-    co_await pause_for(kPollPause);
-  }
+  InstanceWait wait;
+  wait.target = instance_target(moving.id);
+  wait.select = [to = moving.body["to"]](const ApiJson& instance) -> core::Result<ApiJson> {
+    const ApiJson& node = instance["node"];
+    if (node.is_null() || node == to) return ApiJson{{"instances", ApiJson::array({instance})}};
+    return core::fail(core::Errc::conflict,
+                      fmt::format("the instance was placed on node {}, because node {} does not "
+                                  "meet its constraints, ports or reservations",
+                                  node.get<std::string>(), to.get<std::string>()));
+  };
+  wait.deadline = std::chrono::steady_clock::now() + moving.patience;
+  wait.timeout_message = "the move is under way, and --patience is over; it goes on";
+  return await_up(client, std::move(wait));
 }
 
 ports::Task<int> run_move(ports::asio::any_io_executor executor, MoveWish moving) {
@@ -107,18 +106,23 @@ int logs(const Invocation& invocation) {
   if (!wish) return complain(command, wish.error());
   const auto lines = invocation.flags.count("lines", 1, 100'000);
   if (!lines) return complain(command, lines.error());
+  const auto exited = invocation.flags.on("exited");
+  if (!exited) return complain(command, exited.error());
   const std::string target =
-      fmt::format("{}/logs?lines={}", instance_target(invocation.arguments.at(0)), *lines);
+      fmt::format("{}/logs?lines={}{}", instance_target(invocation.arguments.at(0)), *lines,
+                  *exited ? "&exited=1" : "");
   return run_client([&](auto executor) { return run_logs(executor, *wish, target); });
 }
 
 CommandSpec logs_command() {
-  return {.path = "instance logs",
-          .summary = "Print what an instance wrote last, wherever it runs",
-          .arguments = {"ID"},
-          .flags = api_flags({{"lines", "N", "100", "So many lines from the end"}}),
-          .examples = "  clouduler instance logs shop.web.1 --lines 20\n",
-          .run = logs};
+  return {
+      .path = "instance logs",
+      .summary = "Print what an instance wrote last, wherever it runs",
+      .arguments = {"ID"},
+      .flags = api_flags({{"lines", "N", "100", "So many lines from the end"},
+                          {"exited", "", "", "Print the log of the container that exited last"}}),
+      .examples = "  clouduler instance logs shop.web.1 --lines 20\n",
+      .run = logs};
 }
 
 CommandSpec ls_command() {

@@ -1,9 +1,14 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "app/admin_table.h"
+#include "app/client_flags.h"
+#include "app/client_loop.h"
+#include "app/container/await_instances.h"
 #include "app/container/commands.h"
+#include "app/tell.h"
 
 namespace app {
 namespace {
@@ -62,13 +67,80 @@ CommandSpec change_command(const std::string& verb, std::string summary, ApiJson
           }};
 }
 
+/// Of a list of all instances, keeps those that are on the node or move away from it, and the
+/// containers that are stopping on the node.
+ApiJson select_drained(const ApiJson& all, const std::string& node, const ApiJson& moving) {
+  ApiJson selected{{"instances", ApiJson::array()}, {"leaving", ApiJson::array()}};
+  for (ApiJson instance : all["instances"]) {
+    const bool is_there = instance["node"] == node && instance["desired"] != "completed";
+    if (is_there) instance["state"] = "draining";
+    if (is_there || std::find(moving.begin(), moving.end(), instance["id"]) != moving.end()) {
+      selected["instances"].push_back(std::move(instance));
+    }
+  }
+  for (const ApiJson& run : all["leaving"]) {
+    if (run["node"] == node) selected["leaving"].push_back(run);
+  }
+  return selected;
+}
+
+/// `timeout`: how long to wait for the node to be empty; none: do not wait.
+ports::Task<int> run_drain(ports::asio::any_io_executor executor, ApiWish wish, std::string name,
+                           std::optional<core::Time> timeout) {
+  ApiClient client(std::move(executor), wish.nodes);
+  const ApiJson body{{"availability", "drained"}};
+  const auto answer = co_await client.change(HttpMethod::put, node_target(name), body);
+  if (!answer) co_return complain(wish.command, answer.error());
+  std::string done = name + " gives away what it has\n" + warnings_text(*answer);
+  if (timeout) {
+    tell("{}", warnings_text(*answer));
+    InstanceWait wait;
+    wait.target = "/v1/instances";
+    wait.select = [name, moving = answer->value("moving", ApiJson::array())](const ApiJson& all) {
+      return core::Result<ApiJson>(select_drained(all, name, moving));
+    };
+    wait.deadline = std::chrono::steady_clock::now() + *timeout;
+    wait.timeout_message = "--timeout has passed, and the drain continues";
+    const auto moved = co_await await_up(client, wait);
+    if (!moved) co_return complain(wish.command, moved.error());
+    const auto stopped = co_await await_stopped(client, wait);
+    if (!stopped) co_return complain(wish.command, stopped.error());
+    done = name + " is drained\n";
+  }
+  co_return show(wish, *answer, [&](const ApiJson&) { return done; });
+}
+
+int drain(const Invocation& invocation) {
+  const std::string command = "node drain";
+  const auto wish = api_wish(command, invocation.flags);
+  if (!wish) return complain(command, wish.error());
+  const auto timeout = wait_timeout(invocation.flags);
+  if (!timeout) return complain(command, timeout.error());
+  return run_client([&](auto executor) {
+    return run_drain(executor, *wish, invocation.arguments.at(0), *timeout);
+  });
+}
+
+CommandSpec drain_command() {
+  return {.path = "node drain",
+          .summary = "Move a node's instances to other nodes, one replica at a time",
+          .arguments = {"NAME"},
+          .flags = api_flags(
+              {{"wait", "", "", "Return when the node is empty and the moved instances are up"},
+               {"timeout", "SECONDS", "600", "Longest time that --wait waits"}}),
+          .examples =
+              "  clouduler node drain b --wait\n"
+              "      before maintenance; names each instance that no other node can run\n",
+          .run = drain};
+}
+
 CommandSpec rm_command() {
   return {.path = "node rm",
           .summary = "Remove a node from the cluster for good; it may be gone already",
           .arguments = {"NAME"},
           .flags = api_flags(),
           .examples =
-              "  clouduler node drain c && clouduler node rm c\n"
+              "  clouduler node drain c --wait && clouduler node rm c\n"
               "      what ran there goes elsewhere first\n",
           .run = [](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
@@ -178,9 +250,7 @@ std::vector<CommandSpec> node_commands() {
       revoke_command(),
       ls_command(),
       inspect_command(),
-      change_command("drain", "Have everything that runs on a node go elsewhere",
-                     {{"availability", "drained"}}, "gives away what it has",
-                     "  clouduler node drain b      before its machine is worked on\n"),
+      drain_command(),
       change_command("pause", "Give a node nothing new; what it has stays",
                      {{"availability", "paused"}}, "gets nothing new",
                      "  clouduler node pause b\n"),

@@ -7,9 +7,9 @@
 #include "app/admin_table.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
+#include "app/container/await_instances.h"
 #include "app/container/commands.h"
 #include "app/container/compose_folder.h"
-#include "app/container/deploy_progress.h"
 #include "app/tell.h"
 #include "drivers/container/api/deploy_request.h"
 
@@ -18,7 +18,12 @@ namespace {
 
 using core::HttpMethod;
 
-constexpr auto kPollPause = std::chrono::milliseconds(100);
+using Clock = std::chrono::steady_clock;
+
+// How long one request waits for images. The first is short so that progress is printed early. The
+// later ones are long because each request also queries the registry.
+constexpr const char* kFirstPullWait = "1s";
+constexpr const char* kPullWait = "30s";
 
 std::string stack_target(const std::string& name) {
   return "/v1/stacks/" + escaped(name);
@@ -37,40 +42,53 @@ struct DeployWish {
   core::Time patience{};
 };
 
-/// Until all of it is up, telling what happens meanwhile. A node that does not answer is asked
-/// again.
-ports::Task<core::Result<ApiJson>> await_stack(ApiClient& client, DeployWish deploying) {
-  const auto give_up_at = std::chrono::steady_clock::now() + deploying.patience;
-  DeployProgress progress;
-  for (;;) {
-    auto stack = co_await client.get(stack_target(deploying.name));
-    if (stack) {
-      say(progress.look(*stack));
-      if (progress.end() == DeployProgress::End::up) co_return stack;
-    } else if (stack.error().code != core::Errc::unavailable) {
-      co_return stack;
+/// Sends the stack, and repeats the request while nodes are pulling its images.
+ports::Task<core::Result<ApiJson>> submit(ApiClient& client, DeployWish deploying,
+                                          Clock::time_point deadline) {
+  const auto say_once = [&deploying](const std::string& line) {
+    if (deploying.told.insert(line).second) say(line + "\n");
+  };
+  for (deploying.body["pull_wait"] = kFirstPullWait;; deploying.body["pull_wait"] = kPullWait) {
+    CO_TRY(ApiJson answer,
+           co_await client.change(HttpMethod::put, stack_target(deploying.name), deploying.body));
+    for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
+      say_once(warning);
     }
-    if (progress.end() == DeployProgress::End::failed) {
-      co_return core::fail(core::Errc::conflict, progress.missing());
+    if (!answer.contains("pulling")) co_return answer;
+    for (const ApiJson& pull : answer["pulling"]) {
+      say_once(
+          fmt::format("node {} is pulling {}", pull.value("node", ""), pull.value("image", "")));
     }
-    if (std::chrono::steady_clock::now() >= give_up_at) {
+    if (Clock::now() >= deadline) {
       co_return core::fail(core::Errc::unavailable,
-                           "--patience is over, the cluster goes on: " + progress.missing());
+                           "--patience is over while images are still being pulled; the stack was "
+                           "not changed, so repeat the deploy");
     }
-    co_await pause_for(kPollPause);
   }
+}
+
+InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
+                            Clock::time_point deadline) {
+  const auto select = [version](const ApiJson& stack) -> core::Result<ApiJson> {
+    if (stack.value("version", version) >= version) return stack;
+    return core::fail(core::Errc::unavailable, "the node has not applied this deploy yet");
+  };
+  return {.target = stack_target(name),
+          .select = select,
+          .deadline = deadline,
+          .timeout_message = "--patience is over, the cluster goes on"};
 }
 
 ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish deploying) {
   const std::string& command = deploying.wish.command;
   ApiClient client(std::move(executor), deploying.wish.nodes);
-  auto answer = co_await client.change(HttpMethod::put, stack_target(deploying.name),
-                                       std::move(deploying.body));
-  if (!answer) co_return complain(command, answer.error());
-  for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
-    if (!deploying.told.contains(warning)) say(warning + "\n");
+  const Clock::time_point deadline = Clock::now() + deploying.patience;
+  auto answer = co_await submit(client, deploying, deadline);
+  if (answer && !deploying.is_detached) {
+    InstanceWait wait =
+        wait_for_stack(deploying.name, answer->value("version", std::uint64_t{0}), deadline);
+    answer = co_await await_up(client, std::move(wait));
   }
-  if (!deploying.is_detached) answer = co_await await_stack(client, deploying);
   if (!answer) co_return complain(command, answer.error());
   const std::string done =
       fmt::format("{} is {}\n", deploying.name, deploying.is_detached ? "deployed" : "up");
@@ -128,7 +146,7 @@ CommandSpec deploy_command() {
                          {"patience", "SECONDS", "600", "How long to wait until all of it is up"}}),
           .examples =
               "  clouduler stack deploy -c compose.yaml shop\n"
-              "      tells what comes up and what holds it up; 0 once all of it runs\n"
+              "      prints progress; exits with 0 once every container has run for 5 s\n"
               "  clouduler stack check compose.yaml\n"
               "      what of the file is understood, without a cluster\n",
           .run = deploy};
@@ -161,18 +179,49 @@ CommandSpec ps_command() {
           }};
 }
 
+/// `timeout`: how long to wait for the containers to stop; none: do not wait.
+ports::Task<int> run_rm(ports::asio::any_io_executor executor, ApiWish wish, std::string name,
+                        std::optional<core::Time> timeout) {
+  ApiClient client(std::move(executor), wish.nodes);
+  const auto answer = co_await client.change(HttpMethod::remove, stack_target(name), nullptr);
+  if (!answer) co_return complain(wish.command, answer.error());
+  say(warnings_text(*answer));
+  if (timeout) {
+    InstanceWait wait;
+    wait.target = "/v1/instances?stack=" + escaped(name);
+    wait.select = [](const ApiJson& all) -> core::Result<ApiJson> {
+      if (all["instances"].empty()) return all;
+      return core::fail(core::Errc::unavailable, "the node still lists instances of the stack");
+    };
+    wait.deadline = Clock::now() + *timeout;
+    wait.timeout_message = "the stack is removed, but --timeout has passed";
+    const auto stopped = co_await await_stopped(client, std::move(wait));
+    if (!stopped) co_return complain(wish.command, stopped.error());
+  } else if (const int stopping = answer->value("stopping", 0); stopping > 0) {
+    tell("containers still stopping: {} (--wait returns when they have stopped)\n", stopping);
+  }
+  const std::string done = name + " is removed\n";
+  co_return show(wish, *answer, [&](const ApiJson&) { return done; });
+}
+
+int remove_stack(const Invocation& invocation) {
+  const std::string command = "stack rm";
+  const auto wish = api_wish(command, invocation.flags);
+  if (!wish) return complain(command, wish.error());
+  const auto timeout = wait_timeout(invocation.flags);
+  if (!timeout) return complain(command, timeout.error());
+  return run_client(
+      [&](auto executor) { return run_rm(executor, *wish, invocation.arguments.at(0), *timeout); });
+}
+
 CommandSpec rm_command() {
   return {.path = "stack rm",
           .summary = "Stop all that a stack runs and forget it; its data stays",
           .arguments = {"NAME"},
-          .flags = api_flags(),
+          .flags = api_flags({{"wait", "", "", "Return when the stack's containers have stopped"},
+                              {"timeout", "SECONDS", "300", "Longest time that --wait waits"}}),
           .examples = "  clouduler stack rm shop\n",
-          .run = [](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            return ask_api(invocation, "stack rm",
-                           {.method = HttpMethod::remove, .target = stack_target(name)},
-                           [&](const ApiJson&) { return fmt::format("{} is removed\n", name); });
-          }};
+          .run = remove_stack};
 }
 
 }  // namespace

@@ -55,6 +55,9 @@ std::string find_dependency(const State& state, const InstanceKey& instance,
       return fmt::format("it waits for {} {}", text_of(at->first), verb_of(dependency.until));
     }
     if (has_any || !dependency.is_required) continue;
+    // As in compose, a service that is switched off with `replicas: 0` is not waited for.
+    const ServiceSpec* other = find_spec(state, {instance.stack, dependency.service, 1});
+    if (other != nullptr && !other->is_global && other->replicas == 0) continue;
     return fmt::format("it waits for {}, which has no instance", dependency.service);
   }
   return {};

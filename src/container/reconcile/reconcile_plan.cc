@@ -9,6 +9,7 @@
 
 #include "container/reconcile/conditions.h"
 #include "container/state/generation.h"
+#include "container/state/run_status.h"
 
 namespace container {
 namespace {
@@ -105,6 +106,10 @@ class Planner {
       case Found::State::created:
         // One that an earlier process made lies in a place that may be closed.
         if (found.was_stopped || found.is_dead || is_broken(found)) return end(found);
+        // Docker's error for a port that is taken differs on every attempt: stop at the limit.
+        if (tries_.of(run).failures > 0 && start_failures(row.seen) < kMaxStartFailures) {
+          report_start_failure(run, row);
+        }
         if (waits(run)) return;
         plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id});
         return;
@@ -134,14 +139,11 @@ class Planner {
 
   void watch(const Run& run, const InstanceRow& row, const Found& found) {
     const Tries::Row& tried = tries_.of(run);
-    if (tried.restarts >= kRestartsReported && tried.up_since) {
-      const ServiceSpec* spec = find_spec(facts_.state, run.instance);
-      look_again(*tried.up_since + restart_window(spec->restart));
-      return;
-    }
+    if (tried.restarts >= kRestartsReported && tried.up_since) return;
     Seen seen{.state = RunState::running, .container = found.id, .why = {}};
     if (found.health == Found::Health::starting) seen.state = RunState::starting;
     if (found.health == Found::Health::unhealthy) seen.state = RunState::unhealthy;
+    if (seen.state == RunState::running && !tried.is_stable) seen.why = kNotStableYet;
     report(run, row, std::move(seen));
   }
 
@@ -181,13 +183,22 @@ class Planner {
       return report(run, row, {.state = RunState::waiting, .container = {}, .why = obstacle});
     }
     if (tried.failures > 0) {
-      report(run, row, {.state = RunState::waiting, .container = {}, .why = tried.why});
+      report_start_failure(run, row);
     } else if (!tried.has_started) {
       report(run, row, {.state = RunState::preparing, .container = {}, .why = {}});
     }
     if (waits(run)) return;
     tried.has_image ? plan_.steps.emplace_back(MakeContainer{run, tried.restarts})
                     : plan_.steps.emplace_back(PullImage{run});
+  }
+
+  void report_start_failure(const Run& run, const InstanceRow& row) {
+    const Tries::Row& tried = tries_.of(run);
+    report(run, row,
+           {.state = RunState::waiting,
+            .container = {},
+            .why = tried.why,
+            .restarts = std::min(tried.failures, kMaxStartFailures)});
   }
 
   /// It has failed or completed for good: neither fence nor restart of the daemon runs it again.

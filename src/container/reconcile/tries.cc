@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "container/state/run_status.h"
+
 namespace container {
 namespace {
 
@@ -33,6 +35,7 @@ void Tries::observe(const State& state, core::NodeId self, const std::vector<Fou
     return row == state.instances.end() || row->second.node != self ||
            row->second.epoch != entry.first.epoch;
   });
+  for (auto& [run, row] : rows_) row.check_at.reset();
   for (const Found& one : found) {
     const auto row = state.instances.find(one.run.instance);
     const ServiceSpec* spec = find_spec(state, one.run.instance);
@@ -48,6 +51,7 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.start = found.start;
     row.up_since.reset();
     row.ended.reset();
+    row.is_stable = false;
     // An earlier process of this node may have counted before.
     row.restarts = std::max(row.restarts, found.restarts);
   }
@@ -56,8 +60,15 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.failures = 0;
     if (!row.up_since) row.up_since = now - found.ran_for;
     if (now - *row.up_since >= restart_window(policy)) row.restarts = 0;
+    row.is_stable = now - *row.up_since >= kStablePeriod;
+    if (!row.is_stable) row.check_at = *row.up_since + kStablePeriod;
+    if (row.restarts > 0) {
+      const core::Time window_end = *row.up_since + restart_window(policy);
+      row.check_at = std::min(row.check_at.value_or(window_end), window_end);
+    }
   } else if (found.state == Found::State::ended && !row.ended) {
     row.has_started = true;
+    row.failures = 0;
     row.ended = now;
     if (found.was_stopped) return;
     // It may have been up for the window since it was last looked at.
@@ -81,6 +92,14 @@ void Tries::on_failure(const Run& run, const core::Error& why, core::Time now) {
   if (why.code != core::Errc::not_found) return;
   row.has_image = false;  // Somebody removed it, or a network of the container that was made.
   row.broken = row.start;
+}
+
+std::optional<core::Time> Tries::next_check() const {
+  std::optional<core::Time> next;
+  for (const auto& [run, row] : rows_) {
+    if (row.check_at) next = std::min(next.value_or(*row.check_at), *row.check_at);
+  }
+  return next;
 }
 
 const Tries::Row& Tries::of(const Run& run) const {

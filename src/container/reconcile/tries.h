@@ -25,11 +25,13 @@ class Tries {
     std::string start;         // Of the newest container that was seen.
     std::string broken;        // A start whose container lacks what it was made with.
     std::optional<core::Time> up_since;
-    std::optional<core::Time> ended;  // When that was first seen.
-    std::uint32_t restarts = 0;       // In a row, none of which was up for the policy's window.
-    std::uint32_t failures = 0;       // Of this node to start it at all, in a row.
-    core::Time not_before{};          // Of the next try.
-    std::string why;                  // What the last failure was.
+    std::optional<core::Time> ended;     // When that was first seen.
+    std::uint32_t restarts = 0;          // In a row, none of which was up for the policy's window.
+    std::uint32_t failures = 0;          // Of this node to start it at all, in a row.
+    core::Time not_before{};             // Of the next try.
+    std::string why;                     // What the last failure was.
+    bool is_stable = false;              // A list has shown it running after kStablePeriod.
+    std::optional<core::Time> check_at;  // When a list can next change is_stable or restarts.
     bool operator==(const Row&) const = default;
   };
 
@@ -42,6 +44,10 @@ class Tries {
   void on_failure(const Run& run, const core::Error& why, core::Time now);
 
   const Row& of(const Run& run) const;
+
+  /// When the containers must be listed again to confirm that one is still running. None once all
+  /// are stable.
+  std::optional<core::Time> next_check() const;
 
  private:
   void observe(const Found& found, const RestartPolicy& policy, core::Time now);

@@ -14,6 +14,9 @@
 namespace container {
 namespace {
 
+constexpr const char* kNoNodeFits = "no node fits";
+constexpr const char* kBelongsBeside = "belongs beside";
+
 /// How many nodes fail which rule first.
 class Failures {
  public:
@@ -82,6 +85,10 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
 
 }  // namespace
 
+bool means_no_node_fits(const std::string& explanation) {
+  return explanation.starts_with(kNoNodeFits) || explanation.starts_with(kBelongsBeside);
+}
+
 std::string explain(const Board& board, const InstanceKey& instance) {
   const State& state = board.state();
   const auto row = state.instances.find(instance);
@@ -115,12 +122,12 @@ std::string explain(const Board& board, const InstanceKey& instance) {
     return writer.empty() ? "is about to get a node" : writer;
   }
   if (unit.seat != kNowhere) {
-    return fmt::format("belongs beside {} on node {}, a node {}",
+    return fmt::format("{} {} on node {}, a node {}", kBelongsBeside,
                        names_of(board, unit.placed, instance), board.seats()[unit.seat].row->name,
                        failures.text().substr(2));
   }
   const std::string others = names_of(board, unit.waiting, instance);
-  return fmt::format("no node fits{}{}: {}", others.empty() ? "" : " it together with ", others,
+  return fmt::format("{}{}{}: {}", kNoNodeFits, others.empty() ? "" : " it together with ", others,
                      failures.text());
 }
 

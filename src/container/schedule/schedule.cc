@@ -7,6 +7,7 @@
 #include "container/schedule/spread.h"
 #include "container/schedule/standby.h"
 #include "container/schedule/unit.h"
+#include "container/schedule/updates.h"
 #include "container/state/constraints.h"
 #include "container/state/generation.h"
 
@@ -37,7 +38,7 @@ class Scheduler {
         const bool is_stranded = at.row->seen.state == RunState::stopped && !node.facts.has_engine;
         const bool may_stay =
             node.is_reachable && node.availability != Availability::drained && !is_stranded;
-        if (!may_stay) withdraw({slot, i});
+        if (!may_stay && !drains_in_turn(state_, *at.key, *at.row)) withdraw({slot, i});
       }
     }
   }

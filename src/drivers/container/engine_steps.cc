@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "container/quorum/timing.h"
+#include "container/schedule/image_needs.h"
 #include "container/secret/environment.h"
 #include "container/spec/parts.h"
 #include "container/state/files.h"
@@ -28,9 +29,11 @@ Task<Result<void>> EngineSteps::carry_out(container::Step step) {
 Task<Result<void>> EngineSteps::act(container::PullImage step) {
   const container::StatePtr view = view_();
   const container::ServiceSpec* service = find_spec(*view, step.run.instance);
-  if (service == nullptr || service->pull_policy == "never") co_return Result<void>();
-  std::string image = image_of(*service);
-  co_return co_await images_.pull(std::move(image), service->pull_policy == "always");
+  if (service == nullptr) co_return Result<void>();
+  container::ImageRequest request = image_request(*service);
+  if (request.mode == container::PullMode::never) co_return Result<void>();
+  const bool always = request.mode == container::PullMode::always;
+  co_return co_await images_.pull(std::move(request.image), always);
 }
 
 /// The paths on this node for each mount of it.

@@ -153,7 +153,7 @@ Task<bool> Leader::decide(LeadPtr lead) {
   if (commands.empty() && lead->scheduled != view->applied) {
     lead->scheduled = view->applied;
     commands = plan_schedule(*view, at_ms);
-    lead->is_updating = has_outdated(*view);
+    lead->is_updating = needs_updates(*view);
   }
   if (commands.empty() && lead->is_updating) {
     commands = lead->updates.plan(*view, ports_.timers.now(), at_ms);

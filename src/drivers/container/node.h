@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drivers/container/backup_keeper.h"
+#include "drivers/container/image_prefetch.h"
 #include "drivers/container/images_ahead.h"
 #include "drivers/container/leader.h"
 #include "drivers/container/node_ports.h"
@@ -59,8 +60,10 @@ class ContainerNode final : public ContainerService {
   ports::Task<core::Result<std::string>> digest(std::string image) override {
     return ports_.engine.digest(std::move(image));
   }
-  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance,
-                                              std::uint32_t lines) override;
+  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance, std::uint32_t lines,
+                                              bool exited) override;
+  ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
+                                             container::ImageRequest request) override;
 
   /// The machine is about to go off: what runs here goes to others at once, and they are told that
   /// it has stopped (rule Q39). Returns when there is nothing left to wait for.
@@ -90,7 +93,7 @@ class ContainerNode final : public ContainerService {
   std::string foreign_drive() const;
   std::string problem() const;
   ports::Task<core::Result<std::string>> local_logs(container::InstanceKey instance,
-                                                    std::uint32_t lines);
+                                                    std::uint32_t lines, bool exited);
   ports::Task<core::Result<std::string>> on_question(std::string question);
   ports::Task<core::Result<std::string>> on_probe();
   ports::Task<void> report(std::vector<container::InstanceReport> reports,
@@ -109,6 +112,7 @@ class ContainerNode final : public ContainerService {
   Leader leader_;
   BackupKeeper backup_keeper_;
   ImagesAhead images_ahead_;
+  ImagePrefetch prefetch_;
   std::map<core::NodeId, std::string> members_;  // As the peers were told, and:
   core::NodeId newest_ = ports::kNewestNode;
   bool is_stepping_down_ = false;

@@ -41,6 +41,7 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, Self sel
       view_(view),
       fence_(std::nullopt),
       steps_(ports, images, self.cluster, std::move(view)),
+      exit_logs_(ports.engine),
       networks_(ports, cluster_, [this] { return stacks_here(); }),
       drives_(ports.timers.now()),
       last_turn_(ports.timers.now()),
@@ -150,6 +151,8 @@ Task<void> Reconciler::carry_out(container::Step step) {
   const container::Run run = run_of(step);
   const bool is_pull = std::holds_alternative<container::PullImage>(step);
   const bool is_stop = std::holds_alternative<container::StopContainer>(step);
+  const auto* removal = std::get_if<container::RemoveContainer>(&step);
+  if (removal != nullptr && is_restart(*removal)) co_await exit_logs_.save(run, removal->id);
   const auto done = co_await steps_.carry_out(std::move(step));
   if (done && is_pull) tries_.on_image(run);
   if (!done) {
@@ -166,6 +169,18 @@ Task<void> Reconciler::carry_out(container::Step step) {
   }
   // After any other step it is busy until the next list, and that plans for all who wait for it.
   if (is_pull || !done) wake();
+}
+
+/// Whether the step removes a container that exited by itself and is about to be replaced here.
+bool Reconciler::is_restart(const container::RemoveContainer& step) const {
+  const StatePtr view = view_();
+  const auto row = view->instances.find(step.run.instance);
+  const bool is_current = row != view->instances.end() && row->second.node == self_ &&
+                          row->second.epoch == step.run.epoch;
+  return is_current && std::any_of(found_.begin(), found_.end(), [&step](const auto& one) {
+           return one.id == step.id && one.state == container::Found::State::ended &&
+                  !one.was_stopped;
+         });
 }
 
 /// Something is done about them, or was since the newest list that is known had begun.

@@ -13,6 +13,7 @@
 #include "container/reconcile/lasting_drives.h"
 #include "container/reconcile/reconcile_plan.h"
 #include "drivers/container/engine_steps.h"
+#include "drivers/container/exit_logs.h"
 #include "drivers/container/network_sweep.h"
 #include "drivers/container/node_ports.h"
 #include "ports/signal.h"
@@ -56,6 +57,7 @@ class Reconciler {
 
   const container::Fence& fence() const { return fence_; }
   const std::vector<container::Found>& found() const { return found_; }
+  const ExitLogs& exit_logs() const { return exit_logs_; }
   /// Since the last turn ended.
   core::Time pass_age() const { return ports_.timers.now() - last_turn_; }
   bool has_engine() const;
@@ -93,6 +95,7 @@ class Reconciler {
   ports::Task<void> send_reports(std::vector<container::InstanceReport> reports,
                                  std::vector<container::StoppedRun> stopped);
   ports::Task<void> carry_out(container::Step step);
+  bool is_restart(const container::RemoveContainer& step) const;
   ports::Task<bool> list_containers();
   ports::Task<void> do_without_engine(std::vector<ports::FenceGuard::Watched> watched);
   bool has_lost_engine() const;
@@ -116,6 +119,7 @@ class Reconciler {
   std::string is_over_;  // Why this node has given up for good.
   container::Tries tries_;
   EngineSteps steps_;
+  ExitLogs exit_logs_;
   NetworkSweep networks_;
   container::LastingDrives drives_;
   std::map<std::string, container::Drive> lasting_;  // As of the last turn.

@@ -24,6 +24,8 @@ namespace {
 // The engine tells of what happens; this is for what it did not tell.
 constexpr core::Time kSweep = seconds(5);
 constexpr core::Time kLeastBetweenLists = milliseconds(20);
+// Containers that started within this time of each other are confirmed as stable by one list.
+constexpr core::Time kLeastBetweenChecks = milliseconds(250);
 constexpr core::Time kEngineAgain = milliseconds(500);
 // An engine that does not answer for so long counts as none (rule Q10).
 constexpr core::Time kEngineHangs = seconds(5);
@@ -36,8 +38,11 @@ Task<void> Reconciler::run_engine() {
     const bool answers = co_await list_containers();
     const core::Time now = ports_.timers.now();
     if (!is_list_wanted_ && answers) {
-      const core::Time next =
+      core::Time next =
           std::min(now + kSweep, steps_.endings().look_again().value_or(now + kSweep));
+      if (const auto check = tries_.next_check()) {
+        next = std::min(next, std::max(*check, now + kLeastBetweenChecks));
+      }
       co_await (ports_.engine.wait(container::kClusterLabel, cluster_) || list_wanted_.wait() ||
                 ports_.timers.sleep_until(next));
     }
@@ -90,6 +95,7 @@ void Reconciler::take(const std::vector<ports::ContainerSeen>& seen, std::uint64
   std::erase_if(work_, [this](const auto& entry) {
     return entry.second.under_way == 0 && entry.second.stale_until < lists_done_;
   });
+  exit_logs_.prune(*view_(), self_);
   tries_.observe(*view_(), self_, found_, ports_.timers.now());
   wake();
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "container/schedule/image_needs.h"
 #include "container/state/command.h"
 #include "container/state/state.h"
 #include "core/result.h"
@@ -40,6 +41,13 @@ struct ContainerStatus {
   std::map<container::Run, Handover> handovers;  // Of leaving runs that hold somebody up; so, too.
 };
 
+/// The progress of a pull on one node. Sent between nodes: fields are only ever appended.
+struct PullStatus {
+  enum class State : std::uint8_t { pulling, present, failed };
+  State state = State::pulling;
+  std::string error = {};
+};
+
 /// A container node as its API and its command line see it. drivers/container/node.h is one; tests
 /// of the API have another.
 class ContainerService {
@@ -62,9 +70,15 @@ class ContainerService {
   /// Which image a registry has under that name now, as this node's engine hears it.
   virtual ports::Task<core::Result<std::string>> digest(std::string image) = 0;
 
-  /// The last lines that an instance wrote, from whatever node it runs on.
+  /// Has `node` pull an image, and waits about a second for the result. Call again while it is
+  /// `pulling`. An error means that the node could not be asked.
+  virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
+                                                     container::ImageRequest request) = 0;
+
+  /// The last lines that an instance wrote, from whatever node it runs on. `exited`: those of its
+  /// most recently exited container, even if a restart has replaced that container.
   virtual ports::Task<core::Result<std::string>> logs(container::InstanceKey instance,
-                                                      std::uint32_t lines) = 0;
+                                                      std::uint32_t lines, bool exited) = 0;
 };
 
 }  // namespace drivers

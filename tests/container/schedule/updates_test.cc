@@ -5,6 +5,9 @@
 
 #include <chrono>
 
+#include "container/schedule/drain.h"
+#include "container/schedule/schedule.h"
+#include "container/state/run_status.h"
 #include "tests/support/container_world.h"
 
 namespace container {
@@ -32,8 +35,10 @@ class UpdatesTest : public testing::Test {
     world_.place(id, node);
     report(id, RunState::running, at_ms);
   }
-  void report(const std::string& id, RunState state, core::WallMs at_ms = 0) {
+  void report(const std::string& id, RunState state, core::WallMs at_ms = 0,
+              const std::string& why = {}) {
     Seen seen;
+    seen.why = why;
     seen.state = state;
     seen.at_ms = at_ms;
     const auto node = static_cast<std::uint32_t>(core::raw(world_.row(id).node));
@@ -52,6 +57,18 @@ class UpdatesTest : public testing::Test {
       world_.apply(command);
     }
     return ids;
+  }
+
+  void schedule() {
+    for (const Command& command : plan_schedule(world_.state(), 0)) world_.apply(command);
+  }
+  /// Runs all instances on the second node, and drains it.
+  void drain_with(const StackSpec& spec) {
+    world_.deploy("web", spec);
+    const auto instances = world_.state().instances;
+    for (const auto& [key, row] : instances) run(text_of(key), 2);
+    world_.apply(SetAvailability{.node = NodeId{2}, .availability = Availability::drained});
+    schedule();
   }
 
   tests::ContainerWorld world_;
@@ -115,6 +132,71 @@ TEST_F(UpdatesTest, AContainerThatKeepsEndingIsNeverSteady) {
     report("web.api.1", RunState::running, 1'000 * (seconds + 1));
     EXPECT_THAT(next(kLater + std::chrono::seconds(seconds)), IsEmpty());
   }
+}
+
+TEST_F(UpdatesTest, AnUpdateWaitsUntilTheNodeConfirmsThatTheContainerIsStable) {
+  run_all(web("busybox:1"));
+  world_.deploy("web", web("busybox:2"));
+  EXPECT_THAT(next(), ElementsAre("web.api.1"));
+  world_.place("web.api.1", 1);
+  report("web.api.1", RunState::running, 1, kNotStableYet);
+  EXPECT_THAT(next(), IsEmpty());
+  EXPECT_THAT(next(2 * kLater), IsEmpty()) << "a silent node is no evidence";
+  report("web.api.1", RunState::running, 2);
+  EXPECT_THAT(next(2 * kLater), ElementsAre("web.api.2"));
+}
+
+TEST_F(UpdatesTest, ADrainMovesOneReplicaAtATime) {
+  drain_with(web("busybox:1", 0));
+  EXPECT_TRUE(world_.state().leaving.empty());
+  core::Time now = kLater;
+  for (const std::string id : {"web.api.1", "web.api.2", "web.api.3"}) {
+    EXPECT_TRUE(needs_updates(world_.state()));
+    EXPECT_THAT(next(now), ElementsAre(id));
+    schedule();
+    EXPECT_THAT(next(now += kLater), IsEmpty());
+    report(id, RunState::running);
+    EXPECT_THAT(next(now), IsEmpty());
+    now += kSteady;
+  }
+  EXPECT_FALSE(needs_updates(world_.state()));
+}
+
+TEST_F(UpdatesTest, ReplicasWithNowhereToGoAreNamedAndDoNotHoldUpADrain) {
+  StackSpec spec = web("busybox:1");
+  spec.services.at("api").most_per_node = 1;
+  drain_with(spec);
+  const DrainForecast forecast = forecast_drain(world_.state(), NodeId{2});
+  EXPECT_EQ(forecast.moving.size(), 2u);
+  ASSERT_EQ(forecast.stranded.size(), 1u);
+  EXPECT_THAT(forecast.stranded[0].why, testing::HasSubstr("as many of them as a node may have"));
+  for (const std::uint32_t node : {1u, 3u}) {
+    world_.apply(SetAvailability{.node = NodeId{node}, .availability = Availability::paused});
+  }
+  for (const std::string id : {"web.api.1", "web.api.2", "web.api.3"}) {
+    EXPECT_THAT(next(), ElementsAre(id));
+    schedule();
+  }
+}
+
+TEST_F(UpdatesTest, ADrainMovesAFirstReplicaTogetherWithItsGroup) {
+  StackSpec spec = web("busybox:1");
+  spec.services["db"] = tests::service("db");
+  spec.networks["default"] = {};
+  for (auto& [name, service] : spec.services) {
+    service.networks = {{.network = "default", .aliases = {}}};
+  }
+  drain_with(spec);
+  EXPECT_THAT(world_.row("web.db.1").node, testing::AnyOf(NodeId{1}, NodeId{3}));
+  EXPECT_EQ(world_.row("web.api.1").node, world_.row("web.db.1").node);
+  EXPECT_THAT(next(), IsEmpty());
+}
+
+TEST_F(UpdatesTest, ANodeThatFailsDuringADrainLosesAllReplicasAtOnce) {
+  drain_with(web("busybox:1"));
+  world_.set_reachable(2, false);
+  schedule();
+  EXPECT_EQ(world_.state().leaving.size(), 3u);
 }
 
 // Its end may be told just when the next version comes.

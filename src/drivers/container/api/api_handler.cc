@@ -7,7 +7,9 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "core/duration.h"
 #include "core/number.h"
+#include "drivers/container/api/asked.h"
 #include "drivers/container/api/deploy_request.h"
 #include "drivers/container/api/file_request.h"
 #include "drivers/container/api/metrics.h"
@@ -25,6 +27,7 @@ constexpr std::uint64_t kUsualEvents = 100;
 constexpr std::uint64_t kMostEvents = 10'000;
 constexpr std::uint64_t kUsualLines = 100;
 constexpr std::uint64_t kMostLines = 100'000;
+constexpr std::uint64_t kMaxPullWaitMs = 600'000;
 
 unsigned status_of(core::Errc code) {
   switch (code) {
@@ -73,6 +76,17 @@ bool take_dry_run(ApiJson& asked) {
   const bool is_dry = asked.value("dry_run", ApiJson(false)) == true;
   asked.erase("dry_run");
   return is_dry;
+}
+
+/// How long a deploy may wait for its images; none if the request does not specify it.
+core::Result<std::optional<core::Time>> pull_wait_in(const ApiJson& asked) {
+  TRY(const auto text, text_in(asked, "pull_wait"));
+  if (!text) return std::nullopt;
+  const auto ms = core::parse_duration_ms(*text);
+  if (ms && *ms <= kMaxPullWaitMs) return core::Time(std::chrono::milliseconds(*ms));
+  return core::fail(core::Errc::invalid,
+                    fmt::format("pull_wait '{}' must be a duration such as 30s, at most {}", *text,
+                                core::duration_text(kMaxPullWaitMs)));
 }
 
 /// A number in a query; none if it is not there. invalid: it is something else, or above `most`.
@@ -239,8 +253,11 @@ ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson a
   const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
   auto request = read_deploy_request(*now.view, name, asked, secrets_);
   if (!request) co_return refused(request.error());
+  const auto pull_wait = pull_wait_in(asked);
+  if (!pull_wait) co_return refused(pull_wait.error());
   if (is_dry) co_return co_await compare(std::move(request->command), std::move(request->warnings));
-  auto deploying = changes_.deploy(std::move(request->command), std::move(request->warnings));
+  auto deploying =
+      changes_.deploy(std::move(request->command), std::move(request->warnings), *pull_wait);
   auto done = co_await asio::co_spawn(logic_, std::move(deploying), asio::use_awaitable);
   co_return answered(std::move(done));
 }
@@ -270,8 +287,10 @@ ports::Task<core::HttpResponse> ContainerApi::logs(std::string id, std::string q
   }
   const auto lines = number_in(query, "lines", kMostLines);
   if (!lines) co_return refused(lines.error());
-  auto text =
-      co_await service_.logs(*key, static_cast<std::uint32_t>(lines->value_or(kUsualLines)));
+  const auto exited = number_in(query, "exited", 1);
+  if (!exited) co_return refused(exited.error());
+  const auto count = static_cast<std::uint32_t>(lines->value_or(kUsualLines));
+  auto text = co_await service_.logs(*key, count, exited->value_or(0) == 1);
   if (!text) co_return refused(text.error());
   co_return text_answer(200, "text/plain; charset=utf-8", std::move(*text));
 }

@@ -103,7 +103,10 @@ BackupChanges::Answer BackupChanges::look_now() {
     const auto first = co_await (service_.changed(view->applied) || timers_.sleep_until(until));
     if (first.index() == 1) break;
   }
-  co_return backup_json(*service_.view());
+  view = service_.view();
+  ApiJson response = backup_json(*view);
+  response["checked"] = view->backup.tried >= asked;
+  co_return response;
 }
 
 BackupChanges::Answer BackupChanges::set_recovery_key(ApiJson asked) {

@@ -5,15 +5,18 @@
 #include <limits>
 #include <utility>
 
+#include "container/schedule/drain.h"
 #include "container/secret/environment.h"
 #include "container/state/check_stack.h"
 #include "container/state/files.h"
 #include "container/state/format.h"
 #include "container/state/names.h"
+#include "container/state/run_status.h"
 #include "container/state/voters.h"
 #include "core/duration.h"
 #include "drivers/container/api/asked.h"
 #include "drivers/container/api/image_pins.h"
+#include "drivers/container/api/image_pulls.h"
 #include "drivers/container/api/move_check.h"
 #include "drivers/container/api/names.h"
 
@@ -26,6 +29,8 @@ using core::fail;
 constexpr std::uint64_t kLongestTokenMs = std::uint64_t{30} * 24 * 3'600'000;
 constexpr std::uint32_t kPinsFormat = 2;  // The first that keeps digests, and what came along.
 constexpr int kMostTries = 5;             // Of a change that others overtake.
+// Below the request timeouts of the web UI and of earlier clients.
+constexpr core::Time kDefaultPullWait = std::chrono::seconds(40);
 
 core::Result<void> take_duration(const ApiJson& asked, const char* name, std::uint64_t& ms) {
   TRY(const auto text, text_in(asked, name));
@@ -83,6 +88,20 @@ const char* change_of(const container::State& state, const container::PutFile& c
   return found->second.text == command.text ? "none" : "changed";
 }
 
+/// Adds to the response of a drain or a node removal what becomes of the node's instances.
+void add_forecast(const container::DrainForecast& forecast, ApiJson& response) {
+  response["moving"] = ApiJson::array();
+  response["stranded"] = ApiJson::array();
+  for (const container::InstanceKey& key : forecast.moving) {
+    response["moving"].push_back(text_of(key));
+  }
+  for (const auto& [key, why] : forecast.stranded) {
+    response["stranded"].push_back(text_of(key));
+    response["warnings"].push_back(
+        fmt::format("{} stops and cannot run on another node: {}", text_of(key), why));
+  }
+}
+
 }  // namespace
 
 ports::Task<core::Result<std::uint64_t>> ContainerChanges::propose(container::Command command,
@@ -106,8 +125,8 @@ void ContainerChanges::seal(container::DeployStack& command) const {
 }
 
 ContainerChanges::Answer ContainerChanges::deploy(container::DeployStack command,
-                                                  std::vector<std::string> warnings) {
-  command.at_ms = timers_.wall_now();
+                                                  std::vector<std::string> warnings,
+                                                  std::optional<core::Time> pull_wait) {
   const std::string name = command.name;
   seal(command);
   if (const container::StatePtr view = service_.view(); view->cluster.format_level >= kPinsFormat) {
@@ -115,15 +134,60 @@ ContainerChanges::Answer ContainerChanges::deploy(container::DeployStack command
     container::StackSpec had;
     if (before != view->stacks.end()) had = before->second.spec;
     auto pinning = pin_images(service_, std::move(command.spec), std::move(had));
-    command.spec = co_await std::move(pinning);
+    PinnedStack pinned = co_await std::move(pinning);
+    command.spec = std::move(pinned.spec);
+    warnings.insert(warnings.end(), pinned.warnings.begin(), pinned.warnings.end());
   } else if (command.inputs) {
     command.variables = std::move(command.inputs->variables);
     command.inputs.reset();
   }
   // The log says no more than that it refuses: the reason is found here.
   CO_TRY_VOID(check(*service_.view(), name, command.spec));
+  auto pulling = pull_images(service_, timers_, images_needed(*service_.view(), name, command.spec),
+                             timers_.now() + pull_wait.value_or(kDefaultPullWait));
+  CO_TRY(const PullOutcome pulls, co_await std::move(pulling));
+  warnings.insert(warnings.end(), pulls.warnings.begin(), pulls.warnings.end());
+  ApiJson pending = ApiJson::array();
+  for (const PullOutcome::Pending& pull : pulls.pending) {
+    pending.push_back(ApiJson{{"image", pull.image}, {"node", pull.node}});
+    if (pull_wait) continue;
+    warnings.push_back(fmt::format(
+        "warning: node {} is still pulling image {}, and replaced containers are down until it has "
+        "finished; `clouduler stack deploy` waits for the pull first",
+        pull.node, pull.image));
+  }
+  if (pull_wait && !pending.empty()) {
+    co_return ApiJson{{"name", name}, {"pulling", pending}, {"warnings", std::move(warnings)}};
+  }
+  command.at_ms = timers_.wall_now();
   CO_TRY(const std::uint64_t version, co_await propose(std::move(command), "stack " + name));
+  CO_TRY_VOID(co_await retry_failed(name));
   co_return ApiJson{{"name", name}, {"version", version}, {"warnings", std::move(warnings)}};
+}
+
+/// Withdraws the stack's instances that have failed or cannot be started, so that the leader places
+/// them again. None of them has a running container.
+ports::Task<core::Result<void>> ContainerChanges::retry_failed(std::string stack) {
+  const container::StatePtr view = service_.view();
+  for (const auto& [key, row] : view->instances) {
+    const bool has_failed =
+        row.seen.state == container::RunState::failed || start_failures(row.seen) > 0;
+    if (key.stack != stack || !has_failed) continue;
+    const container::WithdrawInstance command{.lead = service_.view()->lead.index,
+                                              .instance = key,
+                                              .epoch = row.epoch,
+                                              .at_ms = timers_.wall_now()};
+    const auto outcome = co_await service_.propose(command);
+    // A refusal under the same leader means that the instance has been replaced or removed.
+    if (outcome && (outcome->holds() || service_.view()->lead.index == command.lead)) continue;
+    co_return fail(
+        Errc::unknown,
+        fmt::format("stack {} is deployed, but the failed instance {} was not started again ({}): "
+                    "repeat the deploy",
+                    stack, text_of(command.instance),
+                    outcome ? std::string("the leader changed") : outcome.error().context));
+  }
+  co_return core::Result<void>();
 }
 
 ContainerChanges::Answer ContainerChanges::remove_stack(std::string name) {
@@ -132,7 +196,18 @@ ContainerChanges::Answer ContainerChanges::remove_stack(std::string name) {
   }
   const container::RemoveStack command{.name = name, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(command, "stack " + name));
-  co_return ApiJson{{"removed", name}};
+  const container::StatePtr view = service_.view();
+  std::size_t stopping = 0;
+  std::vector<std::string> warnings;
+  for (const auto& [run, row] : view->leaving) {
+    if (run.instance.stack != name) continue;
+    stopping += 1;
+    const container::NodeRow& node = *find_node(*view, row.node);
+    if (node.is_reachable && node.facts.has_engine) continue;
+    warnings.push_back(fmt::format("{} may still be running: node {} or its Docker is unreachable",
+                                   text_of(run.instance), node.name));
+  }
+  co_return ApiJson{{"removed", name}, {"stopping", stopping}, {"warnings", std::move(warnings)}};
 }
 
 ContainerChanges::Answer ContainerChanges::move_instance(std::string id, ApiJson asked) {
@@ -212,13 +287,19 @@ ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson
     CO_TRY_VOID(co_await propose(
         command, "node " + name + ": too few voters that answer would be left to decide anything"));
   }
-  co_return ApiJson{{"name", name}, {"warnings", voter_warnings(*service_.view())}};
+  const container::StatePtr view = service_.view();
+  ApiJson response{{"name", name}, {"warnings", voter_warnings(*view)}};
+  if (*availability == container::Availability::drained && view->nodes.contains(node)) {
+    add_forecast(forecast_drain(*view, node), response);
+  }
+  co_return response;
 }
 
 ContainerChanges::Answer ContainerChanges::remove_node(std::string name) {
   CO_TRY(const core::NodeId node, node_called(name));
   const bool is_needed =
       service_.status().leader == node && !can_elect_without(*service_.view(), node);
+  const container::DrainForecast forecast = forecast_drain(*service_.view(), node);
   const container::RemoveNode command{.node = node, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(
       command, "node " + name + ": too few voters that answer would be left to decide anything"));
@@ -227,7 +308,9 @@ ContainerChanges::Answer ContainerChanges::remove_node(std::string name) {
     warnings.push_back(fmt::format(
         "leave the daemon of {} running until another node leads: that takes its vote", name));
   }
-  co_return ApiJson{{"removed", name}, {"warnings", std::move(warnings)}};
+  ApiJson response{{"removed", name}, {"warnings", std::move(warnings)}};
+  add_forecast(forecast, response);
+  co_return response;
 }
 
 ContainerChanges::Answer ContainerChanges::confirm_down(std::string name, ApiJson asked) {

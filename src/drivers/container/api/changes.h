@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -32,7 +33,11 @@ class ContainerChanges {
                    std::function<core::Result<NewToken>()> new_token)
       : service_(service), timers_(timers), secrets_(secrets), new_token_(std::move(new_token)) {}
 
-  Answer deploy(container::DeployStack command, std::vector<std::string> warnings);
+  /// Pulls new images before the stack changes, and runs failed instances again. If a pull takes
+  /// longer than `pull_wait`, nothing changes and the response lists it in `pulling`. Without
+  /// `pull_wait` the deploy proceeds after a default time, with a warning.
+  Answer deploy(container::DeployStack command, std::vector<std::string> warnings,
+                std::optional<core::Time> pull_wait);
   Answer remove_stack(std::string name);
   Answer move_instance(std::string id, ApiJson asked);
   Answer set_failover(ApiJson asked);
@@ -55,6 +60,7 @@ class ContainerChanges {
  private:
   /// The number that the log handed out. `what` begins the error if it refuses.
   ports::Task<core::Result<std::uint64_t>> propose(container::Command command, std::string what);
+  ports::Task<core::Result<void>> retry_failed(std::string stack);
   void seal(container::DeployStack& command) const;
   core::Result<core::NodeId> node_called(const std::string& name) const;
 

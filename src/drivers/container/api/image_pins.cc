@@ -1,5 +1,7 @@
 #include "drivers/container/api/image_pins.h"
 
+#include <fmt/format.h>
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -21,13 +23,18 @@ using ports::Task;
 struct Answers {
   explicit Answers(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
   std::map<std::string, std::string> digests;  // By the image's name.
+  std::map<std::string, std::string> errors;   // By the image's name.
   std::size_t awaited = 0;
   ports::Signal done;
 };
 
 Task<void> ask(ContainerService& service, std::string image, std::shared_ptr<Answers> answers) {
   const auto digest = co_await service.digest(image);
-  if (digest) answers->digests[image] = *digest;
+  if (digest) {
+    answers->digests[image] = *digest;
+  } else {
+    answers->errors[image] = digest.error().context;
+  }
   answers->awaited -= 1;
   answers->done.notify_all();
 }
@@ -42,9 +49,17 @@ std::string digest_before(const StackSpec& before, const ServiceSpec& service) {
   return is_same ? found->second.digest : "";
 }
 
+std::string unresolved_warning(const ServiceSpec& service, const std::string& error) {
+  return fmt::format("warning: service {}: cannot resolve image {} in its registry ({}); {}",
+                     service.name, service.image, error,
+                     service.digest.empty()
+                         ? std::string("each node uses the image that it has or can pull")
+                         : "keeping the previously deployed " + service.digest);
+}
+
 }  // namespace
 
-Task<StackSpec> pin_images(ContainerService& service, StackSpec spec, StackSpec before) {
+Task<PinnedStack> pin_images(ContainerService& service, StackSpec spec, StackSpec before) {
   const ports::asio::any_io_executor executor = co_await ports::asio::this_coro::executor;
   const auto answers = std::make_shared<Answers>(executor);
   for (const auto& [name, one] : spec.services) {
@@ -57,12 +72,16 @@ Task<StackSpec> pin_images(ContainerService& service, StackSpec spec, StackSpec 
     ports::asio::co_spawn(executor, ask(service, image, answers), ports::asio::detached);
   }
   while (answers->awaited > 0) co_await answers->done.wait();
+  PinnedStack pinned;
   for (auto& [name, one] : spec.services) {
     if (!needs_pin(one)) continue;
     one.digest = answers->digests.at(one.image);
-    if (one.digest.empty()) one.digest = digest_before(before, one);
+    if (!one.digest.empty()) continue;
+    one.digest = digest_before(before, one);
+    pinned.warnings.push_back(unresolved_warning(one, answers->errors[one.image]));
   }
-  co_return spec;
+  pinned.spec = std::move(spec);
+  co_return pinned;
 }
 
 }  // namespace drivers

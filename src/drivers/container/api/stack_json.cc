@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "container/schedule/explain.h"
 #include "container/spec/parts.h"
+#include "container/state/run_status.h"
 #include "core/duration.h"
 #include "drivers/container/api/names.h"
 #include "drivers/container/api/view_json.h"
@@ -56,9 +58,12 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"outdated", row.is_outdated},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
       {"why", why.empty() ? ApiJson(nullptr) : ApiJson(why)},
-      {"restarts", seen.restarts},
+      {"restarts", start_failures(seen) > 0 ? 0 : seen.restarts},
       {"exit_code", has_exit_code(seen.state) ? ApiJson(seen.exit_code) : ApiJson(nullptr)},
-      {"seen_at", time_json(seen.at_ms)}};
+      {"seen_at", time_json(seen.at_ms)},
+      {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
+      {"start_failures", start_failures(seen)},
+      {"unschedulable", !is_placed && container::means_no_node_fits(why)}};
 }
 
 ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "container/schedule/explain.h"
+#include "container/schedule/updates.h"
 #include "container/state/claim.h"
 
 namespace drivers {
@@ -52,6 +53,10 @@ std::string Reasons::why(const container::InstanceKey& key) {
   if (is_unknown(*moment_.view, row)) {
     return std::string("its node's Docker does not answer; it was ") + name_of(row.seen.state);
   }
+  if (drains_in_turn(*moment_.view, key, row)) {
+    return "its node is drained; it moves when the other replicas are up";
+  }
+  if (row.seen.state == container::RunState::running) return "";
   if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
   if (!board_) board_.emplace(*moment_.view);
   return container::explain(*board_, key) + why_not_yet(key);

@@ -76,7 +76,8 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
       web.dump(),
       R"({"id":"shop.web.1","stack":"shop","service":"web","slot":1,"node":"b",)"
       R"("desired":"running","state":"running","ports":[],"outdated":false,"container":"c0ffee",)"
-      R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z"})");
+      R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z",)"
+      R"("stable":true,"start_failures":0,"unschedulable":false})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);
