@@ -85,9 +85,7 @@ std::string volume_body(const ports::VolumeConfig& config) {
 }  // namespace
 
 Task<Result<bool>> DockerEngine::has_volume(std::string name) {
-  const auto body = co_await get("/volumes/" + encoded(name));
-  if (body || body.error().code == Errc::not_found) co_return body.has_value();
-  co_return tl::unexpected(body.error());
+  return exists("/volumes/" + encoded(name));
 }
 
 Task<Result<void>> DockerEngine::ensure_volume(ports::VolumeConfig config) {
