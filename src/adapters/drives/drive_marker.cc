@@ -68,7 +68,13 @@ core::Result<std::string> mark_drive(const std::string& path) {
   if (auto there = read_drive_id(path); there || there.error().code != core::Errc::not_found) {
     return there;
   }
-  if (::access(path.c_str(), F_OK) != 0) return disk_failure("cannot find the drive at", path);
+  TRY(const bool is_there, exists(path));
+  if (!is_there) {
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot find the drive at {}: the directory does not exist; "
+                                  "create or mount it, then run `clouduler mark-drive`",
+                                  path));
+  }
   if (const int error = make_shared_directories(folder_of(path)); error != 0) {
     return tl::unexpected<core::Error>(disk_error("cannot make", folder_of(path), error));
   }

@@ -26,7 +26,7 @@ int make_with_mode(const std::string& path, mode_t mode) {
   if (errno != ENOENT) return errno;
   const std::size_t end = path.find_last_of('/');
   const std::string parent = end == std::string::npos ? "." : end == 0 ? "/" : path.substr(0, end);
-  if (parent.size() > 1) {
+  if (parent != "." && parent != "/") {
     if (const int error = make_with_mode(parent, mode); error != 0) return error;
   }
   const Directory above(parent);

@@ -22,6 +22,7 @@
 #include "app/container/commands.h"
 #include "app/container/machine_state.h"
 #include "app/container/membership.h"
+#include "app/container/peer_address.h"
 #include "app/container/recovery.h"
 #include "app/process_samples.h"
 #include "app/restart.h"
@@ -122,7 +123,8 @@ core::Result<void> ContainerDaemon::listen() {
   peers_ =
       std::make_unique<adapters::TlsPeers>(logic_.get_executor(), timers_, identity_, roster());
   const HostPort& address = config.address;
-  TRY_VOID(take_port([&] { return peers_->listen(address.host, address.port); }));
+  TRY(const std::string host, peer_listen_address(address));
+  TRY_VOID(take_port([&] { return peers_->listen(host, address.port); }));
   return {};
 }
 

@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "app/container/commands.h"
 #include "app/container/container_daemon.h"
 #include "app/container/membership.h"
+#include "app/container/peer_address.h"
 #include "app/log_lines.h"
 #include "app/tell.h"
 #include "app/terminal.h"
@@ -52,6 +54,7 @@ int run_daemon(const Invocation& invocation) {
   auto options = daemon_options(invocation.flags);
   if (!options) return complain("daemon", options.error());
   start_log(options->log_level);
+  for (const std::string& mistake : options->config.mistakes) spdlog::warn("{}", mistake);
   ContainerDaemon daemon(std::move(*options));
   return daemon.run();
 }
@@ -105,9 +108,20 @@ int end_of(const std::string& command, const NodeConfig& config, bool is_first,
                   config.name, core::raw(identity->node), cluster, flags.text("config")));
 }
 
+/// Reads the configuration for `init` and `join`, before they write anything. A node that joins
+/// again keeps the configuration that it has been running with.
+core::Result<NodeConfig> read_config_of_new_node(const std::string& file) {
+  TRY(NodeConfig config, read_node_config(file));
+  if (!config.mistakes.empty() && !adapters::load_identity(config.data_dir)) {
+    return core::fail(core::Errc::invalid, config.mistakes.front());
+  }
+  TRY_VOID(peer_listen_address(config.address));
+  return config;
+}
+
 int run_init(const Invocation& invocation) {
   const std::string& file = invocation.flags.text("config");
-  const auto config = read_node_config(file);
+  const auto config = read_config_of_new_node(file);
   if (!config) return complain("init", config.error());
   return end_of("init", *config, true, found_cluster(*config), invocation.flags);
 }
@@ -128,7 +142,7 @@ core::Result<std::string> read_token(const Flags& flags) {
 
 int run_join(const Invocation& invocation) {
   const std::string& file = invocation.flags.text("config");
-  const auto config = read_node_config(file);
+  const auto config = read_config_of_new_node(file);
   if (!config) return complain("join", config.error());
   const auto token = read_token(invocation.flags);
   if (!token) return complain("join", token.error());

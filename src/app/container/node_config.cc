@@ -3,13 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
+#include <utility>
 #include <vector>
 
 #include "adapters/files/whole_file.h"
 #include "container/compose/keys.h"
+#include "container/compose/plain_text.h"
 #include "container/compose/yaml.h"
 #include "container/state/names.h"
+#include "core/number.h"
 
 namespace app {
 namespace {
@@ -41,19 +45,56 @@ void read_name(const yaml::Place& place, Written& into) {
   }
 }
 
-HostPort read_address(const yaml::Place& place) {
+/// Reports a value that is accepted only for the sake of existing nodes: NodeConfig::mistakes.
+void note_mistake(const yaml::Place& place, std::string_view text, std::string_view why) {
+  place.say_of_key(yaml::Severity::warning, fmt::format("{} {}", yaml::shown(text), why));
+}
+
+void check_no_variable(const yaml::Place& place, std::string_view text) {
+  const std::size_t dollar = text.find('$');
+  if (dollar == std::string_view::npos || dollar + 1 == text.size()) return;
+  const char next = text[dollar + 1];
+  if (next != '{' && next != '_' && std::isalpha(static_cast<unsigned char>(next)) == 0) return;
+  note_mistake(place, text, "has a variable, which this file does not expand: write out its value");
+}
+
+bool is_host_name(std::string_view host) {
+  constexpr std::size_t kMaxBytes = 253;  // The limit of DNS.
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+  };
+  const bool is_numeric = host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return !is_numeric && host.size() <= kMaxBytes && std::ranges::all_of(host, is_allowed);
+}
+
+HostPort read_address(const yaml::Place& place, std::string_view example, bool allows_names) {
   const std::string text = yaml::read_text_or_number(place);
-  const auto parsed = parse_listener(text);
-  if (!parsed) {
-    place.refuse(yaml::shown(text) + " " + parsed.error().context);
-    return {};
+  if (const auto parsed = parse_listener(text)) return *parsed;
+  const std::size_t colon = text.rfind(':');
+  if (allows_names && colon != std::string::npos && is_host_name(text.substr(0, colon))) {
+    const auto port = core::parse_number<std::uint16_t>(text.substr(colon + 1));
+    if (port) return {text.substr(0, colon), *port};
   }
-  return *parsed;
+  place.refuse(
+      fmt::format("{} must be ADDRESS:PORT such as {}, with an IP address or {} and a "
+                  "port up to 65535",
+                  yaml::shown(text), example, allows_names ? "a host name" : "localhost"));
+  return {};
 }
 
 void read_node_address(const yaml::Place& place, Written& into) {
-  into.address = read_address(place);
+  into.address = read_address(place, "10.0.0.1:8421", true);
   if (into.address.port == 0) place.refuse("the other nodes need to know the port: not 0");
+  if (into.address.host.find_first_not_of("0.:") == std::string::npos) {
+    note_mistake(place, into.address.text(),
+                 "is a wildcard address, but other nodes connect to node.address: use this "
+                 "machine's IP address or host name");
+  }
+}
+
+void read_node_labels(const yaml::Place& place, Written& into) {
+  into.labels = yaml::read_labels(place);
+  for (const auto& [name, value] : into.labels) check_no_variable(place, value);
 }
 
 void read_role(const yaml::Place& place, Written& into) {
@@ -65,6 +106,11 @@ void read_role(const yaml::Place& place, Written& into) {
 std::string read_path(const yaml::Place& place) {
   std::string path = yaml::read_text_or_number(place);
   if (path.empty()) place.refuse("a path is missing");
+  if (path.starts_with('~')) {
+    note_mistake(place, path,
+                 "starts with ~, which this file does not expand: write the full path");
+  }
+  check_no_variable(place, path);
   return path;
 }
 
@@ -101,8 +147,7 @@ constexpr yaml::Key<Written> kNodeKeys[] = {
     {"address", read_node_address},
     {"data_dir", [](const yaml::Place& place, Written& into) { into.data_dir = read_path(place); }},
     {"role", read_role},
-    {"labels",
-     [](const yaml::Place& place, Written& into) { into.labels = yaml::read_labels(place); }},
+    {"labels", read_node_labels},
 };
 
 void read_loopback(const yaml::Place& place, Written& into) {
@@ -113,7 +158,9 @@ void read_loopback(const yaml::Place& place, Written& into) {
 
 constexpr yaml::Key<Written> kApiKeys[] = {
     {"listen",
-     [](const yaml::Place& place, Written& into) { into.api_listen = read_address(place); }},
+     [](const yaml::Place& place, Written& into) {
+       into.api_listen = read_address(place, "127.0.0.1:8420", false);
+     }},
     {"tls_cert",
      [](const yaml::Place& place, Written& into) { into.api_certificate = read_path(place); }},
     {"tls_key", [](const yaml::Place& place, Written& into) { into.api_key = read_path(place); }},
@@ -153,11 +200,18 @@ constexpr yaml::Key<Written> kKeys[] = {
     {"drives", read_drives},
 };
 
-tl::unexpected<core::Error> refuse(const std::string& file, const yaml::Message& message) {
+std::string line_of(const std::string& file, const yaml::Message& message) {
   std::string text = file;
   if (message.line > 0) text += fmt::format(":{}", message.line);
   if (!message.path.empty()) text += ": " + message.path;
-  return core::fail(core::Errc::invalid, text + ": " + message.text);
+  return text + ": " + message.text;
+}
+
+/// Reports the likely cause in `text` instead of `message`, if there is one.
+tl::unexpected<core::Error> refuse(const std::string& file, std::string_view text,
+                                   const yaml::Message& message) {
+  return core::fail(core::Errc::invalid,
+                    line_of(file, yaml::find_no_break_space(text).value_or(message)));
 }
 
 bool lies_in(const fs::path& inner, const fs::path& outer) {
@@ -184,11 +238,15 @@ core::Result<void> check_drives(const std::string& file,
 
 core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file) {
   const auto root = yaml::read_yaml(text);
-  if (!root) return refuse(file, root.error());
+  if (!root) return refuse(file, text, root.error());
   Written written;
   yaml::Reading reading;
   yaml::read_map(yaml::Place(*root, reading), kKeys, written);
-  for (const yaml::Message& message : reading.messages) return refuse(file, message);
+  std::vector<std::string> mistakes;
+  for (const yaml::Message& message : reading.messages) {
+    if (message.severity == yaml::Severity::error) return refuse(file, text, message);
+    mistakes.push_back(line_of(file, message));
+  }
   if (written.name.empty()) {
     return core::fail(core::Errc::invalid,
                       file + ": node.name is missing: what the cluster calls this machine");
@@ -208,7 +266,8 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
                     .asks_loopback = written.asks_loopback,
                     .docker_socket = beside(written.docker_socket),
                     .watchdog = written.watchdog,
-                    .drives = written.drives};
+                    .drives = written.drives,
+                    .mistakes = std::move(mistakes)};
   for (std::string* path : {&config.api_certificate, &config.api_key, &config.watchdog}) {
     if (!path->empty()) *path = beside(*path);
   }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "app/quantity.h"
 #include "container/state/node_facts.h"
@@ -34,6 +35,9 @@ struct NodeConfig {
   std::string docker_socket;
   std::string watchdog;  // The machine's, for the guard; empty: none.
   std::map<std::string, DriveConfig> drives;
+  /// Values that are almost certainly mistakes, one line each with file and line number. A new node
+  /// refuses them. An existing node may depend on their literal meaning, and only logs them.
+  std::vector<std::string> mistakes = {};
   bool operator==(const NodeConfig&) const = default;
 };
 

@@ -66,4 +66,20 @@ tl::expected<std::string, Message> plain_text(std::string_view text) {
   return plain;
 }
 
+std::optional<Message> find_no_break_space(std::string_view text) {
+  constexpr std::string_view kSpace = "\xC2\xA0";
+  constexpr std::size_t kNone = std::string_view::npos;
+  for (std::size_t at = text.find(kSpace); at != kNone; at = text.find(kSpace, at + 1)) {
+    const std::string_view before = text.substr(0, at);
+    const std::size_t last = before.find_last_not_of(' ');
+    const bool indents = last == kNone || before[last] == '\n';
+    if (indents || before.ends_with(':') || before.ends_with('-')) {
+      return refusal(before,
+                     "this line has a no-break space (U+00A0), which YAML does not treat as a "
+                     "space: replace it with an ordinary space");
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace container::compose
