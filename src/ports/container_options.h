@@ -40,6 +40,7 @@ struct ContainerOptions {
   std::string runtime;
   std::string domain_name;
   std::string mac_address;
+  std::uint64_t memory_reservation_bytes = 0;  // Soft limit, applied under memory pressure.
   std::uint64_t cpu_shares = 0;
   std::string cpu_set;
   std::int32_t oom_score = 0;

@@ -1,9 +1,12 @@
 """What a compose file asks of Docker alone reaches the container, on real Docker."""
 import json
+import re
+import subprocess
 
 import pytest
 
-from container_cluster import ContainerCluster
+from conftest import BINARY
+from container_cluster import ContainerCluster, ContainerNode
 from docker_host import IMAGE, Network
 
 ALL = """\
@@ -79,3 +82,67 @@ def test_what_a_service_asks_of_docker_reaches_its_container(cluster):
     assert {"109", "110"} <= set(groups.split())
     assert first != "sleep", "it sees the processes of its node"
     assert json.loads(docker("inspect", "options-bridged-1"))[0]["HostConfig"]["NetworkMode"] == "bridge"
+
+
+DEFAULTS = """\
+services:
+  app:
+    image: checked:1
+    pull_policy: never
+    command: ["sleep", "100000"]
+    hostname: ${COMPOSE_PROJECT_NAME}
+    mem_reservation: 32m
+    healthcheck: {test: [CMD, sh, -c, ":"], retries: 5}
+  tiny:
+    image: checked:1
+    pull_policy: never
+    command: ["sleep", "100000"]
+    mem_reservation: 1m
+"""
+
+
+def test_memory_reservations_reach_docker_and_omitted_health_values_come_from_the_image(cluster, tmp_path):
+    docker = cluster.first.host.docker
+    docker("create", "--name", "base", "--health-cmd", ":", "--health-interval", "1s", "--health-timeout", "20s", IMAGE, "sh")
+    docker("commit", "base", "checked:1")
+    (tmp_path / "compose.yaml").write_text(DEFAULTS)
+    (tmp_path / "compose.override.yaml").write_text("services: {app: {user: nobody}}\n")
+    deploy = [BINARY, "stack", "deploy", "-c", tmp_path / "compose.yaml", "shop", "--api", cluster.first.url]
+    printed = subprocess.run(deploy, capture_output=True, text=True, check=True).stderr
+    app, tiny = json.loads(docker("inspect", "shop-app-1", "shop-tiny-1"))
+    assert app["Config"]["Healthcheck"] == {"Test": ["CMD", "sh", "-c", ":"], "Interval": 10**9, "Timeout": 20 * 10**9, "Retries": 5}
+    if json.loads(docker("info", "--format", "{{.MemoryLimit}}")):
+        assert (app["HostConfig"]["MemoryReservation"], tiny["HostConfig"]["MemoryReservation"]) == (32 << 20, 0)
+    else:  # Without a memory controller, Docker discards each reservation that it receives and returns a warning.
+        assert re.findall("container (.*) with a warning: .* memory soft limit", cluster.first.output()) == ["shop-app-1"]
+    assert app["Config"]["Hostname"] == "shop"
+    assert "compose.override.yaml is not applied" in printed and '"1m" counts only for placement' in printed
+
+
+def test_nodes_can_use_host_names_as_their_addresses(tmp_path):
+    network = Network()
+    try:
+        a, b = (ContainerNode(name, network.host(name), tmp_path) for name in "ab")
+        hosts = tmp_path / "hosts"
+        hosts.write_text(f"127.0.1.1 local.test\n{a.host.address} a.test\n{b.host.address} b.test\n")
+
+        def set_address(node, host):
+            config = json.loads(node.config.read_text())
+            config["node"]["address"] = f"{host}:8421"
+            node.config.write_text(json.dumps(config))
+
+        for node in (a, b):
+            node.host.run("mount", "--bind", hosts, "/etc/hosts")  # In the host's own mount namespace.
+        for wrong in ("local.test", "b.test"):
+            set_address(a, wrong)
+            with pytest.raises(AssertionError, match=f"{wrong} resolves to .* not an address of this machine"):
+                a.run("init", "--config", a.config)
+        set_address(a, "a.test")
+        set_address(b, "b.test")
+        a.run("init", "--config", a.config)
+        a.start().wait_ready()
+        b.run("join", "--config", b.config, "--token", a.run("node", "token", "--role", "voter", "--api", a.url).strip())
+        b.start().wait_ready()
+        assert [row["address"] for row in b.get("/v1/nodes")["nodes"]] == ["a.test:8421", "b.test:8421"]
+    finally:
+        network.close()

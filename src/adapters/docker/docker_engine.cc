@@ -1,6 +1,7 @@
 #include "adapters/docker/docker_engine.h"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <charconv>
@@ -220,6 +221,9 @@ Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
          co_await ask(HttpMethod::post, std::move(target), std::move(body), ports::kChangeLimit));
   if (answer.status != 201) co_return tl::unexpected(error_of(answer));
   std::string id = text_in(answer.body, "Id");
+  for (const std::string& warning : create_warnings(answer.body)) {
+    spdlog::warn("Docker created container {} with a warning: {}", config.name, warning);
+  }
   if (!config.network_mode.empty()) co_return id;
   for (auto network = config.networks.begin(); network != config.networks.end(); ++network) {
     if (network == config.networks.begin()) continue;  // That one it was created in.

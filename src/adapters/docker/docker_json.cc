@@ -165,6 +165,16 @@ std::string create_body(const ContainerConfig& config) {
   return json.dump();
 }
 
+std::vector<std::string> create_warnings(const std::string& body) {
+  const Json json = Json::parse(body, nullptr, false);
+  std::vector<std::string> warnings;
+  if (!json.contains("Warnings")) return warnings;
+  for (const Json& warning : json["Warnings"]) {
+    if (warning.is_string()) warnings.push_back(warning.get<std::string>());
+  }
+  return warnings;
+}
+
 std::string connect_body(const std::string& container, const std::vector<std::string>& aliases) {
   return Json{{"Container", container}, {"EndpointConfig", {{"Aliases", aliases}}}}.dump();
 }

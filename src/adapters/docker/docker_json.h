@@ -19,6 +19,9 @@ namespace adapters {
 /// 1.44 a container is created in one at most.
 std::string create_body(const ports::ContainerConfig& config);
 
+/// The warnings in the response to a create request, such as a limit that the kernel lacks.
+std::vector<std::string> create_warnings(const std::string& body);
+
 /// The body of POST /networks/NAME/connect.
 std::string connect_body(const std::string& container, const std::vector<std::string>& aliases);
 

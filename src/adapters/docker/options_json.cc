@@ -53,6 +53,7 @@ void add_options(const ContainerOptions& options, Json& body) {
   add(host, "UsernsMode", options.user_mode);
   add(host, "CgroupnsMode", options.cgroup_mode);
   add(host, "Runtime", options.runtime);
+  add(host, "MemoryReservation", options.memory_reservation_bytes);
   add(host, "CpuShares", options.cpu_shares);
   add(host, "CpusetCpus", options.cpu_set);
   add(host, "OomScoreAdj", options.oom_score);

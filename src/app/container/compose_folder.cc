@@ -1,5 +1,6 @@
 #include "app/container/compose_folder.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -7,6 +8,8 @@
 #include <utility>
 
 #include "adapters/files/whole_file.h"
+#include "app/container/compose_search.h"
+#include "container/compose/env_file.h"
 #include "container/compose/limits.h"
 
 namespace app {
@@ -23,6 +26,19 @@ container::Texts own_variables() {
     variables[std::string(pair.substr(0, equals))] = pair.substr(equals + 1);
   }
   return variables;
+}
+
+/// The value of COMPOSE_FILE, from the environment or else from the text of `.env`.
+std::string listed_files(container::Texts variables, std::string_view dot_env) {
+  container::compose::Interpolation outer;
+  outer.find = [&variables](const std::string& name) {
+    const auto found = variables.find(name);
+    return found == variables.end() ? nullptr : &found->second;
+  };
+  container::Texts from_file;
+  (void)read_env_file(dot_env, outer, from_file);  // parse_compose() reports its errors.
+  variables.merge(from_file);
+  return variables["COMPOSE_FILE"];
 }
 
 }  // namespace
@@ -59,14 +75,34 @@ core::Result<container::compose::NearbyFile> ComposeFolder::read(const std::stri
                                         .is_executable = is_executable};
 }
 
-container::compose::ParsedStack ComposeFolder::parse(const std::string& text) {
+container::compose::ParsedStack ComposeFolder::parse(const std::string& text,
+                                                     const std::string& stack_name) {
   const auto read_and_keep =
       [this](const std::string& path) -> core::Result<container::compose::NearbyFile> {
     TRY(auto file, read(path));
     files_[path] = file;
     return file;
   };
-  return container::compose::parse_compose(text, own_variables(), read_and_keep);
+  const container::Texts variables = own_variables();
+  auto parsed = container::compose::parse_compose(text, variables, read_and_keep, stack_name);
+  if (parsed.is_project_default) {
+    parsed.variables.erase(container::compose::kProjectVariable);
+    parsed.secret_variables.erase(container::compose::kProjectVariable);
+  }
+  const auto dot_env = files_.find(".env");
+  const std::string listed =
+      listed_files(variables, dot_env == files_.end() ? "" : dot_env->second.content);
+  for (const std::string& other : find_override_files(file_, listed)) {
+    parsed.messages.push_back(
+        {.severity = container::compose::Severity::warning,
+         .line = 0,
+         .column = 0,
+         .path = "",
+         .text = fmt::format("{} is not applied: a stack is one compose file. If the stack needs "
+                             "its settings, merge them into {}",
+                             other, fs::path(file_).filename().string())});
+  }
+  return parsed;
 }
 
 }  // namespace app

@@ -16,8 +16,10 @@ class ComposeFolder {
 
   core::Result<std::string> text() const;
 
-  /// Reads it with the variables of this process.
-  container::compose::ParsedStack parse(const std::string& text);
+  /// Parses it with the variables of this process, and warns about files that `docker compose`
+  /// would merge into it. The result's variables do not include a COMPOSE_PROJECT_NAME that was
+  /// taken from `stack_name`: the cluster decides that default.
+  container::compose::ParsedStack parse(const std::string& text, const std::string& stack_name);
 
   const std::map<std::string, container::compose::NearbyFile>& files() const { return files_; }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
+#include <sstream>
 #include <string_view>
 
 namespace app {
@@ -43,6 +45,34 @@ core::Result<std::vector<std::string>> find_compose_files(const std::string& pla
   }
   std::sort(files.begin(), files.end());
   return files;
+}
+
+std::vector<std::string> find_override_files(const std::string& file, const std::string& listed) {
+  const fs::path path(file);
+  std::set<std::string> stems{path.stem().string()};
+  // With any of its default file names, compose accepts any of the default override names.
+  const std::set<std::string> default_stems{"compose", "docker-compose"};
+  if (default_stems.contains(path.stem().string())) stems = default_stems;
+  std::set<std::string> found;
+  for (const std::string& stem : stems) {
+    for (const char* ending : {".override.yaml", ".override.yml"}) {
+      std::error_code ignored;
+      if (fs::exists(path.parent_path() / (stem + ending), ignored)) found.insert(stem + ending);
+    }
+  }
+  std::set<std::string> others;
+  bool is_listed = false;
+  std::istringstream entries(listed);
+  for (std::string entry; std::getline(entries, entry, ':');) {
+    const fs::path one = fs::path(entry).lexically_normal();
+    if (one.filename() == path.filename()) {
+      is_listed = true;
+    } else if (!one.empty()) {
+      others.insert(one.string());
+    }
+  }
+  if (is_listed) found.merge(others);
+  return {found.begin(), found.end()};
 }
 
 }  // namespace app

@@ -31,6 +31,7 @@ ApiJson stack_body(const StackBackup& stack) {
   }
   container::Texts variables = stack.inputs->variables;
   variables.try_emplace(container::compose::kVolumesVariable);  // Not the cluster's default.
+  variables.try_emplace(container::compose::kProjectVariable);  // Unset, if it was unset.
   return ApiJson{{"compose", stack.source}, {"variables", variables}, {"files", std::move(files)}};
 }
 

@@ -17,6 +17,7 @@ using container::compose::Severity;
 using Json = nlohmann::ordered_json;
 
 constexpr const char* kCommand = "stack check";
+constexpr const char* kAnyStackName = "stack";  // The real name is chosen by `stack deploy`.
 
 /// What was found in the files so far.
 struct Findings {
@@ -38,7 +39,7 @@ Json json_of(const Message& message) {
 core::Result<std::string> check_file(const std::string& file, Findings& findings) {
   ComposeFolder folder(file);
   TRY(const std::string text, folder.text());
-  const auto parsed = folder.parse(text);
+  const auto parsed = folder.parse(text, kAnyStackName);
   std::string lines;
   Json messages = Json::array();
   for (const Message& message : parsed.messages) {

@@ -78,10 +78,11 @@ ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish de
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
-core::Result<ApiJson> read_stack(const std::string& file, std::set<std::string>& told) {
+core::Result<ApiJson> read_stack(const std::string& file, const std::string& name,
+                                 std::set<std::string>& told) {
   ComposeFolder folder(file);
   TRY(const std::string text, folder.text());
-  const auto parsed = folder.parse(text);
+  const auto parsed = folder.parse(text, name);
   for (const auto& message : parsed.messages) {
     say(fmt::format("{}:{}\n", file, text_of(message)));
     told.insert(text_of(message));
@@ -103,7 +104,7 @@ core::Result<DeployWish> deploy_wish(const std::string& command, const Invocatio
   TRY(deploying.is_detached, flags.on("detach"));
   TRY(deploying.patience, flags.seconds("patience", core::Time(0)));
   deploying.name = invocation.arguments.at(0);
-  TRY(deploying.body, read_stack(flags.text("compose-file"), deploying.told));
+  TRY(deploying.body, read_stack(flags.text("compose-file"), deploying.name, deploying.told));
   return deploying;
 }
 

@@ -13,8 +13,11 @@
 #include "container/compose/keys.h"
 #include "container/compose/limits.h"
 #include "container/compose/networks.h"
+#include "container/compose/no_effect.h"
+#include "container/compose/plain_text.h"
 #include "container/compose/rules.h"
 #include "container/compose/service.h"
+#include "container/compose/swarm.h"
 #include "container/compose/variables.h"
 #include "container/compose/volumes.h"
 #include "container/compose/yaml.h"
@@ -49,7 +52,7 @@ bool is_chosen(const Place& service, const std::string& chosen) {
          });
 }
 
-void read_services(const Place& place) {
+void read_services(const Place& root, const Place& place) {
   if (!check_map(place)) return;
   Reading& reading = place.reading();
   reading.find_variable(kVolumesVariable);  // Kept with the stack, for volumes that it gets later.
@@ -71,6 +74,8 @@ void read_services(const Place& place) {
   }
   if (services.empty()) place.refuse("there is no service to run");
   check_services(services, left_out);
+  warn_of_keys_without_effect(root, services);
+  warn_of_swarm_differences(root, services);
   for (auto& [name, service] : services) {
     reading.stack.services.emplace(name, std::move(service.draft.spec));
   }
@@ -103,7 +108,7 @@ void read_stack(const Place& root) {
   if (const auto networks = root.find("networks")) read_networks(*networks);
   if (const auto volumes = root.find("volumes")) read_volumes(*volumes);
   declare_configs(root);
-  read_services(*services);
+  read_services(root, *services);
   read_configs(root);
   leave_out_unused(root.reading().stack);
 }
@@ -128,7 +133,11 @@ ParsedStack conclude(Reading reading) {
   ParsedStack parsed;
   parsed.spec = std::move(reading.stack);
   for (const auto& [name, is_there] : reading.asked) {
-    if (is_there) parsed.variables[name] = reading.variables.at(name);
+    if (is_there) {
+      parsed.variables[name] = reading.variables.at(name);
+    } else {
+      parsed.unset_variables.insert(name);
+    }
   }
   for (const std::string& name : reading.secret_variables) {
     parsed.secret_variables[name] = reading.variables.at(name);
@@ -150,19 +159,28 @@ bool ParsedStack::has_errors() const {
                      [](const Message& one) { return one.severity == Severity::error; });
 }
 
-ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files) {
+ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,
+                          const std::string& stack_name) {
   Reading reading;
   reading.files = files;
   reading.variables = variables;
-  auto tree = read_yaml(text);
-  if (!tree) {
+  bool is_project_default = false;
+  if (auto tree = read_yaml(text)) {
+    read_dot_env(reading);
+    // As in compose, `.env` itself cannot refer to the default.
+    is_project_default =
+        !stack_name.empty() && reading.variables.try_emplace(kProjectVariable, stack_name).second;
+    fill_in_variables(*tree, reading);
+    read_stack(Place(*tree, reading));
+  } else {
     reading.say(tree.error());
-    return conclude(std::move(reading));
   }
-  read_dot_env(reading);
-  fill_in_variables(*tree, reading);
-  read_stack(Place(*tree, reading));
-  return conclude(std::move(reading));
+  if (reading.errors > 0) {
+    if (auto cause = find_no_break_space(text)) reading.say(std::move(*cause));
+  }
+  ParsedStack parsed = conclude(std::move(reading));
+  parsed.is_project_default = is_project_default;
+  return parsed;
 }
 
 }  // namespace container::compose

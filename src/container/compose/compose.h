@@ -15,6 +15,9 @@ namespace container::compose {
 /// name below that. Without it they are Docker's (rule Q13).
 inline constexpr const char* kVolumesVariable = "CLOUDULER_VOLUMES";
 
+/// The variable that holds the stack's name, unless the caller or `.env` sets it.
+inline constexpr const char* kProjectVariable = "COMPOSE_PROJECT_NAME";
+
 struct ParsedStack {
   StackSpec spec;                     // Worth something only if there are no errors.
   Texts variables;                    // What its ${...} were taken from, .env included: no others.
@@ -22,6 +25,8 @@ struct ParsedStack {
   Texts secrets;                      // The texts of spec.secrets, which has to get them sealed.
   std::set<std::string> shown_files;  // Of those that were read: whose text is in `spec` as it is.
   std::vector<Message> messages;      // In the order of the file.
+  std::set<std::string> unset_variables;  // Variables that the file refers to and that are unset.
+  bool is_project_default = false;        // kProjectVariable was taken from the stack's name.
 
   bool has_errors() const;
 };
@@ -30,8 +35,9 @@ struct ParsedStack {
 /// for `files`: whoever has to send the files along calls this once and keeps what it asked for.
 ///
 /// `variables` come before those of the `.env` beside the file. COMPOSE_PROFILES among them chooses
-/// profiles (`a,b` or `*`), and COMPOSE_PROJECT_NAME is for the caller to give: the stack's name.
+/// profiles (`a,b` or `*`). `stack_name`, unless empty, is the default of kProjectVariable.
 /// Every service of the result has a network or a network_mode.
-ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files);
+ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,
+                          const std::string& stack_name = "");
 
 }  // namespace container::compose

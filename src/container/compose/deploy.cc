@@ -14,11 +14,14 @@ namespace {
 constexpr std::uint64_t kMostReplicas = 10'000;
 
 /// Swarm's managers are what votes here, and its workers what learns.
-std::string role_of(const Place& place, const std::string& role) {
+std::string role_of(const Place& place, const std::string& role, bool is_equal) {
+  if (role == (is_equal ? "worker" : "manager")) {
+    place.warn(
+        "matches only learner nodes, so no node fits if all nodes are voters: remove the "
+        "constraint, or add a node with `clouduler node token --role learner`");
+  }
   if (role == "manager") return "voter";
-  if (role != "worker") return role;
-  place.warn("a worker is a learner here; where all nodes vote there is none");
-  return "learner";
+  return role == "worker" ? "learner" : role;
 }
 
 void read_constraint(const Place& place, std::vector<Constraint>& constraints) {
@@ -37,7 +40,7 @@ void read_constraint(const Place& place, std::vector<Constraint>& constraints) {
   constraint.value = std::string(core::trimmed(std::string_view(text).substr(at + 2)));
   const std::string& key = constraint.key;
   if (key == "node.platform.os" && constraint.value == "linux" && is_equal) return;
-  if (key == "node.role") constraint.value = role_of(place, constraint.value);
+  if (key == "node.role") constraint.value = role_of(place, constraint.value, is_equal);
   const bool is_label = key.starts_with("node.labels.") && key.size() > 12;
   if (!is_label && key != "node.id" && key != "node.name" && key != "node.hostname" &&
       key != "node.role") {

@@ -6,6 +6,7 @@
 namespace container::compose {
 namespace {
 
+/// Values that the file leaves out stay 0: Docker then uses the image's, or its own default.
 struct HealthDraft {
   HealthCheck health{.test = {}, .interval_ms = 0, .timeout_ms = 0, .retries = 0};
   bool is_disabled = false;
@@ -21,14 +22,6 @@ void read_test(const Place& place, HealthDraft& draft) {
   if (!test.empty() && test[0] != "CMD" && test[0] != "CMD-SHELL" && test[0] != "NONE") {
     place.refuse(fmt::format("must begin with CMD, CMD-SHELL or NONE, not {}", shown(test[0])));
   }
-}
-
-/// What is 0 is as Docker has it. With the image's own test that is known only where it runs.
-void fill_in_defaults(HealthCheck& health) {
-  const HealthCheck usual;
-  if (health.interval_ms == 0) health.interval_ms = usual.interval_ms;
-  if (health.timeout_ms == 0) health.timeout_ms = usual.timeout_ms;
-  if (health.retries == 0) health.retries = usual.retries;
 }
 
 constexpr Key<HealthDraft> kHealthKeys[] = {
@@ -53,7 +46,6 @@ void read_health(const Place& place, ServiceDraft& service) {
   HealthDraft draft;
   read_map(place, kHealthKeys, draft);
   if (draft.is_disabled) draft.health.test = {"NONE"};
-  if (!draft.health.test.empty()) fill_in_defaults(draft.health);
   service.spec.health = std::move(draft.health);
 }
 

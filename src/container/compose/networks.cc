@@ -22,8 +22,9 @@ void read_external(const Place& place, NetworkSpec& network) {
   if (const auto name = place.find("name")) network.name = read_text(*name);
   if (network.is_external) {
     place.warn(
-        "each node has its own: the names of other stacks' services resolve only where those "
-        "run, and no stack is placed beside another for it");
+        "must exist on every node that may run this stack, or the service fails there with "
+        "\"network not found\". Networks do not span nodes: services of other stacks are reachable "
+        "only on the same node, so constrain both stacks to one node");
   }
 }
 

@@ -116,6 +116,8 @@ void read_mode(const Place& place, PortDraft&) {
   const std::string mode = read_text(place);
   if (mode != "host" && mode != "ingress") {
     place.refuse(fmt::format("{} must be host or ingress", shown(mode)));
+  } else if (mode == "ingress") {
+    place.warn("is ignored: a port is published only on the nodes that run an instance");
   }
 }
 
@@ -125,8 +127,8 @@ constexpr Key<PortDraft> kPortKeys[] = {
     {"host_ip", [](const Place& at, PortDraft& to) { to.host_ip = read_text(at); }},
     {"protocol", [](const Place& at, PortDraft& to) { to.protocol = read_text(at); }},
     {"mode", read_mode},
-    {"name", [](const Place& at, PortDraft&) { read_text(at); }},
-    {"app_protocol", [](const Place& at, PortDraft&) { read_text(at); }},
+    {"name", nullptr, Severity::warning, "it only documents the port"},
+    {"app_protocol", nullptr, Severity::warning, "it only documents the port"},
 };
 
 }  // namespace

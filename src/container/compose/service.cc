@@ -47,6 +47,10 @@ void settle_restart(const Place& place, ServiceDraft& draft) {
   const auto restart = place.find("restart");
   if (restart && draft.spec.restart.when != draft.deploy_restart->when) {
     restart->warn("is ignored: deploy.restart_policy says something else");
+  } else if (const std::uint32_t attempts = draft.spec.restart.most_attempts;
+             restart && attempts != 0 && attempts != draft.deploy_restart->most_attempts) {
+    restart->warn(fmt::format(
+        "the limit of {} attempts is ignored: set deploy.restart_policy.max_attempts", attempts));
   }
   draft.spec.restart = *draft.deploy_restart;
 }

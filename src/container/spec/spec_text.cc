@@ -111,12 +111,12 @@ void add_restart(Lines& lines, const RestartPolicy& restart) {
 }
 
 void add_health(Lines& lines, const HealthCheck& health) {
-  lines.add("health", fmt::format("{} every {}, at most {}, {} retries{}", quoted(health.test),
-                                  core::duration_text(health.interval_ms),
-                                  core::duration_text(health.timeout_ms), health.retries,
-                                  health.start_period_ms == 0
-                                      ? ""
-                                      : ", start " + core::duration_text(health.start_period_ms)));
+  std::string text = quoted(health.test);
+  if (health.interval_ms != 0) text += " every " + core::duration_text(health.interval_ms);
+  if (health.timeout_ms != 0) text += ", at most " + core::duration_text(health.timeout_ms);
+  if (health.retries != 0) text += fmt::format(", {} retries", health.retries);
+  if (health.start_period_ms != 0) text += ", start " + core::duration_text(health.start_period_ms);
+  lines.add("health", text);
 }
 
 void add_resources(Lines& lines, const std::string& name, const Resources& resources) {

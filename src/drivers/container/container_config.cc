@@ -4,6 +4,7 @@
 
 #include <chrono>
 
+#include "container/spec/memory_reservation.h"
 #include "container/spec/parts.h"
 #include "drivers/container/container_options.h"
 
@@ -140,6 +141,7 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   add_limits(service, config);
   config.cgroup_parent = place.cgroup_parent;
   config.options = container_options(service.engine);
+  config.options.memory_reservation_bytes = docker_memory_reservation(service);
   return config;
 }
 

@@ -56,7 +56,8 @@ TEST(RestoreTest, AStackIsDeployedAsItWas) {
   const auto steps = restore_steps(some_backup(), {"web"});
   ASSERT_TRUE(steps);
   EXPECT_EQ(steps->back().target, "/v1/stacks/web");
-  EXPECT_EQ(steps->back().body["variables"].dump(), R"({"CLOUDULER_VOLUMES":"","TAG":"1"})");
+  EXPECT_EQ(steps->back().body["variables"].dump(),
+            R"({"CLOUDULER_VOLUMES":"","COMPOSE_PROJECT_NAME":"","TAG":"1"})");
   EXPECT_EQ(steps->back().body["files"].dump(),
             R"({"run.sh":{"base64":"eA==","executable":true}})");
 }

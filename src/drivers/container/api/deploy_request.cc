@@ -9,10 +9,12 @@
 #include "container/state/format.h"
 #include "container/state/homes.h"
 #include "core/base64.h"
+#include "drivers/container/api/redeploy.h"
 
 namespace drivers {
 namespace {
 
+using container::compose::kProjectVariable;
 using container::compose::kVolumesVariable;
 using container::compose::NearbyFile;
 using core::Errc;
@@ -117,6 +119,39 @@ container::StackInputs inputs_of(const std::string& stack,
   return inputs;
 }
 
+/// Returns the default of COMPOSE_PROJECT_NAME; empty: the variable has no default. A caller that
+/// sets the variable to the empty text unsets it.
+std::string default_project_name(const container::State& state, const std::string& stack,
+                                 const container::SecretBox& secrets, container::Texts& variables) {
+  if (const auto given = variables.find(kProjectVariable); given != variables.end()) {
+    if (given->second.empty()) variables.erase(given);
+    return "";
+  }
+  const auto before = state.stacks.find(stack);
+  const bool stays_unset = before != state.stacks.end() &&
+                           was_deployed_without_project_name(stack, before->second, secrets);
+  return stays_unset ? "" : stack;
+}
+
+std::string unset_project_warning(const std::string& stack) {
+  return fmt::format(
+      "warning: {0} stays unset for stack {1}, so that its names and paths do not change; set "
+      "{0}={1} to use the stack's name",
+      kProjectVariable, stack);
+}
+
+/// Removes what the cluster's format level cannot store, with a warning.
+void fit_format_level(const container::State& state, container::StackSpec& spec,
+                      std::vector<std::string>& warnings) {
+  if (state.cluster.format_level >= container::kFormatOfExposedPorts) return;
+  const container::StackSpec whole = spec;
+  drop_exposed_and_uncopied(spec);
+  if (spec == whole) return;
+  warnings.emplace_back(
+      "warning: `expose` and `nocopy` are ignored until `clouduler node finalize-upgrade` has "
+      "run; deploy again afterwards");
+}
+
 }  // namespace
 
 core::Result<DeployRequest> read_deploy_request(const container::State& state,
@@ -150,7 +185,8 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     return found->second;
   };
   auto source = text.get<std::string>();
-  auto parsed = container::compose::parse_compose(source, variables, read_file);
+  const std::string project = default_project_name(state, stack, secrets, variables);
+  auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   std::string errors;
   DeployRequest request;
   for (const auto& message : parsed.messages) {
@@ -166,13 +202,24 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
     request.warnings.push_back(std::move(warning));
   }
-  if (state.cluster.format_level < container::kFormatOfExposedPorts) {
-    drop_exposed_and_uncopied(parsed.spec);
+  if (parsed.unset_variables.contains(kProjectVariable)) {
+    request.warnings.push_back(unset_project_warning(stack));
+  }
+  fit_format_level(state, parsed.spec, request.warnings);
+  request.command.inputs = inputs_of(stack, parsed, used, secrets);  // Before `used` grows below.
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto parse_before = [&] {
+      return container::compose::parse_compose(row->second.source, variables, read_file, project)
+          .spec;
+    };
+    keep_health_defaults(stack, row->second, secrets, parse_before, parsed.spec);
+    for (std::string& one : deferred_change_warnings(stack, row->second, secrets, parsed.spec)) {
+      request.warnings.push_back(std::move(one));
+    }
   }
   for (const auto& [key, secret] : parsed.secrets) {
     parsed.spec.secrets.at(key).sealed = secrets.seal(container::place_of(stack, key), secret);
   }
-  request.command.inputs = inputs_of(stack, parsed, used, secrets);
   request.command.name = stack;
   request.command.spec = std::move(parsed.spec);
   request.command.source = std::move(source);
