@@ -18,11 +18,8 @@ using ports::Task;
 namespace {
 
 Task<Result<NetworkSpec>> ensure(ports::ContainerEngine& engine, NetworkSpec wanted) {
-  ports::NetworkConfig config{.name = wanted.name,
-                              .is_internal = wanted.is_internal,
-                              .labels = wanted.labels,
-                              .driver_options = wanted.driver_options};
-  CO_TRY(const ports::NetworkConfig existing, co_await engine.ensure_network(std::move(config)));
+  CO_TRY(const ports::NetworkConfig existing,
+         co_await engine.ensure_network(network_config(wanted)));
   co_return NetworkSpec{.name = existing.name,
                         .is_internal = existing.is_internal,
                         .labels = existing.labels,
@@ -40,6 +37,13 @@ Task<Result<NetworkSpec>> ensure_or_recreate(ports::ContainerEngine& engine, Net
 }
 
 }  // namespace
+
+ports::NetworkConfig network_config(const NetworkSpec& network) {
+  return {.name = network.name,
+          .is_internal = network.is_internal,
+          .labels = network.labels,
+          .driver_options = network.driver_options};
+}
 
 Task<Result<container::Words>> ensure_networks(ports::ContainerEngine& engine,
                                                container::StatePtr view,

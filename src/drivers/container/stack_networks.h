@@ -8,6 +8,9 @@
 
 namespace drivers {
 
+/// The request for a network. `network.name` must be Docker's name of it.
+ports::NetworkConfig network_config(const container::NetworkSpec& network);
+
 /// Creates the networks that an instance needs, and recreates those whose settings have changed.
 /// Returns Docker's names of them; external networks are left out.
 ///

@@ -268,6 +268,16 @@ std::vector<Command> commands_of_level_4(Command new_one) {
                       .is_new = true}};
 }
 
+std::vector<Command> commands_of_level_5() {
+  ServiceSpec service = tests::service("api");
+  service.mounts.emplace_back().creates_source = true;
+  NodeFacts facts = full_facts();
+  facts.volumes = {{"volume", {"web", "api", 2}, "/data", 7, true}};
+  return {
+      DescribeNode{.life = kLife, .facts = facts},
+      DeployStack{.name = "web", .spec = tests::stack({service}), .source = "", .variables = {}}};
+}
+
 /// Each behind its length, four bytes, lowest first.
 std::string file_of(const std::vector<std::string>& entries) {
   std::string file;
@@ -372,6 +382,7 @@ TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   commands.emplace_back(deploy_of_level_2());
   expect_kept("container_commands_2.bin", commands);
   expect_kept("container_commands_3.bin", commands_of_level_3());
+  expect_kept("container_commands_5.bin", commands_of_level_5());
 }
 
 void expect_kept(const std::string& file, const State& state) {
@@ -392,6 +403,10 @@ TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
   expect_kept("container_snapshot_3_keys.bin", rotating);
   rotating.default_drive = "shared";
   expect_kept("container_snapshot_4.bin", rotating);
+  State moved = some_state();
+  moved.instances.begin()->second.arrived = 7;
+  moved.instances.begin()->second.has_moved = true;
+  expect_kept("container_snapshot_5.bin", moved);
 }
 
 TEST(ContainerLogTest, EveryFlippedBitAndEveryMissingPartOfASnapshotIsNoticed) {
