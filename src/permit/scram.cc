@@ -58,7 +58,8 @@ core::Result<std::string> ScramServer::hear_first(std::string_view words) {
   const auto name = take(words, 'n');
   const auto nonce = take(words, 'r');
   if (!name || !nonce || nonce->empty()) return refuse("its first words are not SCRAM's");
-  nonce_ = std::string(*nonce) + nonce_;
+  client_nonce_ = *nonce;
+  nonce_ = client_nonce_ + nonce_;
   return name_in(*name);
 }
 
@@ -78,7 +79,9 @@ core::Result<std::string> ScramServer::hear_proof(std::string_view words) const 
   const std::string all = said_ + "," + std::string(rest);
   const auto binding = take(rest, 'c');
   const auto nonce = take(rest, 'r');
-  if (binding != base64(binding_) || nonce != nonce_) {
+  // librdkafka before 2.6.1 repeats its own nonce before the combined one.
+  const bool is_nonce_valid = nonce == nonce_ || nonce == client_nonce_ + nonce_;
+  if (binding != base64(binding_) || !is_nonce_valid) {
     return refuse("its second words do not go with the first ones");
   }
   std::string key = keyed_digest(hash_, keys_.stored, all);

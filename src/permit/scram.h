@@ -27,7 +27,8 @@ class ScramServer {
 
  private:
   Hash hash_;
-  std::string nonce_;    // From the first words on: the client's, then ours.
+  std::string nonce_;  // From the first words on: the client's, then ours.
+  std::string client_nonce_;
   std::string binding_;  // What the client said before its first words proper.
   std::string said_;     // Both sides' words that the proof is about.
   ScramKeys keys_;

@@ -51,6 +51,38 @@ TEST(ScramTest, WordsThatMakeNoSenseAreRefused) {
   }
 }
 
+TEST(ScramTest, TheClientNonceMayBeRepeatedOnceAsOldLibrdkafkaDoes) {
+  const std::string client = "rOprNGfwEbeRWgbNEkqO";
+  const ScramKeys keys = keys_of("pencil");
+  const auto signature_of = [&keys](const std::string& without_proof) {
+    const std::string first = std::string(kFirst).substr(3);
+    return keyed_digest(Hash::sha256, keys.stored, first + "," + kAsked + "," + without_proof);
+  };
+  const auto exclusive_or = [](std::string one, const std::string& other) {
+    for (std::size_t i = 0; i < one.size(); ++i) one[i] = static_cast<char>(one[i] ^ other[i]);
+    return one;
+  };
+  const std::string client_key =
+      exclusive_or(*core::decode_base64(kProof), signature_of("c=biws,r=" + client + kNonce));
+  // Each of these messages has a correct proof.
+  const auto is_accepted = [&](const std::string& nonce) {
+    ScramServer server(Hash::sha256, kNonce);
+    EXPECT_TRUE(server.hear_first(kFirst));
+    (void)server.ask(keys);
+    std::string message = "c=biws,r=" + nonce;
+    const std::string proof = exclusive_or(client_key, signature_of(message));
+    message += ",p=";
+    core::append_base64(proof, message);
+    return server.hear_proof(message).has_value();
+  };
+  EXPECT_TRUE(is_accepted(client + kNonce));
+  EXPECT_TRUE(is_accepted(client + client + kNonce));
+  for (const std::string& bad : {client, client + client, "x" + client + kNonce,
+                                 client + client + client + kNonce, client + client + "other"}) {
+    EXPECT_FALSE(is_accepted(bad)) << bad;
+  }
+}
+
 TEST(ScramTest, NamesMayHaveCommas) {
   EXPECT_EQ(ScramServer(Hash::sha512, kNonce).hear_first("y,,n=a=2Cb=3D,r=x"), "a,b=");
 }

@@ -3,6 +3,7 @@ import socket
 import ssl
 import stat
 import struct
+import subprocess
 
 import kafka
 import pytest
@@ -156,6 +157,19 @@ def test_kafka_clients_say_who_they_are(guarded, mechanism):
     errors = []
     wrong = Producer(config | {"sasl.password": "wrong", "error_cb": lambda error: errors.append(error.code())})
     wait_for("the wrong password to be told", lambda: wrong.poll(0.2) or KafkaError._AUTHENTICATION in errors)
+
+
+@pytest.mark.parametrize("mechanism", ["SCRAM-SHA-256", "SCRAM-SHA-512"])
+def test_kcat_with_librdkafka_before_2_6_1_authenticates_with_scram(guarded, mechanism):
+    config = guarded.client(guarded.token("app", "manage:jobs"), mechanism)
+
+    def kcat(*words, password=config["sasl.password"], input=None):
+        settings = [word for name, value in (config | {"sasl.password": password}).items() for word in ("-X", f"{name}={value}")]
+        return subprocess.run(["kcat", *settings, "-t", "jobs", *words], input=input, capture_output=True, text=True, timeout=90)
+    produced = kcat("-P", "-X", "message.timeout.ms=60000", input="one\n")
+    assert produced.returncode == 0, produced.stderr
+    assert kcat("-C", "-e", "-q").stdout == "one\n"
+    assert kcat("-L", "-m", "2", password="wrong").returncode != 0
 
 
 def test_kafka_clients_get_what_their_token_grants(guarded):
