@@ -27,6 +27,7 @@ core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
   }
   if (is_off) return {};
   TRY(options.kafka_listen, flags.listener("kafka-listen"));
+  options.is_kafka_optional = !flags.is_set("kafka-listen");
   options.kafka_advertise = flags.text("kafka-advertise");
   if (!options.kafka_advertise.empty() && !is_host_and_port(options.kafka_advertise)) {
     return flags.refuse("kafka-advertise", "must be HOST:PORT");

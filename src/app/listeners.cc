@@ -1,6 +1,7 @@
 #include "app/listeners.h"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <utility>
@@ -53,9 +54,19 @@ core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
   adapters::FrameLimits limits;
   limits.max_connections = descriptors.streams / 4;
   const HostPort& where = *options_.kafka_listen;
-  TRY(kafka_port_, take_port([&] {
-        return kafka_->listen(where.host, where.port, limits, certificate_for(where));
-      }));
+  const auto bind_port = [&] {
+    return kafka_->listen(where.host, where.port, limits, certificate_for(where));
+  };
+  const auto port = options_.is_kafka_optional ? try_port(bind_port) : take_port(bind_port);
+  if (!port && options_.is_kafka_optional && port.error().code == core::Errc::conflict) {
+    spdlog::warn(
+        "{}; running without Kafka: Kafka clients cannot reach the streams that this node owns. "
+        "Choose a free port with --kafka-listen, or pass --no-kafka",
+        port.error().context);
+    kafka_.reset();
+    return {};
+  }
+  TRY(kafka_port_, port);
   return {};
 }
 
@@ -81,7 +92,7 @@ std::string Listeners::http_address() const {
 }
 
 std::string Listeners::kafka_address() const {
-  if (!options_.kafka_listen) return "";
+  if (!kafka_) return "";
   if (!options_.kafka_advertise.empty()) return options_.kafka_advertise;
   return HostPort{options_.kafka_listen->host, kafka_port_}.text();
 }

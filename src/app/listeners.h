@@ -29,7 +29,7 @@ class Listeners {
   Gate& streams() { return stream_gate_; }
   Gate& admin() { return admin_gate_; }
   adapters::HttpServer& http() { return *http_; }
-  adapters::FrameServer* kafka() { return kafka_.get(); }  // Null: --no-kafka.
+  adapters::FrameServer* kafka() { return kafka_.get(); }  // Null: Kafka is not served.
 
   const adapters::CertificateFiles* certificate() const { return certificate_.get(); }
 

@@ -304,7 +304,8 @@ const std::vector<FlagSpec>& serve_flags() {
       {"tls-ca", "FILE", "",
        "Who signed the certificates of the other nodes, as PEM (default: whom this system trusts)"},
       {"kafka-listen", "ADDRESS:PORT", "127.0.0.1:9092",
-       "Where clients of Kafka's protocol connect"},
+       "Address for Kafka clients. If it is not given and the default port is taken, the node runs "
+       "without Kafka"},
       {"kafka-advertise", "HOST:PORT", "",
        "What they are told, to reach this node (default: --kafka-listen)"},
       {"kafka-partitions", "N", "1", "Of a topic that is made without a number of them"},

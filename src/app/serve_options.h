@@ -43,10 +43,11 @@ struct ServeOptions {
   HostPort admin_listen;
   std::optional<HttpUrl> http_address;   // None: where it listens.
   std::optional<HostPort> kafka_listen;  // None: --no-kafka.
-  std::string kafka_advertise;           // HOST:PORT; empty: where it listens.
-  std::int32_t kafka_partitions = 1;     // Of a topic that nobody sized.
-  bool makes_asked_topics = true;        // --no-auto-topics: only those that somebody creates.
-  std::string tls_certificate;           // PEM files, as the next two. Empty: no TLS.
+  bool is_kafka_optional = false;     // No --kafka-listen: run without Kafka if the port is taken.
+  std::string kafka_advertise;        // HOST:PORT; empty: where it listens.
+  std::int32_t kafka_partitions = 1;  // Of a topic that nobody sized.
+  bool makes_asked_topics = true;     // --no-auto-topics: only those that somebody creates.
+  std::string tls_certificate;        // PEM files, as the next two. Empty: no TLS.
   std::string tls_key;
   std::string tls_authorities;    // Of other nodes; empty: those that the system trusts.
   bool trusts_everybody = false;  // --insecure-allow-remote: nobody is asked for a token...

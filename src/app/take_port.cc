@@ -29,4 +29,11 @@ core::Result<std::uint16_t> take_port(const std::function<core::Result<std::uint
   }
 }
 
+core::Result<std::uint16_t> try_port(const std::function<core::Result<std::uint16_t>()>& listen) {
+  auto port = listen();
+  if (port || port.error().code != core::Errc::conflict) return port;
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  return listen();
+}
+
 }  // namespace app
