@@ -136,7 +136,11 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
 
     const stream::Command proposal = command;
     CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(proposal));
-    if (outcome.verdict == cmdlog::Verdict::exists) continue;
+    // `redundant`: another request created the same stream first, perhaps on another node.
+    if (outcome.verdict == cmdlog::Verdict::exists ||
+        outcome.verdict == cmdlog::Verdict::redundant) {
+      continue;
+    }
     if (outcome.verdict == cmdlog::Verdict::not_found) {
       co_return refusal(stream::CreateStatus::source_not_found);
     }

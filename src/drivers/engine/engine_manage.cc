@@ -130,7 +130,9 @@ ports::Task<core::Result<DeleteStatus>> Engine::remove(std::string name) {
   if (outcome->verdict == cmdlog::Verdict::not_found) co_return DeleteStatus::not_found;
   if (!outcome->holds()) co_return refused("deleted", outcome->verdict);
   forget_gone(*view, id);
-  co_return DeleteStatus::done;
+  if (outcome->verdict == cmdlog::Verdict::applied) co_return DeleteStatus::done;
+  // Another request, or the stream's expiry, came first.
+  co_return context_.view()->find(id) == nullptr ? DeleteStatus::not_found : DeleteStatus::deleted;
 }
 
 ports::Task<core::Result<TrimStatus>> Engine::trim(std::string name, core::Offset start) {

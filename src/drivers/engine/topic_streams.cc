@@ -85,11 +85,17 @@ ports::Task<core::Result<std::vector<bool>>> create_streams(EngineContext& conte
 
 ports::Task<core::Result<void>> remove_streams(Engine& engine, std::vector<std::string> names) {
   EngineContext& context = engine.context();
+  // By ID: a stream that gets one of the names meanwhile is not part of this request.
+  std::vector<core::StreamId> ids = ids_of(*context.view(), names);
+  bool has_removed = false;
   for (int left = kTries;; --left) {
     std::vector<std::string> copy = names;
     CO_TRY_VOID(co_await gather(engine, std::move(copy)));
     const stream::ViewPtr before = context.view();
-    const std::vector<core::StreamId> ids = ids_of(*before, names);
+    std::erase_if(ids, [&before](core::StreamId id) {
+      const stream::StreamRow* row = before->find(id);
+      return row == nullptr || row->deleted;
+    });
     std::vector<stream::Command> commands;
     for (const core::StreamId id : ids) {
       commands.emplace_back(stream::DeleteStream{context.life, id});
@@ -102,10 +108,16 @@ ports::Task<core::Result<void>> remove_streams(Engine& engine, std::vector<std::
       co_return tl::unexpected<core::Error>(outcomes.error());
     }
     for (const core::StreamId id : ids) forget_stream(context, *before, id);
+    for (const cmdlog::Outcome& outcome : *outcomes) {
+      has_removed = has_removed || outcome.verdict == cmdlog::Verdict::applied;
+    }
     const auto refusal = std::find_if(outcomes->begin(), outcomes->end(), [](const auto& one) {
       return !one.holds() && one.verdict != cmdlog::Verdict::not_found;
     });
-    if (refusal == outcomes->end()) co_return core::Result<void>{};
+    if (refusal == outcomes->end()) {
+      if (has_removed) co_return core::Result<void>{};
+      co_return core::fail(core::Errc::not_found, "another request deleted it first");
+    }
     const bool may_try = refusal->verdict == cmdlog::Verdict::changed_since && left > 1;
     if (!may_try) co_return refused("to delete a stream", refusal->verdict);
   }

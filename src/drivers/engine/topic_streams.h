@@ -18,7 +18,8 @@ ports::Task<core::Result<std::vector<bool>>> create_streams(EngineContext& conte
                                                             stream::TopicSettings first);
 
 /// Deletes streams, whoever owns them: they are handed over to this node first. Those that are gone
-/// by then are none's loss. An error: some may be there yet; it is safe to try again.
+/// by then are none's loss. not_found: all were gone already. Another error: some may be there yet;
+/// it is safe to try again.
 ports::Task<core::Result<void>> remove_streams(Engine& engine, std::vector<std::string> names);
 
 }  // namespace drivers

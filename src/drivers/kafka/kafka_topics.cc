@@ -200,16 +200,18 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
         names.push_back(one.row->name);
       }
     }
+    const ErrorCode unknown =
+        outcome.id.is_known() ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition;
     if (names.empty()) {
-      outcome.error = outcome.id.is_known() ? ErrorCode::unknown_topic_id
-                                            : ErrorCode::unknown_topic_or_partition;
+      outcome.error = unknown;
       continue;
     }
     // The last one first: a topic that is half gone for some node has no gap.
     std::reverse(names.begin(), names.end());
     const auto removed = co_await remove_streams(engine_, std::move(names));
     if (removed) continue;
-    outcome.error = ErrorCode::request_timed_out;
+    const bool was_gone = removed.error().code == core::Errc::not_found;
+    outcome.error = was_gone ? unknown : ErrorCode::request_timed_out;
     outcome.message = removed.error().context;
   }
   co_return outcomes;
