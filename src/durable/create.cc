@@ -15,6 +15,11 @@ namespace {
 
 constexpr std::string_view kDefaultType = "application/octet-stream";
 
+bool is_placed(std::string_view target) {
+  const auto query = Query::parse(split_target(target).query);
+  return query && query->first("placed") == "true";
+}
+
 /// A number as the protocol writes them: digits without leading zeros.
 std::optional<std::uint64_t> parse_count(std::string_view text) {
   if (text.starts_with('0') && text.size() > 1) return std::nullopt;
@@ -101,7 +106,15 @@ Parsed<stream::CreateRequest> parse_create(std::string name, const core::HttpReq
     create.config.content_type = std::string(kDefaultType);
   }
   create.closed = core::equal_without_case(fields.find(kClosed).value_or(""), "true");
+  create.is_placed = is_placed(request.target);
   return create;
+}
+
+std::string placed_target(std::string_view target) {
+  const std::size_t mark = target.find('?');
+  if (mark == std::string_view::npos) return std::string(target) + "?placed=true";
+  if (is_placed(target)) return std::string(target);
+  return fmt::format("{}?placed=true&{}", target.substr(0, mark), target.substr(mark + 1));
 }
 
 bool needs_source_type(const stream::CreateRequest& create, const core::HttpRequest& request) {

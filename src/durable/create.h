@@ -19,6 +19,10 @@ Parsed<stream::CreateRequest> parse_create(std::string name, const core::HttpReq
                                            core::WallMs now,
                                            const StreamRoots& roots = StreamRoots());
 
+/// Returns the request target to redirect a creation to: `target` with `placed=true` in its query,
+/// which makes the next node create the stream instead of choosing an owner again.
+std::string placed_target(std::string_view target);
+
 /// Whether the content's type is only known once the fork's source has been looked at.
 bool needs_source_type(const stream::CreateRequest& create, const core::HttpRequest& request);
 

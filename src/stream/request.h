@@ -95,6 +95,7 @@ struct CreateRequest {
   StreamConfig config;  // content_type empty: the source's, or octet-stream.
   std::optional<ForkRequest> fork;
   bool closed = false;
+  bool is_placed = false;  // Another node chose this one as the owner and redirected the client.
   FramedBatch content;
   std::string invalid_body;  // Why the content is no good; judged only if the stream is made.
   core::WallMs at_ms = 0;

@@ -30,6 +30,19 @@ TEST(CreateTest, APlainPutMakesAStreamOfBytes) {
   EXPECT_EQ(create.at_ms, 5);
 }
 
+TEST(CreateTest, ARedirectedCreationIsMarkedAsPlacedOnce) {
+  EXPECT_EQ(placed_target("/s"), "/s?placed=true");
+  EXPECT_EQ(placed_target("/s?a=b"), "/s?placed=true&a=b");
+  core::HttpRequest request = put({});
+  for (const char* target : {"/s", "/s?a=b", "/s?placed=false"}) {
+    request.target = target;
+    EXPECT_FALSE(parse_create("s", request, 5).value().is_placed) << target;
+    request.target = placed_target(target);
+    EXPECT_TRUE(parse_create("s", request, 5).value().is_placed) << target;
+    EXPECT_EQ(placed_target(request.target), request.target);
+  }
+}
+
 TEST(CreateTest, TheTypeIsKeptAsItWasGiven) {
   EXPECT_EQ(parse_create("s", put({{"content-type", "Text/Plain; charset=x"}}), 0)
                 .value()

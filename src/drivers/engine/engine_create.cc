@@ -125,8 +125,8 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
       if (!status && status.error().code == core::Errc::not_found) continue;  // It went meanwhile.
       if (!status) co_return tl::unexpected<core::Error>(status.error());
       if (*status != stream::CreateStatus::created) co_return refusal(*status);
-    } else if (const stream::Route route =
-                   stream::route_creation(*context_.view(), context_.life, nullptr);
+    } else if (const stream::Route route = stream::route_creation(*context_.view(), context_.life,
+                                                                  nullptr, request.is_placed);
                route.kind == stream::RouteKind::elsewhere) {
       co_return core::fail(core::Errc::elsewhere, route.address);
     }

@@ -214,7 +214,8 @@ ports::Task<core::HttpResponse> StreamHandler::create(ServeThread& thread,
   const bool is_good = create->invalid_body.empty();
   const std::size_t bytes = create->content.bytes.size();
   const auto reply = co_await thread.on_logic(service_.create(std::move(*create)));
-  if (!reply) co_return durable::answer_error(reply.error(), request.target);
+  if (!reply)
+    co_return durable::answer_error(reply.error(), durable::placed_target(request.target));
   if (reply->status == stream::CreateStatus::invalid_body && is_good) {
     auto same = options_.roots.parse_stream_name(path);
     co_return co_await refuse_for_topic(thread, std::move(*same), bytes);

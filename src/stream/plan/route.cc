@@ -26,9 +26,9 @@ Route route_to(const View& view, core::Life self, const StreamRow& row) {
   return route_to_node(view, self, row.owner.node);
 }
 
-Route route_creation(const View& view, core::Life self, const StreamRow* parent) {
+Route route_creation(const View& view, core::Life self, const StreamRow* parent, bool is_placed) {
   if (parent != nullptr) return route_to(view, self, *parent);
-  if (may_keep(view, self)) return {RouteKind::here};
+  if (is_placed ? view.nodes.is_live(self) : may_keep(view, self)) return {RouteKind::here};
   const std::optional<core::Life> best = least_loaded(view);
   return best ? route_to_node(view, self, best->node) : Route{RouteKind::nobody};
 }

@@ -27,7 +27,10 @@ struct Route {
 Route route_to(const View& view, core::Life self, const StreamRow& row);
 
 /// For the creation of a stream that does not exist: where it is to be placed (P21). `parent` is
-/// what it forks, which its owner must do; null: no fork, or of nothing.
-Route route_creation(const View& view, core::Life self, const StreamRow* parent);
+/// what it forks, which its owner must do; null: no fork, or of nothing. `is_placed`: another node
+/// chose `self` already. Loads change with every creation, so choosing again could redirect the
+/// client many times.
+Route route_creation(const View& view, core::Life self, const StreamRow* parent,
+                     bool is_placed = false);
 
 }  // namespace stream

@@ -86,5 +86,13 @@ TEST(RouteTest, ANewStreamGoesToTheLeastLoadedNodeAndAForkToItsParentsOwner) {
   EXPECT_EQ(route_creation(view, kOne, nullptr), kNobody);
 }
 
+TEST(RouteTest, ACreationThatAnotherNodePlacedHereStaysUnlessThisNodeIsFenced) {
+  View view = view_with();
+  view.owned[kTwo].streams = 50;
+  EXPECT_EQ(route_creation(view, kTwo, nullptr, true), kHere);
+  view.nodes.rows[kTwo.node].fenced = true;
+  EXPECT_EQ(route_creation(view, kTwo, nullptr, true).address, "http://n1");
+}
+
 }  // namespace
 }  // namespace stream
