@@ -31,6 +31,7 @@ constexpr std::array kNames{
     std::pair{ErrorCode::unknown_member_id, "UNKNOWN_MEMBER_ID"},
     std::pair{ErrorCode::invalid_session_timeout, "INVALID_SESSION_TIMEOUT"},
     std::pair{ErrorCode::rebalance_in_progress, "REBALANCE_IN_PROGRESS"},
+    std::pair{ErrorCode::invalid_timestamp, "INVALID_TIMESTAMP"},
     std::pair{ErrorCode::unsupported_version, "UNSUPPORTED_VERSION"},
     std::pair{ErrorCode::topic_already_exists, "TOPIC_ALREADY_EXISTS"},
     std::pair{ErrorCode::invalid_partitions, "INVALID_PARTITIONS"},

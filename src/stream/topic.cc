@@ -12,6 +12,9 @@ constexpr char kAfterSlash = '/' + 1;
 /// Names below which streams are that HTTP does not show either.
 constexpr std::string_view kReserved[] = {kGroupStreams, "__ds", "__access"};
 
+constexpr std::string_view kKafkaInternal[] = {"__consumer_offsets", "__transaction_state",
+                                               "__share_group_state", "__cluster_metadata"};
+
 const StreamRow* live_row(const View& view, core::StreamId id) {
   const StreamRow* row = view.find(id);
   return row == nullptr || row->deleted ? nullptr : row;
@@ -44,6 +47,11 @@ bool is_topic_name(std::string_view name) {
   return !name.empty() && name.size() <= kMaxTopicName && name != "." && name != ".." &&
          std::all_of(name.begin(), name.end(), is_legal) &&
          std::find(std::begin(kReserved), std::end(kReserved), name) == std::end(kReserved);
+}
+
+bool is_kafka_internal(std::string_view topic) {
+  return std::find(std::begin(kKafkaInternal), std::end(kKafkaInternal), topic) !=
+         std::end(kKafkaInternal);
 }
 
 std::string partition_name(std::string_view topic, std::int32_t index) {

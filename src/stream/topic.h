@@ -27,6 +27,10 @@ bool is_group_stream(std::string_view name);
 /// groups.
 bool is_topic_name(std::string_view name);
 
+/// Returns whether Kafka uses this name for an internal topic, such as `__consumer_offsets`. Such a
+/// topic is never auto-created: a tool that probes for it would take the empty topic for Kafka's.
+bool is_kafka_internal(std::string_view topic);
+
 /// The stream that a new partition is.
 std::string partition_name(std::string_view topic, std::int32_t index);
 

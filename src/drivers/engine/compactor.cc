@@ -132,13 +132,14 @@ ports::Task<core::Result<void>> Compactor::copy_records(const stream::StreamRewr
   const core::StreamId id = rewrite.stream;
   const std::uint64_t before = builder.size();
   for (const stream::Extent& extent : rewrite.from) {
+    const stream::BatchTimes times = co_await times_.of(extent.object);
     for (core::Offset from = extent.base; from < extent.end;) {
       const stream::Extent in = extent;
       CO_TRY(const auto slices, co_await context_.blocks.read(
                                     id, in, from, in.end, std::numeric_limits<std::size_t>::max()));
       from = slices.back().end;
       for (const stream::BatchSlice& slice : slices) {
-        CO_TRY_VOID(builder.append(id, {slice.batches}));
+        CO_TRY_VOID(builder.append(id, {slice.batches}, times));
         const std::size_t steps = kStepsPerRead + slice.batches.size() / kBytesPerStep;
         if (slice_.is_full(steps)) co_await slice_.pause();
       }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "drivers/engine/context.h"
+#include "drivers/engine/object_times.h"
 #include "drivers/slice.h"
 #include "stream/object/builder.h"
 #include "stream/plan/compaction_plan.h"
@@ -16,7 +17,8 @@ namespace drivers {
 /// it then looks at the view again.
 class Compactor {
  public:
-  explicit Compactor(EngineContext& context) : context_(context), slice_(context.ports.executor) {}
+  explicit Compactor(EngineContext& context)
+      : context_(context), slice_(context.ports.executor), times_(context) {}
 
   /// One merge, if there is one to do. An error: it could not, and all is as before.
   ports::Task<core::Result<void>> pass();
@@ -37,6 +39,7 @@ class Compactor {
   core::StreamId next_looked_at_{};  // For fragments: the rows go round.
   std::set<core::ObjectId> stuck_;   // A merge with these led nowhere since the last that did.
   Slice slice_;
+  ObjectTimes times_;
 };
 
 }  // namespace drivers

@@ -26,6 +26,13 @@ constexpr std::uint64_t kBytesAtOnce = 2u << 20;
 // So many cost as much as a small batch does.
 constexpr std::uint64_t kBytesPerStep = 1'024;
 
+/// Batches from the WAL of another incarnation may have been written by an earlier release.
+stream::BatchTimes times_of(const std::vector<CachedBatch>& batches, core::Life self) {
+  const bool are_own = std::all_of(batches.begin(), batches.end(),
+                                   [self](const CachedBatch& batch) { return batch.life == self; });
+  return are_own ? stream::BatchTimes::checked : stream::BatchTimes::unchecked;
+}
+
 }  // namespace
 
 /// Not if it holds back more of the log than what a takeover should have to read.
@@ -147,6 +154,7 @@ ports::Task<core::Result<void>> Uploader::pack(Part& part, core::Offset until,
     if (batches.empty()) break;
     const core::Offset upto = batches.back().end;
     const std::size_t steps = batches.size();
+    const stream::BatchTimes times = times_of(batches, context_.life);
     auto contents = co_await load_batches(context_, std::move(batches));
     if (!contents) {
       core::Error error = std::move(contents).error();
@@ -155,7 +163,7 @@ ports::Task<core::Result<void>> Uploader::pack(Part& part, core::Offset until,
       co_return tl::unexpected<core::Error>(std::move(error));
     }
     const std::uint64_t before = builder.size();
-    CO_TRY_VOID(builder.append(part.id, *contents));
+    CO_TRY_VOID(builder.append(part.id, *contents, times));
     part.upto = upto;
     const std::uint64_t bytes = builder.size() - before;
     if (slice_.is_full(steps + bytes / kBytesPerStep)) co_await slice_.pause();

@@ -1,8 +1,7 @@
-#include <algorithm>
 #include <utility>
 
 #include "drivers/kafka/kafka_service.h"
-#include "stream/record/plain_batch.h"
+#include "stream/state/retention.h"
 
 namespace drivers {
 
@@ -11,39 +10,12 @@ using Found = kafka::ListOffsetsAnswer::Partition;
 
 namespace {
 
-constexpr std::size_t kSearchBytes = 1u << 20;
-
-/// The first record of the slices, from `from` on, that is not older than `time`.
-std::optional<std::pair<core::Offset, core::WallMs>> first_since(
-    const std::vector<stream::BatchSlice>& slices, core::Offset from, core::WallMs time) {
-  for (const stream::BatchSlice& slice : slices) {
-    std::string_view rest = slice.batches.view();
-    while (!rest.empty()) {
-      const auto header = stream::peek_batch(rest);
-      if (!header) return std::nullopt;
-      if (header->base >= slice.end) break;
-      const std::string_view batch = rest.substr(0, header->size);
-      rest.remove_prefix(header->size);
-      if (header->max_timestamp < time) continue;
-      const auto plain = stream::PlainBatch::open(batch);
-      // Of one that cannot be unpacked its first record stands for all.
-      if (!plain) return std::pair(std::max(header->base, from), header->max_timestamp);
-      stream::RecordReader reader = plain->records();
-      for (stream::Record record; reader.next(record);) {
-        const bool is_it = record.timestamp >= time && record.offset >= from;
-        if (is_it && record.offset < slice.end) return std::pair(record.offset, record.timestamp);
-      }
-    }
-  }
-  return std::nullopt;
-}
-
-/// Where to begin to look for records that are not older than `time`: what comes before is.
-core::Offset search_from(const stream::StreamRow& row, core::WallMs time) {
-  for (const stream::Extent& extent : row.extents) {
-    if (extent.newest_ms >= time) return std::max(extent.base, row.start);
-  }
-  return std::max(row.end, row.start);
+/// Returns the leader epoch that Fetch reports for the record at `offset`: 0 for a record that a
+/// fork inherits, and the current epoch at the tail.
+std::int32_t leader_epoch_at(const stream::StreamRow& row, core::Offset offset, core::Offset tail) {
+  const core::Epoch epoch =
+      offset >= tail ? row.epoch : stream::epoch_at(row, offset).value_or(core::Epoch{});
+  return static_cast<std::int32_t>(raw(epoch));
 }
 
 }  // namespace
@@ -55,44 +27,27 @@ ports::Task<core::Result<Found>> KafkaService::offset_at(std::string name, std::
   const stream::ViewPtr now = view();
   const stream::StreamRow* row = now->find(facts.id);
   if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
-  found.epoch = static_cast<std::int32_t>(raw(row->epoch));
   if (timestamp == kafka::kLatest) {
     core::Offset end = facts.tail;
     if (is_committed) {
       CO_TRY(end, co_await engine_.decided_end(name));
     }
     found.offset = static_cast<std::int64_t>(end);
+    found.epoch = static_cast<std::int32_t>(raw(row->epoch));
     co_return found;
   }
   if (timestamp == kafka::kEarliest || timestamp == kafka::kEarliestLocal) {
     found.offset = static_cast<std::int64_t>(facts.start);
+    found.epoch = leader_epoch_at(*row, facts.start, facts.tail);
     co_return found;
   }
-  const bool is_largest = timestamp == kafka::kLargestTime;
-  stream::ReadRequest request;
-  request.name = name;
-  request.from = stream::ReadStart::offset;
-  request.offset = is_largest || row->fork ? facts.start : search_from(*row, timestamp);
-  request.max_bytes = kSearchBytes;
-  request.at_ms = wall_now();
-  while (request.offset < facts.tail) {
-    CO_TRY(const stream::ReadReply read, co_await engine_.read(request));
-    if (read.status != stream::ReadStatus::ok || read.next <= request.offset) break;
-    core::WallMs least = is_largest ? found.timestamp + 1 : timestamp;
-    auto first = first_since(read.slices, request.offset, least);
-    while (is_largest && first) {
-      found.offset = static_cast<std::int64_t>(first->first);
-      found.timestamp = first->second;
-      least = found.timestamp + 1;
-      first = first_since(read.slices, request.offset, least);
-    }
-    if (!is_largest && first) {
-      found.offset = static_cast<std::int64_t>(first->first);
-      found.timestamp = first->second;
-      break;
-    }
-    request.offset = read.next;
-  }
+  auto search = timestamp == kafka::kLargestTime ? times_.newest(name, facts)
+                                                 : times_.first_since(name, facts, timestamp);
+  CO_TRY(const std::optional<TimedOffset> record, co_await std::move(search));
+  if (!record) co_return found;
+  found.offset = static_cast<std::int64_t>(record->offset);
+  found.timestamp = record->timestamp;
+  found.epoch = leader_epoch_at(*row, record->offset, facts.tail);
   co_return found;
 }
 

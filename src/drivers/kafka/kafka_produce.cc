@@ -106,6 +106,11 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
                      " bytes, the topic's max.message.bytes is " + std::to_string(*rules.max_batch);
     co_return answer;
   }
+  if (rules.stamps && (batch.header.attributes & stream::kAppendTimeBit) != 0) {
+    answer.error = ErrorCode::invalid_timestamp;
+    answer.message = "a producer must not set the timestamp type LogAppendTime; the server sets it";
+    co_return answer;
+  }
   const bool is_json = stream::is_json(request.content_type);
   if (is_json || rules.needs_keys) {
     auto rejected = check_records(batch.bytes, is_json, rules.needs_keys);

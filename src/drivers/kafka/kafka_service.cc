@@ -27,6 +27,15 @@ std::optional<kafka::Broker> broker_at(core::NodeId id, std::string_view address
   return kafka::Broker{static_cast<std::int32_t>(raw(id)), std::string(host), *port};
 }
 
+/// Returns `self` if it is among `brokers`, else the first broker; -1 if there is none.
+std::int32_t nearest_of(const std::vector<kafka::Broker>& brokers, core::NodeId self) {
+  const auto id = static_cast<std::int32_t>(raw(self));
+  const bool is_listed = std::any_of(brokers.begin(), brokers.end(),
+                                     [id](const kafka::Broker& one) { return one.id == id; });
+  if (is_listed) return id;
+  return brokers.empty() ? -1 : brokers.front().id;
+}
+
 }  // namespace
 
 ErrorCode kafka_error(const core::Error& error) {
@@ -48,6 +57,7 @@ ErrorCode kafka_error(const core::Error& error) {
 KafkaService::KafkaService(Engine& engine, KafkaOptions options)
     : engine_(engine),
       outcomes_(engine),
+      times_(engine),
       options_(options),
       ending_(engine.context().ports.executor) {}
 
@@ -92,7 +102,10 @@ MetadataAnswer::Topic KafkaService::describe(const stream::View& view,
     one.index = static_cast<std::int32_t>(told.partitions.size());
     one.leader = leader.id;
     one.leader_epoch = leader.epoch;
-    if (leader.id < 0) one.error = ErrorCode::leader_not_available;
+    // Some librdkafka versions do not recover from leader -1. A live node stands in, and responds
+    // NOT_LEADER_OR_FOLLOWER until the partition is placed.
+    if (one.leader < 0) one.leader = nearest_of(brokers(view), engine_.context().life.node);
+    if (one.leader < 0) one.error = ErrorCode::leader_not_available;
     told.partitions.push_back(one);
   }
   if (told.partitions.empty()) told.error = ErrorCode::unknown_topic_or_partition;
@@ -105,14 +118,7 @@ MetadataAnswer KafkaService::head(const stream::View& view) const {
   answer.cluster_id = core::text_of(view.nodes.cluster.identity);
   // Any node does what a controller does; the one that is asked, so that nobody has to go
   // elsewhere.
-  const auto self = static_cast<std::int32_t>(raw(engine_.context().life.node));
-  const bool is_known = std::any_of(answer.brokers.begin(), answer.brokers.end(),
-                                    [self](const kafka::Broker& one) { return one.id == self; });
-  if (is_known) {
-    answer.controller = self;
-  } else if (!answer.brokers.empty()) {
-    answer.controller = answer.brokers.front().id;
-  }
+  answer.controller = nearest_of(answer.brokers, engine_.context().life.node);
   return answer;
 }
 
@@ -124,7 +130,7 @@ ports::Task<MetadataAnswer::Topic> KafkaService::describe_or_create(std::string 
     told.error = ErrorCode::invalid_topic;
     co_return told;
   }
-  if (!may_create || !options_.creates_topics) co_return told;
+  if (!may_create || !options_.creates_topics || stream::is_kafka_internal(topic)) co_return told;
   TopicOutcome outcome;
   stream::TopicSettings none;
   co_await make_partitions(topic, 0, options_.default_partitions, std::move(none), outcome);
@@ -137,10 +143,10 @@ ports::Task<MetadataAnswer::Topic> KafkaService::describe_or_create(std::string 
 
 ports::Task<MetadataAnswer> KafkaService::metadata(kafka::MetadataRequest request) {
   MetadataAnswer answer;
+  const stream::ViewPtr before = view();
   if (!request.topics) {
-    const stream::ViewPtr now = view();
-    for (const std::string& topic : stream::topics(*now)) {
-      answer.topics.push_back(describe(*now, topic));
+    for (const std::string& topic : stream::topics(*before)) {
+      answer.topics.push_back(describe(*before, topic));
     }
   } else {
     for (const auto& wanted : *request.topics) {
@@ -157,7 +163,13 @@ ports::Task<MetadataAnswer> KafkaService::metadata(kafka::MetadataRequest reques
       answer.topics.push_back(co_await describe_or_create(*name, may_create));
     }
   }
-  MetadataAnswer whole = head(*view());
+  // Creating a topic takes time. Leaders and brokers must come from one view, or a leader could be
+  // a node that was fenced meanwhile.
+  const stream::ViewPtr now = view();
+  for (MetadataAnswer::Topic& topic : answer.topics) {
+    if (now != before && topic.error == ErrorCode::none) topic = describe(*now, *topic.name);
+  }
+  MetadataAnswer whole = head(*now);
   whole.topics = std::move(answer.topics);
   co_return whole;
 }

@@ -12,6 +12,7 @@
 #include "core/result.h"
 #include "drivers/engine/engine.h"
 #include "drivers/kafka/produced_batch.h"
+#include "drivers/kafka/time_search.h"
 #include "drivers/outcome_reader.h"
 #include "durable/json_messages.h"
 #include "kafka/cluster.h"
@@ -137,6 +138,7 @@ class KafkaService {
 
   Engine& engine_;
   OutcomeReader outcomes_;
+  TimeSearch times_;
   const KafkaOptions options_;
   durable::JsonSplitter splitter_;
   std::uint64_t next_producer_ = 0;                        // Of a reserved run.

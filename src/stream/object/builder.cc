@@ -9,6 +9,7 @@
 #include "core/crc32c.h"
 #include "core/fixed.h"
 #include "stream/producer/producer_table.h"
+#include "stream/record/repair_batch.h"
 
 namespace stream {
 namespace {
@@ -19,6 +20,7 @@ std::string encode_header(const DataObject& object) {
   std::string header(kObjectHeaderSize, '\0');
   kObjectHeaderMagic.copy(header.data(), kObjectHeaderMagic.size());
   core::store_le(header.data() + kHeaderVersionAt, kObjectVersion);
+  core::store_le(header.data() + kHeaderFlagsAt, kTimesCheckedFlag);
   store_data_object(header.data() + kHeaderObjectAt, object);
   core::store_le(header.data() + kHeaderCrcAt,
                  core::crc32c(std::string_view(header).substr(0, kHeaderCrcAt)));
@@ -89,8 +91,10 @@ void ObjectBuilder::cancel() {
 }
 
 core::Result<void> ObjectBuilder::append(core::StreamId stream,
-                                         const std::vector<core::Bytes>& batches) {
-  for (const core::Bytes& run : batches) {
+                                         const std::vector<core::Bytes>& batches,
+                                         BatchTimes times) {
+  for (const core::Bytes& given : batches) {
+    const core::Bytes run = times == BatchTimes::checked ? given : with_record_timestamps(given);
     std::string_view rest = run.view();
     while (!rest.empty()) {
       TRY(const BatchHeader header, peek_batch(rest));

@@ -24,6 +24,10 @@ struct BuiltObject {
   std::vector<std::pair<core::StreamId, Extent>> extents;  // In the order of add().
 };
 
+/// Whether the maximum timestamps in batch headers are known to be those of the records. Earlier
+/// releases stored the header as the producer sent it.
+enum class BatchTimes : std::uint8_t { unchecked, checked };
+
 /// Packs records of many streams into one data object. Copies small batches only; the same input
 /// gives the same bytes, so that a repeated upload can recognise its own.
 class ObjectBuilder {
@@ -39,9 +43,11 @@ class ObjectBuilder {
                          const std::vector<core::Bytes>& batches, const ProducerTable& producers);
 
   /// The same in pieces, for who must not take long at once: `begin`, then `append` for each piece,
-  /// then `end`, or `cancel` after an error.
+  /// then `end`, or `cancel` after an error. The headers of `unchecked` batches are corrected from
+  /// their records, which decompresses them.
   void begin();
-  core::Result<void> append(core::StreamId stream, const std::vector<core::Bytes>& batches);
+  core::Result<void> append(core::StreamId stream, const std::vector<core::Bytes>& batches,
+                            BatchTimes times = BatchTimes::unchecked);
   void end(core::StreamId stream, core::Epoch epoch, const ProducerTable& producers);
   void cancel();
 

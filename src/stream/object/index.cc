@@ -144,6 +144,11 @@ core::Result<void> check_object_header(const DataObject& object, std::string_vie
   return {};
 }
 
+core::Result<bool> has_checked_times(const DataObject& object, std::string_view head) {
+  TRY_VOID(check_object_header(object, head));
+  return (core::load_le<std::uint8_t>(head.data() + kHeaderFlagsAt) & kTimesCheckedFlag) != 0;
+}
+
 core::Result<void> check_block(const DataObject& object, const BlockInfo& block,
                                std::string_view bytes) {
   if (bytes.size() != block.length) {

@@ -24,6 +24,9 @@ core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_vi
 /// Checks the first kObjectHeaderSize bytes of an object. Only who checks a whole object needs it.
 core::Result<void> check_object_header(const DataObject& object, std::string_view head);
 
+/// Returns whether the header, the first kObjectHeaderSize bytes, has kTimesCheckedFlag.
+core::Result<bool> has_checked_times(const DataObject& object, std::string_view head);
+
 /// Holds the bytes of a block against what the index says of them.
 core::Result<void> check_block(const DataObject& object, const BlockInfo& block,
                                std::string_view bytes);

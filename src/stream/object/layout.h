@@ -27,6 +27,7 @@ inline constexpr std::string_view kObjectFooterMagic = "CLDRFOOT";
 
 // Positions within the header, whose checksum covers what is before it...
 inline constexpr std::size_t kHeaderVersionAt = 8;
+inline constexpr std::size_t kHeaderFlagsAt = 9;
 inline constexpr std::size_t kHeaderObjectAt = 12;
 inline constexpr std::size_t kHeaderCrcAt = 52;
 // ...and within the footer, likewise; its magic comes last.
@@ -40,6 +41,10 @@ inline constexpr std::size_t kFooterCrcAt = 68;
 inline constexpr std::size_t kFooterMagicAt = 72;
 // Which object it is, in both: id, node, epoch, cluster.
 inline constexpr std::size_t kObjectNameSize = 36;
+
+/// Header flag: the maximum timestamps in the batch headers and in the index are those of the
+/// records. Without it they are what producers sent, and may be too low.
+inline constexpr std::uint8_t kTimesCheckedFlag = 1;
 
 /// One block, as the index describes it.
 struct BlockInfo {

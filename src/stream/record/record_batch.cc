@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <limits>
 
@@ -65,6 +66,15 @@ tl::unexpected<core::Error> corrupt(std::string why) {
   return core::fail(core::Errc::corrupt, "record batch: " + std::move(why));
 }
 
+void set_time(std::string& batch, std::int16_t type_bit, core::WallMs max_timestamp) {
+  CHECK(batch.size() >= kBatchHeaderSize);
+  char* const at = batch.data();
+  const int others = core::load_be<std::int16_t>(at + kAttributesAt) & ~kAppendTimeBit;
+  core::store_be(at + kAttributesAt, static_cast<std::int16_t>(others | type_bit));
+  core::store_be(at + kMaxTimestampAt, max_timestamp);
+  core::store_be(at + kCrcAt, core::crc32c(std::string_view(batch).substr(kCheckedFrom)));
+}
+
 }  // namespace
 
 FramedBatch frame_batch(std::span<const std::string_view> values, core::WallMs at_ms) {
@@ -109,12 +119,11 @@ void set_place(std::string& batch, core::Offset base, core::Epoch epoch) {
 }
 
 void set_append_time(std::string& batch, core::WallMs at_ms) {
-  CHECK(batch.size() >= kBatchHeaderSize);
-  char* const at = batch.data();
-  const auto attributes = core::load_be<std::int16_t>(at + kAttributesAt);
-  core::store_be(at + kAttributesAt, static_cast<std::int16_t>(attributes | kAppendTimeBit));
-  core::store_be(at + kMaxTimestampAt, at_ms);
-  core::store_be(at + kCrcAt, core::crc32c(std::string_view(batch).substr(kCheckedFrom)));
+  set_time(batch, kAppendTimeBit, at_ms);
+}
+
+void set_create_time(std::string& batch, core::WallMs max_timestamp) {
+  set_time(batch, 0, max_timestamp);
 }
 
 core::Result<BatchHeader> peek_batch(std::string_view bytes) {
@@ -178,18 +187,23 @@ core::Result<BatchHeader> check_batch(std::string_view bytes) {
 
 core::Result<BatchHeader> inspect_batch(std::string_view bytes) {
   TRY(const BatchHeader header, check_batch(bytes));
-  if (header.is_compressed) return header;
+  if (!header.is_compressed) TRY_VOID(inspect_records(header, bytes));
+  return header;
+}
 
-  RecordReader reader(header, bytes.substr(0, header.size));
+core::Result<core::WallMs> inspect_records(const BatchHeader& header, std::string_view batch) {
+  RecordReader reader(header, batch.substr(0, header.size));
+  core::WallMs newest = std::numeric_limits<core::WallMs>::min();
   std::uint32_t count = 0;
   for (Record record; reader.next(record); ++count) {
+    newest = std::max(newest, record.timestamp);
     HeaderReader headers(record.headers);
     for (RecordHeader one; headers.next(one);) {
     }
     if (!headers.at_end()) return corrupt(fmt::format("headers of record {} make no sense", count));
   }
   if (!reader.ok()) return corrupt(fmt::format("record {} makes no sense", count));
-  return header;
+  return newest;
 }
 
 }  // namespace stream

@@ -34,6 +34,10 @@ void set_place(std::string& batch, core::Offset base, core::Epoch epoch);
 /// LogAppendTime), and makes its checksum anew. `batch` must hold at least a batch header.
 void set_append_time(std::string& batch, core::WallMs at_ms);
 
+/// Marks the records as dated by their producer (Kafka's CreateTime), stores `max_timestamp` in the
+/// header and recomputes the checksum. `batch` must be exactly one batch.
+void set_create_time(std::string& batch, core::WallMs max_timestamp);
+
 /// What the header of a batch says.
 struct BatchHeader {
   core::Offset base = 0;
@@ -79,5 +83,11 @@ core::Result<BatchHeader> check_batch(std::string_view bytes);
 ///
 /// corrupt: a line that says what is wrong and where in `bytes`.
 core::Result<BatchHeader> inspect_batch(std::string_view bytes);
+
+/// Checks the structure and offset of every record of an uncompressed batch, and returns their
+/// largest timestamp. Does not verify the checksum. `header` is that of `batch`.
+///
+/// corrupt: the message names the malformed record.
+core::Result<core::WallMs> inspect_records(const BatchHeader& header, std::string_view batch);
 
 }  // namespace stream

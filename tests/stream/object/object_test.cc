@@ -12,6 +12,7 @@
 #include "stream/object/builder.h"
 #include "stream/object/index.h"
 #include "stream/record/record_batch.h"
+#include "tests/stream/record/timed_batch.h"
 #include "tests/support/golden.h"
 
 namespace stream {
@@ -304,11 +305,32 @@ TEST(ObjectTest, ABlockErrorNamesObjectAndPosition) {
 
 TEST(ObjectTest, TodaysFormatIsTheGoldenOne) {
   const Opened object = small_object();
-  const std::string stored = tests::golden("data_object_2.bin", object.bytes);
+  const std::string stored = tests::golden("data_object_2_checked.bin", object.bytes);
   EXPECT_EQ(object.bytes, stored);
   const Findings findings = examine(stored);
   EXPECT_EQ(findings.error, "");
   EXPECT_EQ(findings.whole, (std::vector<std::uint64_t>{3, 900}));
+}
+
+TEST(ObjectTest, AnObjectOfAnEarlierReleaseDiffersOnlyInTheFlagForCheckedTimes) {
+  const std::string earlier = tests::kept_golden("data_object_2.bin");
+  const std::string today = small_object().bytes;
+  EXPECT_EQ(examine(earlier).whole, (std::vector<std::uint64_t>{3, 900}));
+  EXPECT_EQ(has_checked_times(kObject, earlier), false);
+  EXPECT_EQ(has_checked_times(kObject, today), true);
+  EXPECT_EQ(earlier.substr(kObjectHeaderSize), today.substr(kObjectHeaderSize));
+}
+
+TEST(ObjectTest, AWrongMaximumTimestampIsCorrectedUnlessItsBatchIsCorrupt) {
+  const auto stored_as = [](const std::string& batch) {
+    ObjectBuilder builder(kObject);
+    add(builder, 1, {core::Bytes(batch)});
+    return open(std::move(builder)).bytes.substr(kObjectHeaderSize, batch.size());
+  };
+  std::string wrong = timed_batch({kNow, kNow + 5}, -1);
+  EXPECT_EQ(stored_as(wrong), timed_batch({kNow, kNow + 5}, kNow + 5));
+  wrong[wrong.size() - 2] = 'x';  // In the last value.
+  EXPECT_EQ(stored_as(wrong), wrong);
 }
 
 TEST(ObjectTest, WhatCannotBeAddedLeavesTheObjectAsItWas) {
