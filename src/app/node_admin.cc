@@ -12,6 +12,7 @@
 #include "app/stream_count.h"
 #include "drivers/serve/admin_handler.h"
 #include "drivers/slice.h"
+#include "durable/stored_name.h"
 
 namespace app {
 namespace {
@@ -136,10 +137,11 @@ ports::Task<std::vector<drivers::NodeFacts>> NodeAdmin::nodes() {
 std::optional<drivers::StreamPlace> NodeAdmin::stream(const std::string& name) {
   const stream::ViewPtr view = context().view();
   const core::StreamId* id = view->names.find(name);
+  if (id == nullptr) id = view->names.find(durable::stored_name(name));
   const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
   if (row == nullptr) return std::nullopt;
   drivers::StreamPlace place;
-  place.name = row->name;
+  place.name = name;
   place.id = *id;
   place.owner = row->owner.node;
   place.state = row->deleted ? "deleted" : row->open ? "open" : "closed";

@@ -8,6 +8,7 @@
 #include "durable/answer.h"
 #include "durable/date.h"
 #include "durable/offset_text.h"
+#include "durable/stored_name.h"
 #include "durable/target.h"
 
 namespace durable {
@@ -74,6 +75,7 @@ Parsed<std::optional<stream::ForkRequest>> parse_fork(const core::HttpFields& fi
     return refuse(400, "Stream-Fork-Sub-Offset needs Stream-Fork-Offset");
   }
   auto name = roots.parse_stream_name(split_target(*source).path);
+  if (name) name = stored_name(std::move(*name));
   if (!name || is_reserved(*name)) {
     return refuse(400, fmt::format("Stream-Forked-From '{}' is not the path of a stream", *source));
   }

@@ -1,10 +1,13 @@
 #include "durable/list.h"
 
+#include <simdjson.h>
+
 #include <nlohmann/json.hpp>
 
 #include "core/number.h"
 #include "durable/answer.h"
 #include "durable/offset_text.h"
+#include "durable/stored_name.h"
 #include "durable/target.h"
 
 namespace durable {
@@ -17,15 +20,34 @@ std::string without_slashes(std::string text) {
   return text;
 }
 
+// JSON cannot hold a name that is not UTF-8. As a page cursor such a name is percent-encoded behind
+// this character, which no name starts with.
+constexpr char kEncodedCursor = '\x7f';
+
+bool is_utf8(std::string_view name) {
+  return simdjson::validate_utf8(name.data(), name.size());
+}
+
+std::string cursor_of(const std::string& name) {
+  return is_utf8(name) ? name : kEncodedCursor + percent_encode(name);
+}
+
+std::string name_of_cursor(std::string cursor) {
+  if (!cursor.starts_with(kEncodedCursor)) return without_slashes(std::move(cursor));
+  return percent_decode(std::string_view(cursor).substr(1)).value_or(cursor);
+}
+
 Json json_of(const ListItem& item) {
   const stream::StreamFacts& facts = item.facts;
-  Json json{{"name", item.name},
+  const std::string name = public_name(item.name);
+  Json json{{"name", name},
             {"content_type", facts.config.content_type},
             {"start_offset", offset_text(facts.start)},
             {"next_offset", offset_text(facts.tail)},
             {"closed", facts.closed}};
   if (facts.config.ttl_s) json["ttl"] = *facts.config.ttl_s;
   if (!facts.config.expires_at.empty()) json["expires_at"] = facts.config.expires_at;
+  if (!is_utf8(name)) json["path"] = stream_path(name);
   return json;
 }
 
@@ -36,7 +58,7 @@ Parsed<ListQuery> parse_list(std::string_view text) {
   if (!query) return tl::unexpected<Refusal>(query.error());
   ListQuery list;
   list.prefix = without_slashes(query->first("prefix"));
-  list.start_after = without_slashes(query->first("start_after"));
+  list.start_after = name_of_cursor(query->first("start_after"));
   const auto limit = query->single("limit");
   if (!limit) return tl::unexpected<Refusal>(limit.error());
   if (*limit) {
@@ -53,7 +75,8 @@ core::HttpResponse answer_list(const ListQuery& query, const std::vector<ListIte
   Json streams = Json::array();
   for (const ListItem& item : items) streams.push_back(json_of(item));
   Json body{{"streams", std::move(streams)}};
-  if (items.size() >= query.limit) body["next_start_after"] = items.back().name;
+  if (items.size() >= query.limit)
+    body["next_start_after"] = cursor_of(public_name(items.back().name));
   core::HttpResponse response = answer(200);
   response.headers.add("Content-Type", "application/json");
   response.headers.add("Cache-Control", "no-store");

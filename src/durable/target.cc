@@ -80,7 +80,6 @@ const char* broken_name_rule(std::string_view name) {
     const std::size_t end = std::min(name.find('/'), name.size());
     const std::string_view segment = name.substr(0, end);
     // Browsers and proxies rewrite these before they send them.
-    if (segment.empty()) return "a stream's name may not have an empty segment between slashes";
     if (segment == "." || segment == "..") return "a stream's name may not have a segment . or ..";
     if (end == name.size()) return nullptr;
     name.remove_prefix(end + 1);
@@ -101,10 +100,9 @@ const char* StreamRoots::broken_rule(std::string_view root) {
   if (!std::all_of(root.begin(), root.end(), is_plain)) {
     return "may have letters, digits, and - . _ ~ between its slashes";
   }
-  if (root == "/") return nullptr;
-  root.remove_prefix(1);
-  root.remove_suffix(1);
-  return broken_name_rule(root) == nullptr ? nullptr : "may have no segment that is empty, . or ..";
+  const bool is_valid =
+      root.find("//") == std::string_view::npos && broken_name_rule(root) == nullptr;
+  return is_valid ? nullptr : "may have no segment that is empty, . or ..";
 }
 
 bool StreamRoots::is_root(std::string_view path) const {
@@ -128,7 +126,7 @@ Parsed<std::string> StreamRoots::parse_stream_name(std::string_view path) const 
   if (name->size() > kMaxStreamName) {
     return refuse(400, fmt::format("a stream's name may have {} bytes", kMaxStreamName));
   }
-  if (const char* rule = broken_name_rule(*name); rule != nullptr) return refuse(400, rule);
+  if (has_controls(*name)) return refuse(400, broken_name_rule(*name));
   return std::move(*name);
 }
 

@@ -27,8 +27,8 @@ std::optional<std::string> percent_decode(std::string_view text);
 /// Keeps letters, digits, `-._~/` and writes the rest as %XX.
 std::string percent_encode(std::string_view text);
 
-/// The rule that a stream's name breaks, or null: valid UTF-8, no control characters, and no
-/// segment that is empty, `.` or `..`. docs/decisions/0006-names.md
+/// The rule that the name of a new stream breaks, or null: valid UTF-8, no control characters, and
+/// no segment that is `.` or `..`. docs/decisions/0006-names.md
 const char* broken_name_rule(std::string_view name);
 
 /// The paths below which streams are: kStreamRoot always, and others that an operator wants. Where
@@ -45,7 +45,8 @@ class StreamRoots {
   bool is_root(std::string_view path) const;
 
   /// The name of the stream at `path`.
-  /// 404: below none of them. 400: empty, too long, badly encoded, or it breaks a rule of names.
+  /// 404: below none of them. 400: empty, too long, badly encoded, or it has a leading slash or a
+  /// control character. An existing stream may have any other name; see durable/stored_name.h.
   Parsed<std::string> parse_stream_name(std::string_view path) const;
 
  private:

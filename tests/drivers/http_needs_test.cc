@@ -59,7 +59,7 @@ TEST(HttpNeedsTest, AForkNeedsItsSourceAsWell) {
 }
 
 TEST(HttpNeedsTest, WhatIsNoStreamIsForWhoMaySeeAll) {
-  for (const char* target : {"/", "/v1/stream/a//b", "/v1/stream/%zz", "/other"}) {
+  for (const char* target : {"/", "/v1/stream//b", "/v1/stream/%zz", "/other"}) {
     EXPECT_EQ(of_streams(HttpMethod::get, target), (Needs{{Right::see, ""}})) << target;
   }
 }

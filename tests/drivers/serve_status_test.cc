@@ -52,7 +52,7 @@ const std::vector<Case> kCases{
     {304, at("GET /v1/stream/s", "If-None-Match: *\r\n")},
     {307, at("GET /v1/stream/s"), core::Errc::elsewhere},
     {400, at("GET /v1/stream/s?offset=x")},
-    {400, at("GET /v1/stream/a//b")},
+    {400, at("GET /v1/stream/a/../b")},
     {400, "nonsense\r\n\r\n"},
     {404, at("GET /v1/stream/none")},
     {404, at("GET /v1/stream/none?offset=-1&live=sse")},

@@ -56,7 +56,7 @@ TEST(ServeTest, ALongBodyThatNobodyWantsIsNotWaitedFor) {
     return client.hear_response();
   };
   EXPECT_THAT(answer_to("POST", "/v1/stream/none", kText), StartsWith("HTTP/1.1 404 "));
-  EXPECT_THAT(answer_to("POST", "/v1/stream/a//b", kText), StartsWith("HTTP/1.1 400 "));
+  EXPECT_THAT(answer_to("POST", "/v1/stream/a/../b", kText), StartsWith("HTTP/1.1 400 "));
   EXPECT_THAT(answer_to("PATCH", kPath, kText), StartsWith("HTTP/1.1 405 "));
   EXPECT_THAT(answer_to("PUT", kPath, "Stream-TTL: x\r\n"), StartsWith("HTTP/1.1 400 "));
   EXPECT_THAT(answer_to("POST", kPath, kJson), StartsWith("HTTP/1.1 409 "));

@@ -32,15 +32,27 @@ TEST(TargetTest, ANameIsWhatFollowsTheRoot) {
 TEST(TargetTest, WhatCannotBeANameIsRefused) {
   EXPECT_EQ(parse_stream_name("/v1/streams/x").error().status, 404u);
   EXPECT_EQ(parse_stream_name("/").error().status, 404u);
-  for (const char* bad :
-       {"/v1/stream/", "/v1/stream//x", "/v1/stream/a%0Ab", "/v1/stream/a%00", "/v1/stream/%7F",
-        "/v1/stream/%zz", "/v1/stream/%FE", "/v1/stream/a/%C3%28", "/v1/stream/%ED%A0%80",
-        "/v1/stream/..", "/v1/stream/a/./b", "/v1/stream/a/%2e%2e/b", "/v1/stream/a//b",
-        "/v1/stream/a/"}) {
+  for (const char* bad : {"/v1/stream/", "/v1/stream//x", "/v1/stream/a%0Ab", "/v1/stream/a%00",
+                          "/v1/stream/%7F", "/v1/stream/%zz"}) {
     EXPECT_EQ(parse_stream_name(bad).error().status, 400u) << bad;
   }
   EXPECT_TRUE(parse_stream_name("/v1/stream/" + std::string(kMaxStreamName, 'x')));
   EXPECT_FALSE(parse_stream_name("/v1/stream/" + std::string(kMaxStreamName + 1, 'x')));
+}
+
+TEST(TargetTest, ANameMayHaveEmptySegments) {
+  for (const std::string name : {"a//b", "a/", "a//"}) {
+    EXPECT_EQ(parse_stream_name("/v1/stream/" + name), name);
+    EXPECT_EQ(broken_name_rule(name), nullptr) << name;
+  }
+}
+
+TEST(TargetTest, ANameOfTheFirstReleaseIsParsedButInvalidForANewStream) {
+  for (const std::string path : {"%FE", "a/%C3%28", "%ED%A0%80", "..", "a/./b", "a/%2e%2e/b"}) {
+    const auto name = parse_stream_name("/v1/stream/" + path);
+    ASSERT_TRUE(name) << path;
+    EXPECT_NE(broken_name_rule(*name), nullptr) << path;
+  }
 }
 
 TEST(TargetTest, StreamsAreBelowTheLongestRootThatFits) {

@@ -108,11 +108,11 @@ def test_what_a_client_does_works_behind(behind, name):
     assert poll.content == b"".join(b"line %d\n" % number for number in range(20))
     assert requests.head(url, timeout=30).headers["Stream-Next-Offset"] == answer.headers["Stream-Next-Offset"]
     # Names that proxies like to rewrite reach the node as they are, or are refused on the way.
-    for path in ("a//b", "a/%2e%2e/b"):
+    for path, status in (("a//b", 201), ("a/%2e%2e/b", 400)):
         request = requests.Request("PUT", f"{proxy.url}/v1/stream/{path}", headers=TEXT).prepare()
         request.url = f"{proxy.url}/v1/stream/{path}"
         with requests.Session() as session:
-            assert session.send(request, timeout=30).status_code == 400
+            assert session.send(request, timeout=30).status_code == status
     assert requests.delete(url, timeout=30).status_code == 204
     assert requests.put(url, headers=TEXT, timeout=30).status_code == 201
     assert requests.get(url, timeout=30).content == b""

@@ -1,10 +1,12 @@
 #include <optional>
 #include <utility>
 
+#include "drivers/serve/legacy_name.h"
 #include "drivers/serve/stream_handler.h"
 #include "durable/answer.h"
 #include "durable/append.h"
 #include "durable/create.h"
+#include "durable/stored_name.h"
 
 namespace drivers {
 
@@ -19,6 +21,8 @@ ports::Task<bool> StreamHandler::refuse(ports::HttpExchange& exchange) {
   std::optional<Response> refusal;
   if (!name) {
     refusal = std::move(name.error());
+  } else if (durable::is_legacy_name(*name)) {
+    refusal = co_await refuse_unless_stored(thread, std::move(*name), request.target);
   } else if (request.method == core::HttpMethod::put) {
     const auto create =
         durable::parse_create(std::move(*name), request, clock_.wall_now(), options_.roots);

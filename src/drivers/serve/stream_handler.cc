@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "drivers/serve/catch_up.h"
+#include "drivers/serve/legacy_name.h"
 #include "drivers/serve/live_reads.h"
 #include "durable/answer.h"
 #include "durable/append.h"
 #include "durable/create.h"
 #include "durable/list.h"
 #include "durable/read.h"
+#include "durable/stored_name.h"
 
 namespace drivers {
 namespace {
@@ -20,16 +22,6 @@ namespace asio = boost::asio;
 using core::HttpMethod;
 
 constexpr std::string_view kStreamMethods = "GET, HEAD, PUT, POST, DELETE, OPTIONS";
-
-core::HttpResponse answer_reserved() {
-  core::HttpResponse response = durable::answer(404);
-  response.headers.add("Content-Type", "application/json");
-  response.headers.add("Cache-Control", "no-store");
-  response.body.emplace_back(
-      std::string(R"({"error":{"code":"NOT_FOUND","message":"this server has no subscriptions"}})"
-                  "\n"));
-  return response;
-}
 
 /// Bodies from this size on are framed aside. A million small messages take a network thread longer
 /// than others should wait, and the change of threads costs less than the transfer did.
@@ -90,6 +82,7 @@ tl::expected<std::string, core::HttpResponse> StreamHandler::name_in(
   }
   auto name = options_.roots.parse_stream_name(target.path);
   if (!name) return tl::unexpected(durable::answer_refusal(name.error()));
+  name = durable::stored_name(std::move(*name));
   if (durable::is_reserved(*name)) return tl::unexpected(answer_reserved());
   if (method == HttpMethod::other) {
     return tl::unexpected(durable::answer_method(kStreamMethods));
@@ -109,6 +102,10 @@ ports::Task<void> StreamHandler::handle(ports::HttpExchange& exchange) {
   }
   auto name = name_in(method, target);
   if (!name) co_return finish(exchange, method, std::move(name.error()));
+  if (durable::is_legacy_name(*name)) {
+    auto refusal = co_await refuse_unless_stored(thread, *name, request.target);
+    if (refusal) co_return finish(exchange, method, std::move(*refusal));
+  }
   if (name->empty()) {
     co_return finish(exchange, method, co_await list(thread, request.target, target.query));
   }
@@ -262,8 +259,8 @@ ports::Task<core::HttpResponse> StreamHandler::list(ServeThread& thread, std::st
   const auto wanted = durable::parse_list(query);
   if (!wanted) co_return durable::answer_refusal(wanted.error());
   ListRequest request;
-  request.prefix = wanted->prefix;
-  request.start_after = wanted->start_after;
+  request.prefix = durable::stored_prefix(wanted->prefix);
+  request.start_after = durable::stored_name(wanted->start_after);
   request.limit = wanted->limit;
   auto listed = co_await thread.on_logic(service_.list(std::move(request)));
   if (!listed) co_return durable::answer_error(listed.error(), target);
