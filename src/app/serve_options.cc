@@ -182,6 +182,10 @@ core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
   TRY(options.append_timeout, flags.seconds("append-timeout-sec", 10ms));
   TRY(options.upload_interval, flags.seconds("upload-interval-sec", 10ms));
   TRY(options.backlog_bytes, flags.bytes("backlog-bytes", 1, kMost));
+  if (!flags.is_set("backlog-bytes")) {
+    // A command line that predates this flag may have a larger --upload-bytes than its default.
+    options.backlog_bytes = std::max<std::uint64_t>(options.backlog_bytes, options.upload_bytes);
+  }
   if (options.backlog_bytes < options.upload_bytes) {
     return flags.refuse("backlog-bytes", "must be at least --upload-bytes (" +
                                              flags.text("upload-bytes") +
