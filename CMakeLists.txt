@@ -48,7 +48,8 @@ clouduler_library(adapters DEPS core log ports kafka guard
        PkgConfig::raft PkgConfig::uv PkgConfig::git2 PkgConfig::sodium)
 clouduler_library(drivers DEPS core permit log cluster stream durable container kafka ports
   LIBS asio spdlog::spdlog nlohmann_json::nlohmann_json prometheus-cpp::core)
-clouduler_library(app DEPS core permit log cluster stream durable container kafka ports adapters drivers guard
+clouduler_library(format1 DEPS core log cluster stream durable ports adapters)
+clouduler_library(app DEPS core permit log cluster stream durable container kafka ports adapters drivers guard format1
   LIBS beast CLI11::CLI11 spdlog::spdlog nlohmann_json::nlohmann_json prometheus-cpp::core)
 # The web page, as it was built from web/: the assembler puts it into the binary.
 set(page ${PROJECT_SOURCE_DIR}/src/app/web/page)

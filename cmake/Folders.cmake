@@ -50,7 +50,7 @@ endfunction()
 
 # ---- folders ---------------------------------------------------------------------------------
 
-set(not_fuzzed drivers app sim)
+set(not_fuzzed drivers format1 app sim)
 
 # clouduler_library(NAME [PURE] [ROOT dir] [DEPS folder...] [LIBS target...])
 function(clouduler_library name)
@@ -137,10 +137,10 @@ function(clouduler_tests)
     set(speed hardly_run)
     set(pch test)
     if(folder IN_LIST pure)
-      list(REMOVE_ITEM linked adapters app)  # these tests stay quick to link
+      list(REMOVE_ITEM linked adapters format1 app)  # these tests stay quick to link
     endif()
     if(folder STREQUAL sim)
-      list(REMOVE_ITEM linked app)
+      list(REMOVE_ITEM linked format1 app)
       set(speed quick_to_compile)
       set(pch simulation)
     endif()

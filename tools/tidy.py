@@ -22,6 +22,7 @@ BELOW = {
     "ports": "core log",
     "adapters": "core log ports kafka guard",
     "drivers": "core permit log cluster stream durable container kafka ports",
+    "format1": "core log cluster stream durable ports adapters",
     "sim": "core log cluster stream durable container kafka guard ports drivers",
     "app": "core permit log cluster stream durable container kafka guard ports adapters drivers",
 }
@@ -29,6 +30,8 @@ MAY_INCLUDE = {name: {name, *deps.split()} for name, deps in BELOW.items()}
 PURE = {"core", "permit", "log", "cluster", "stream", "durable", "container", "kafka"}
 # The consensus that ships is the one that is simulated (rule Q16, decision 39).
 ALSO = {"sim": "adapters/raft/"}
+# The readers of format 1 are private: one file may include their entry point, and no file the rest.
+PRIVATE = {"format1": ("src/app/format1_start.cc", "format1/conversion.h")}
 # One contract test of a port runs over its real and its simulated implementation.
 REAL_AND_SIMULATED = {"ports", "adapters", "drivers"}
 
@@ -109,8 +112,11 @@ def breaches_of_code(name, text):
     if not is_test and folder not in BELOW:
         yield f"{name}: tools/tidy.py does not know the folder {folder}"
     for hit in re.finditer(r'#include "((\w+)/[^"]*)', code):
-        if hit[2] not in allowed(folder, is_test) and not (folder in ALSO and hit[1].startswith(ALSO[folder])):
-            line = code.count("\n", 0, hit.start()) + 1
+        line = code.count("\n", 0, hit.start()) + 1
+        if hit[2] in PRIVATE and name.parts[:2] != ("src", hit[2]):
+            if (str(name), hit[1]) != PRIVATE[hit[2]]:
+                yield f"{name}:{line}: {hit[2]}/ is private: only {' may include '.join(PRIVATE[hit[2]])}"
+        elif hit[2] not in allowed(folder, is_test) and not (folder in ALSO and hit[1].startswith(ALSO[folder])):
             yield f"{name}:{line}: {name.parts[0]}/{folder} may not include {hit[2]}/"
     kinds = {"all"} | ({"tests"} if is_test else {"pure"} if folder in PURE else set())
     if folder == "bench":

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/files/directory_lock.h"
+#include "adapters/sqlite/log_file.h"
 #include "adapters/sqlite/sqlite_log.h"
 #include "app/admin_client.h"
 #include "app/client_flags.h"
@@ -38,6 +39,11 @@ ports::Task<int> check_directory(ports::asio::any_io_executor executor, ServeOpt
   drivers::FindingSink sink([](const drivers::Finding& one) { return print(line_of(one)); });
   const auto copy = LogCopy::make(options.meta.path);
   if (!copy) co_return complain(kCommand, copy.error().context, kUsage);
+  const int format = adapters::format_of_log_file(copy->path()).value_or(adapters::kLogFormat);
+  if (format != adapters::kLogFormat) {
+    co_return complain(kCommand, adapters::unsupported_log_format(options.meta.path, format),
+                       kUsage);
+  }
   const auto log = adapters::SqliteLog::open(executor, copy->path());
   if (!log && log.error().code != core::Errc::corrupt) {
     co_return complain(kCommand, log.error().context, kUsage);

@@ -23,6 +23,7 @@
 #include "app/chain_place.h"
 #include "app/command.h"
 #include "app/command_line.h"
+#include "app/format1_start.h"
 #include "app/object_stores.h"
 #include "app/phase_file.h"
 #include "drivers/topic_appends.h"
@@ -175,6 +176,7 @@ core::Result<void> StreamNode::open_stores() {
   } else {
     const auto folder = std::filesystem::path(options_.meta.path).parent_path();
     TRY(lock_, adapters::DirectoryLock::take(folder.empty() ? "." : folder.string()));
+    TRY_VOID(convert_format1(options_, random_, timers_.wall_now()));
     TRY(log_, adapters::SqliteLog::open(logic_.get_executor(), options_.meta.path));
   }
   TRY(store_, open_objects(options_.storage_path, timers_));

@@ -47,7 +47,7 @@ TEST_F(SqliteLogTest, ALogOfTheFirstFormatIsRefusedWithWhatToDo) {
   execute("PRAGMA user_version = 1");
   const core::Error error = open_error();
   EXPECT_EQ(error.code, Errc::invalid);
-  EXPECT_THAT(error.context, HasSubstr("copy the streams to a new node"));
+  EXPECT_THAT(error.context, HasSubstr("start `clouduler serve` once"));
 }
 
 TEST_F(SqliteLogTest, AnotherProgramsFileIsRefusedAndLeftAsItIs) {

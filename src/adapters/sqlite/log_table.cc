@@ -9,15 +9,13 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/sqlite/log_file.h"
 #include "core/crc64.h"
 
 namespace adapters {
 namespace {
 
 using core::Errc;
-
-constexpr int kApplication = 0x436C4C67;  // "ClLg", in the head of the file.
-constexpr int kFormat = 2;
 
 // Kept free inside of the file and of its journal, so that a disk without any space left takes what
 // frees some: half of it is there at least whenever an ordinary append is taken.
@@ -107,11 +105,29 @@ core::Result<LogTable> LogTable::open(std::string path) {
   return table;
 }
 
+core::Result<void> LogTable::replace_older(std::string path, const ports::LogSnapshot& snapshot) {
+  LogTable table(std::move(path));
+  make_log_file_private(table.path_);  // The log will hold the hashes of access tokens.
+  try {
+    const auto database = open_unchanged(table.path_, SQLite::OPEN_READWRITE);
+    database->exec("PRAGMA synchronous = FULL");
+    SQLite::Transaction transaction(*database, SQLite::TransactionBehavior::IMMEDIATE);
+    database->exec("DROP TABLE log; DROP TABLE snapshot");
+    create_log_tables(*database);
+    (void)write_log_snapshot(*database, snapshot);
+    table.is_committing_ = true;
+    transaction.commit();
+    allow_checkpoint_on_close(*database);
+    return {};
+  } catch (const SQLite::Exception& error) {
+    return tl::unexpected(table.error_of("convert", error));
+  }
+}
+
 core::Result<void> LogTable::connect() {
   unwritable_.reset();
   try {
-    database_ =
-        std::make_unique<SQLite::Database>(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
+    database_ = open_unchanged(path_, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
     auto prepared = prepare_file();
     if (!prepared) {
       database_.reset();
@@ -156,20 +172,14 @@ core::Result<bool> LogTable::check_file() {
   const int format = db.execAndGet("PRAGMA user_version").getInt();
   const bool is_new = application == 0 && format == 0 &&
                       db.execAndGet("SELECT count(*) FROM sqlite_master").getInt() == 0;
-  if (!is_new && application != kApplication) {
+  if (!is_new && application != kLogApplication) {
     return core::fail(Errc::invalid,
                       fmt::format("{} is an SQLite file, but no command log of this program: it is "
                                   "left as it is",
                                   path_));
   }
-  if (!is_new && format != kFormat) {
-    return core::fail(
-        Errc::invalid,
-        fmt::format("the log {} has format {}, and this program knows format {}: run the program "
-                    "that wrote it{}",
-                    path_, format, kFormat,
-                    format < kFormat ? ", and copy the streams to a new node (docs/log-format.md)"
-                                     : ", or a later one"));
+  if (!is_new && format != kLogFormat) {
+    return core::fail(Errc::invalid, unsupported_log_format(path_, format));
   }
   return is_new;
 }
@@ -177,6 +187,7 @@ core::Result<bool> LogTable::check_file() {
 core::Result<void> LogTable::prepare_file() {
   TRY(const bool is_new, check_file());
   SQLite::Database& db = *database_;
+  allow_checkpoint_on_close(db);
   db.exec("PRAGMA journal_mode = WAL");
   db.exec("PRAGMA synchronous = FULL");
   db.exec("PRAGMA journal_size_limit = 67108864");
@@ -184,17 +195,7 @@ core::Result<void> LogTable::prepare_file() {
   int persists = 1;
   sqlite3_file_control(db.getHandle(), "main", SQLITE_FCNTL_PERSIST_WAL, &persists);
   SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
-  if (is_new) {
-    db.exec(
-        "CREATE TABLE log (idx INTEGER PRIMARY KEY, checksum INTEGER NOT NULL, "
-        "payload BLOB NOT NULL)");
-    db.exec(
-        "CREATE TABLE snapshot (id INTEGER PRIMARY KEY CHECK (id = 1), idx INTEGER NOT NULL, "
-        "checksum INTEGER NOT NULL)");
-    db.exec("CREATE TABLE snapshot_part (number INTEGER PRIMARY KEY, payload BLOB NOT NULL)");
-    db.exec(fmt::format("PRAGMA application_id = {}", kApplication));
-    db.exec(fmt::format("PRAGMA user_version = {}", kFormat));
-  }
+  if (is_new) create_log_tables(db);
   transaction.commit();
   return {};
 }
@@ -360,21 +361,7 @@ core::Result<void> LogTable::store_snapshot(const ports::LogSnapshot& snapshot) 
                                                        path_));
     }
     SQLite::Transaction transaction(*database_, SQLite::TransactionBehavior::IMMEDIATE);
-    SQLite::Statement store(*database_,
-                            "INSERT INTO snapshot VALUES (1, ?1, ?2) ON CONFLICT (id) DO UPDATE "
-                            "SET idx = ?1, checksum = ?2 WHERE idx < ?1");
-    store.bind(1, number(snapshot.index));
-    store.bind(2, static_cast<std::int64_t>(snapshot.checksum));
-    if (store.exec() == 0) return {};  // A newer one is there.
-    database_->exec("DELETE FROM snapshot_part");
-    SQLite::Statement insert(*database_, "INSERT INTO snapshot_part VALUES (?, ?)");
-    std::int64_t part_number = 0;
-    for (const std::string& part : snapshot.parts) {
-      insert.bind(1, ++part_number);
-      insert.bindNoCopy(2, part.data(), static_cast<int>(part.size()));
-      insert.exec();
-      insert.reset();
-    }
+    if (!write_log_snapshot(*database_, snapshot)) return {};  // A newer one is there.
     is_committing_ = true;
     transaction.commit();
     return {};

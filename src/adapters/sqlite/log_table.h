@@ -28,6 +28,10 @@ class LogTable {
   /// process has it. corrupt: SQLite cannot read it.
   static core::Result<LogTable> open(std::string path);
 
+  /// Replaces the tables of a format-1 log by a current log that holds only `snapshot`, in one
+  /// durable transaction.
+  static core::Result<void> replace_older(std::string path, const ports::LogSnapshot& snapshot);
+
   LogTable(LogTable&&) noexcept;
   LogTable& operator=(LogTable&&) noexcept;
   ~LogTable();
