@@ -135,7 +135,7 @@ ports::Task<core::Result<std::vector<GroupStanding>>> GroupCoordinator::standing
       group.name = name;
       group.state = state_of(*entry);
       group.members = entry->member_count();
-      for (const auto& [place, offset] : entry->offsets) {
+      for (const auto& [place, offset] : held->ledger.offsets(name).committed()) {
         const stream::Partition one = partition_of(*view, offset);
         if (one.row == nullptr) continue;
         if (positions++ >= most) break;
@@ -162,8 +162,8 @@ std::vector<GroupLag> GroupCoordinator::lags(std::size_t most) const {
   const stream::ViewPtr view = engine_.context().view();
   for (const ShardPtr& shard : shards_) {
     if (!shard || !shard->is_loaded || !is_mine(*shard)) continue;
-    for (const auto& [name, entry] : shard->entries) {
-      for (const auto& [place, offset] : entry->offsets) {
+    for (const auto& [name, group] : shard->ledger.groups()) {
+      for (const auto& [place, offset] : group.offsets.committed()) {
         if (found.size() == most) return found;
         const stream::Partition one = partition_of(*view, offset);
         if (one.row == nullptr) continue;
@@ -184,10 +184,10 @@ bool GroupCoordinator::wants_topic(const Entry& entry, const std::string& topic)
   if (entry.consumers) {
     const auto& matches = entry.consumers->topics().matches;
     const auto& members = entry.consumers->members();
-    return std::any_of(members.begin(), members.end(),
-                       [&](const auto& one) { return wants(one.second.topics); }) ||
-           std::any_of(matches.begin(), matches.end(),
-                       [&](const auto& one) { return wants(one.second); });
+    return std::any_of(members.begin(), members.end(), [&](const auto& one) {
+      const auto matched = matches.find(one.second.pattern);
+      return wants(one.second.topics) || (matched != matches.end() && wants(matched->second));
+    });
   }
   const auto& members = entry.group.members();
   return std::any_of(members.begin(), members.end(), [&](const auto& one) {
@@ -208,6 +208,7 @@ ports::Task<kafka::OffsetDeleteAnswer> GroupCoordinator::forget_offsets(
     answer.error = ErrorCode::non_empty_group;  // Nobody but its members knows what they need.
     co_return answer;
   }
+  const stream::GroupOffsets& stored = found.shard->ledger.offsets(request.group);
   stream::StoredCommit record{request.group, {}, entry.used_ms};
   for (const kafka::TopicPartitions& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
@@ -216,18 +217,15 @@ ports::Task<kafka::OffsetDeleteAnswer> GroupCoordinator::forget_offsets(
     for (const std::int32_t index : topic.partitions) {
       told.partitions.emplace_back(
           index, is_wanted ? ErrorCode::group_subscribed_to_topic : ErrorCode::none);
-      if (is_wanted || !entry.offsets.contains(Place{topic.name, index})) continue;
+      const stream::GroupOffsets::Place place{topic.name, index};
+      if (is_wanted || (!stored.committed().contains(place) && !stored.is_staged(place))) continue;
       record.offsets.push_back({topic.name, index, stream::StoredOffset::kNone, -1, ""});
     }
   }
   if (record.offsets.empty()) co_return answer;
-  stream::GroupRecord whole = record;
+  stream::GroupRecord whole = std::move(record);
   const auto done = co_await store(found.shard, std::move(whole));
-  if (done) {
-    take_in(*found.shard, std::move(record));
-  } else {
-    answer = {ErrorCode::not_coordinator, {}};
-  }
+  if (!done) answer = {ErrorCode::not_coordinator, {}};
   co_return answer;
 }
 

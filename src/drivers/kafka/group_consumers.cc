@@ -88,22 +88,26 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
   Entry& entry = *found.entry;
-  if (!entry.consumers) {
+  if (!entry.consumers && (!joins || entry.has_members())) {
     answer.error = joins ? ErrorCode::group_id_not_found : ErrorCode::unknown_member_id;
     answer.message = "the group has members of the classic protocol";
-    if (!joins || !entry.group.members().empty()) co_return answer;
-    answer = {};
-    entry.become_consumers();
+    co_return answer;
   }
   if (joins && request.member.empty()) request.member = fresh_id(client.id);
   answer.member = request.member;
-  const auto verdict =
-      entry.consumers->beat(beat_of(std::move(request), std::move(client)), finder(), now());
+  const ConsumerBeat heartbeat = beat_of(std::move(request), std::move(client));
+  // An invalid request must not change the group's protocol.
+  if (!entry.consumers && stream::check_beat(heartbeat).error == GroupError::none) {
+    entry.become_consumers(found.shard->ledger.find(entry.group.name()), now());
+  }
+  const auto verdict = entry.consumers ? entry.consumers->beat(heartbeat, finder(), now())
+                                       : stream::check_beat(heartbeat);
   answer.error = error_of(verdict.error);
   answer.message = verdict.why;
   answer.epoch = verdict.epoch;
   answer.interval_ms = verdict.is_settled ? kBeatMs : kQuickBeatMs;
   if (verdict.assigned) answer.assigned = told_of(*verdict.assigned);
+  if (!entry.consumers) co_return answer;
   if (co_await settle(found.shard, found.entry)) co_return answer;
   kafka::ConsumerHeartbeatAnswer failed;
   failed.error = ErrorCode::not_coordinator;
@@ -117,7 +121,8 @@ ports::Task<bool> GroupCoordinator::settle(ShardPtr shard, EntryPtr entry) {
   const std::uint64_t wanted = group->version();
   while (!group->is_stored(wanted)) {
     if (shard->is_gone) co_return false;
-    if (entry->consumers != group) co_return true;  // It is of the classic kind by now.
+    // The group was empty and has been deleted; another record would recreate it.
+    if (!is_listed(*shard, *entry)) co_return true;
     if (entry->is_storing) {
       co_await entry->moved.wait();
       continue;
@@ -132,6 +137,23 @@ ports::Task<bool> GroupCoordinator::settle(ShardPtr shard, EntryPtr entry) {
     if (!done) co_return false;
   }
   co_return true;
+}
+
+GroupError GroupCoordinator::check_commit(const ConsumerGroup& group,
+                                          const kafka::OffsetCommitRequest& request) const {
+  const GroupError error = group.check(request.member, request.generation);
+  if (error != GroupError::stale_epoch) return error;
+  stream::TopicWishes wishes;
+  for (const auto& topic : request.topics) wishes.names.insert(topic.name);
+  const stream::FoundTopics found = finder()(wishes);
+  stream::GroupParts parts;
+  for (const auto& topic : request.topics) {
+    const auto shape = found.shapes.find(topic.name);
+    if (shape == found.shapes.end()) return error;
+    for (const auto& one : topic.partitions) parts.insert({shape->second.id, one.index});
+  }
+  const bool is_owner = group.has_owned_since(request.member, request.generation, parts);
+  return is_owner ? GroupError::none : error;
 }
 
 /// Lets go silent members and looks at the topics that there are.

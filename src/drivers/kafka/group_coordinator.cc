@@ -6,6 +6,8 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "stream/groups/classic_record.h"
+
 namespace drivers {
 
 using kafka::ErrorCode;
@@ -18,11 +20,6 @@ constexpr core::Time kJoinLook = std::chrono::milliseconds(50);
 // Versions that know what to do with an id that they are given first.
 constexpr std::int16_t kIdFirstFrom = 4;
 constexpr std::int16_t kSkipsFrom = 9;
-
-std::uint64_t ms(core::Time time) {
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
 
 /// Whether a static member's new process is subscribed to other topics than the one before it.
 bool wants_others(const stream::Group& group, const kafka::JoinGroupRequest& request) {
@@ -81,34 +78,6 @@ std::string GroupCoordinator::fresh_id(const std::string& client) {
                      random_.next());
 }
 
-stream::StoredGroup GroupCoordinator::stored(
-    const stream::Group& group, const std::map<std::string, std::string>* assignments) const {
-  stream::StoredGroup record;
-  record.name = group.name();
-  record.generation = group.generation();
-  record.protocol_type = group.protocol_type();
-  record.protocol = group.protocol();
-  record.leader = group.leader();
-  record.at_ms = wall_now();
-  for (const auto& [id, member] : group.members()) {
-    stream::StoredMember one;
-    one.id = id;
-    one.instance = member.instance;
-    one.client_id = member.client_id;
-    one.client_host = member.client_host;
-    one.session_ms = ms(member.session_timeout);
-    one.rebalance_ms = ms(member.rebalance_timeout);
-    one.metadata = group.metadata_of(member);
-    one.assignment = member.assignment;
-    if (assignments != nullptr) {
-      const auto found = assignments->find(id);
-      one.assignment = found == assignments->end() ? "" : found->second;
-    }
-    record.members.push_back(std::move(one));
-  }
-  return record;
-}
-
 kafka::JoinGroupAnswer GroupCoordinator::joined(const Entry& entry, const std::string& member,
                                                 bool skips_assignment) const {
   const stream::Group& group = entry.group;
@@ -137,9 +106,11 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
   Entry& entry = *found.entry;
-  if (!entry.has_members()) entry.consumers.reset();
-  if (entry.consumers) {
-    answer.error = ErrorCode::inconsistent_group_protocol;
+  // A KIP-848 group changes its protocol only when it is stored as empty. Otherwise its last
+  // members would come back with the next load.
+  if (entry.consumers && (entry.has_members() || entry.consumers->has_unstored_changes())) {
+    answer.error = entry.has_members() ? ErrorCode::inconsistent_group_protocol
+                                       : ErrorCode::coordinator_load_in_progress;
     co_return answer;
   }
   stream::JoinRequest join;
@@ -158,13 +129,14 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   const bool was_completing = entry.group.state() == GroupState::completing;
   const stream::JoinVerdict verdict = entry.group.join(join, now(), options_.limits);
   answer.member = verdict.member;
+  if (!entry.group.members().empty() || entry.group.has_pending()) entry.consumers.reset();
   if (verdict.error != GroupError::none) {
     answer.error = error_of(verdict.error);
     co_return answer;
   }
   if (verdict.is_replaced) {
     // What the new process is told must outlive this one.
-    if (!co_await store(found.shard, stored(entry.group, nullptr))) {
+    if (!co_await store(found.shard, stream::record_of(entry.group, wall_now()))) {
       answer.error = ErrorCode::not_coordinator;
       co_return answer;
     }
@@ -214,12 +186,17 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
     return !found.shard->is_gone && group.generation() == request.generation &&
            group.find(request.member) != nullptr;
   };
-  if (group.state() == GroupState::completing && group.is_leader(request.member) &&
-      !entry.is_storing) {
+  ports::Timers& timers = engine_.context().ports.timers;
+  // The record of an earlier generation may still be in flight.
+  while (entry.is_storing && is_current() && group.state() == GroupState::completing) {
+    const core::Time look = timers.now() + kJoinLook;
+    co_await (entry.moved.wait() || timers.sleep_until(look));
+  }
+  if (is_current() && group.state() == GroupState::completing && group.is_leader(request.member)) {
     std::map<std::string, std::string> parts(request.assignments.begin(),
                                              request.assignments.end());
     entry.is_storing = true;
-    const auto done = co_await store(found.shard, stored(group, &parts));
+    const auto done = co_await store(found.shard, stream::record_of(group, wall_now(), &parts));
     entry.is_storing = false;
     if (!done) {
       answer.error = ErrorCode::not_coordinator;
@@ -232,7 +209,6 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
     }
     entry.moved.notify_all();
   }
-  ports::Timers& timers = engine_.context().ports.timers;
   while (is_current() && group.state() == GroupState::completing) {
     const core::Time look = timers.now() + kJoinLook;
     co_await (entry.moved.wait() || timers.sleep_until(look));

@@ -10,6 +10,7 @@
 
 #include "core/random.h"
 #include "core/result.h"
+#include "drivers/engine/append_line.h"
 #include "drivers/engine/engine.h"
 #include "drivers/marker_keeper.h"
 #include "kafka/consumer_groups.h"
@@ -20,6 +21,7 @@
 #include "ports/signal.h"
 #include "stream/groups/consumer_group.h"
 #include "stream/groups/group.h"
+#include "stream/groups/group_ledger.h"
 #include "stream/groups/group_record.h"
 #include "stream/topic.h"
 
@@ -112,14 +114,17 @@ class GroupCoordinator {
   ports::Task<core::Result<std::vector<GroupStanding>>> standings(std::size_t most);
 
  private:
-  using Place = std::pair<std::string, std::int32_t>;  // Topic and partition.
-
+  /// The live membership of a group. Its offsets are in the shard's ledger.
   struct Entry {
     Entry(std::string name, ports::asio::any_io_executor executor)
         : group(std::move(name)), moved(std::move(executor)) {}
     /// An empty group is of the kind of who comes next.
-    void become_consumers() {
+    /// `stored` is the group's stored state, or null.
+    void become_consumers(const stream::DurableGroup* stored, core::Time now) {
       consumers = std::make_shared<stream::ConsumerGroup>(group.name());
+      if (stored != nullptr && stored->consumers) {
+        consumers->restore(stored->consumers->whole(stored->used_ms), now);
+      }
       group = stream::Group(group.name());
       stored_generation = 0;
     }
@@ -131,9 +136,7 @@ class GroupCoordinator {
     stream::Group group;
     std::shared_ptr<stream::ConsumerGroup> consumers;  // Null: it is `group`, of the classic kind.
     core::Time topics_look{};                          // When these look at their topics next.
-    std::map<Place, stream::StoredOffset> offsets;
-    /// Of transactions that are not over, by producer.
-    std::map<std::uint64_t, std::map<Place, stream::StoredOffset>> pending;
+    std::size_t commits_in_flight = 0;
     core::WallMs used_ms = 0;
     std::int32_t stored_generation = 0;
     bool is_storing = false;
@@ -143,7 +146,7 @@ class GroupCoordinator {
   /// One internal stream, as long as this node has it at one epoch.
   struct Shard {
     Shard(std::string name, ports::asio::any_io_executor executor)
-        : stream(std::move(name)), changed(std::move(executor)) {}
+        : stream(std::move(name)), line(executor), changed(std::move(executor)) {}
     const std::string stream;
     core::Epoch epoch{};
     bool is_loaded = false;
@@ -155,6 +158,8 @@ class GroupCoordinator {
     std::optional<std::uint64_t> removals;  // So many streams were gone when leftovers were sought.
     core::Time leftovers_look{};            // Not before then again.
     std::map<std::string, std::shared_ptr<Entry>> entries;
+    stream::GroupLedger ledger;
+    AppendLine line;  // Keeps the records that wait for a rewrite in order.
     ports::Signal changed;
   };
   using ShardPtr = std::shared_ptr<Shard>;
@@ -179,7 +184,9 @@ class GroupCoordinator {
   ports::Task<core::Result<std::vector<ShardPtr>>> own_shards();
   ports::Task<core::Result<void>> load(ShardPtr shard);
   core::Result<void> take_in(Shard& shard, const stream::ReadReply& read);
-  void take_in(Shard& shard, stream::GroupRecord record);
+  void restore_entries(Shard& shard);
+  /// False once the group is removed, even if another group has taken its name.
+  static bool is_listed(const Shard& shard, const Entry& entry);
   ports::Task<core::Result<void>> store(ShardPtr shard, stream::GroupRecord record);
   ports::Task<core::Result<core::Offset>> append(const Shard& shard,
                                                  std::vector<std::string> values);
@@ -197,12 +204,14 @@ class GroupCoordinator {
   static std::string state_of(const Entry& entry);
   /// Nobody is in it, or about to be.
   static bool is_deserted(const Entry& entry) {
-    return !entry.has_members() && !entry.group.has_pending() &&
+    return !entry.has_members() && !entry.group.has_pending() && entry.commits_in_flight == 0 &&
            entry.group.state() == stream::GroupState::empty;
   }
   static bool wants_topic(const Entry& entry, const std::string& topic);
-  static kafka::ErrorCode may_commit(Entry& entry, const kafka::OffsetCommitRequest& request,
-                                     core::Time now);
+  kafka::ErrorCode may_commit(Entry& entry, const kafka::OffsetCommitRequest& request) const;
+  stream::GroupError check_commit(const stream::ConsumerGroup& group,
+                                  const kafka::OffsetCommitRequest& request) const;
+  ports::Task<core::Result<void>> store_offsets(Found found, stream::GroupRecord record);
 
   ports::Task<void> run_groups();
   kafka::ErrorCode standing_of(const Shard& shard, const kafka::TransactionalProducer& who) const;
@@ -218,8 +227,6 @@ class GroupCoordinator {
                                         const stream::StoredOffset& offset);
   static void fail_all(kafka::OffsetCommitAnswer& answer, kafka::ErrorCode error);
 
-  stream::StoredGroup stored(const stream::Group& group,
-                             const std::map<std::string, std::string>* assignments) const;
   kafka::JoinGroupAnswer joined(const Entry& entry, const std::string& member,
                                 bool skips_assignment) const;
 

@@ -18,10 +18,20 @@ constexpr std::size_t kStepsPerPosition = 2;
 
 }  // namespace
 
-ErrorCode GroupCoordinator::may_commit(Entry& entry, const kafka::OffsetCommitRequest& request,
-                                       core::Time now) {
-  if (entry.consumers) return error_of(entry.consumers->check(request.member, request.generation));
-  return error_of(entry.group.commit(request.member, request.instance, request.generation, now));
+ErrorCode GroupCoordinator::may_commit(Entry& entry,
+                                       const kafka::OffsetCommitRequest& request) const {
+  if (entry.consumers) return error_of(check_commit(*entry.consumers, request));
+  return error_of(entry.group.commit(request.member, request.instance, request.generation, now()));
+}
+
+/// Stores committed or staged offsets. The group does not expire while they are in flight.
+ports::Task<core::Result<void>> GroupCoordinator::store_offsets(Found found,
+                                                                stream::GroupRecord record) {
+  found.entry->used_ms = std::max(found.entry->used_ms, wall_now());
+  found.entry->commits_in_flight += 1;
+  const auto done = co_await store(found.shard, std::move(record));
+  found.entry->commits_in_flight -= 1;
+  co_return done;
 }
 
 ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
@@ -30,17 +40,13 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
   const Found found = co_await look_up(request.group, is_alone);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && !found.entry) error = ErrorCode::illegal_generation;
-  if (error == ErrorCode::none) error = may_commit(*found.entry, request, now());
+  if (error == ErrorCode::none) error = may_commit(*found.entry, request);
   stream::StoredCommit record{request.group, {}, wall_now()};
   kafka::OffsetCommitAnswer answer = answer_to(request, error, record.offsets);
   if (error != ErrorCode::none || record.offsets.empty()) co_return answer;
-  stream::GroupRecord whole = record;
-  const auto done = co_await store(found.shard, std::move(whole));
-  if (done) {
-    take_in(*found.shard, std::move(record));
-    co_return answer;
-  }
-  fail_all(answer, ErrorCode::not_coordinator);
+  stream::GroupRecord whole = std::move(record);
+  const auto done = co_await store_offsets(found, std::move(whole));
+  if (!done) fail_all(answer, ErrorCode::not_coordinator);
   co_return answer;
 }
 
@@ -103,20 +109,16 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
       told.error = error_of(found.entry->consumers->check(wanted.member, wanted.epoch));
       if (told.error != ErrorCode::none) continue;
     }
+    const stream::GroupOffsets& stored = found.shard->ledger.offsets(wanted.id);
     const auto tell = [&](const std::string& topic, std::int32_t index) {
       kafka::OffsetFetchAnswer::Partition one;
       one.index = index;
-      if (!found.entry) return one;
-      const auto is_pending = [&](const auto& held) {
-        return held.second.contains({topic, index});
-      };
-      const auto& pending = found.entry->pending;
-      if (request.wants_stable && std::any_of(pending.begin(), pending.end(), is_pending)) {
+      if (request.wants_stable && stored.is_staged({topic, index})) {
         one.error = ErrorCode::unstable_offset_commit;
         return one;
       }
-      const auto known = found.entry->offsets.find({topic, index});
-      const bool counts = known != found.entry->offsets.end() &&
+      const auto known = stored.committed().find({topic, index});
+      const bool counts = known != stored.committed().end() &&
                           partition_of(*engine_.context().view(), known->second).row != nullptr;
       if (!counts) return one;
       one.offset = known->second.offset;
@@ -132,8 +134,8 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
           named.partitions.push_back(tell(topic.name, index));
         }
       }
-    } else if (found.entry) {
-      for (const auto& [place, offset] : found.entry->offsets) {
+    } else {
+      for (const auto& [place, offset] : stored.committed()) {
         if (partition_of(*engine_.context().view(), offset).row == nullptr) continue;
         if (told.topics.empty() || told.topics.back().name != place.first) {
           told.topics.push_back({place.first, {}});
@@ -151,22 +153,25 @@ ports::Task<void> GroupCoordinator::forget_leftovers(ShardPtr shard) {
   const std::map<std::string, EntryPtr> entries = shard->entries;
   Slice slice(engine_.context().ports.executor);
   for (const auto& [name, entry] : entries) {
+    if (!is_listed(*shard, *entry)) continue;
     stream::StoredCommit leftovers{name, {}, entry->used_ms};
     const stream::ViewPtr view = engine_.context().view();
-    for (const auto& [place, offset] : entry->offsets) {
+    const auto& committed = shard->ledger.offsets(name).committed();
+    for (const auto& [place, offset] : committed) {
       if (partition_of(*view, offset).row != nullptr) continue;
       stream::StoredOffset gone = offset;
       gone.offset = stream::StoredOffset::kNone;
       gone.metadata.clear();
       leftovers.offsets.push_back(std::move(gone));
     }
-    const std::size_t steps = 1 + entry->offsets.size() * kStepsPerPosition;
+    const std::size_t steps = 1 + committed.size() * kStepsPerPosition;
     if (!leftovers.offsets.empty()) {
-      stream::GroupRecord record = leftovers;
+      stream::GroupRecord record = std::move(leftovers);
       if (!co_await store(shard, std::move(record))) co_return;  // In a later round.
-      take_in(*shard, std::move(leftovers));
-      const bool is_over = entry->offsets.empty() && entry->pending.empty() && is_deserted(*entry);
-      if (is_over) co_await remove_group(shard, name);
+      const stream::GroupOffsets& rest = shard->ledger.offsets(name);
+      const bool is_over =
+          rest.committed().empty() && !rest.has_transactions() && is_deserted(*entry);
+      if (is_over && is_listed(*shard, *entry)) co_await remove_group(shard, name);
     }
     if (slice.is_full(steps)) co_await slice.pause();
     if (shard->is_gone) co_return;

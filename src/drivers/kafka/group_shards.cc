@@ -4,6 +4,7 @@
 
 #include "core/crc32c.h"
 #include "drivers/kafka/group_coordinator.h"
+#include "stream/groups/classic_record.h"
 #include "stream/record/record_batch.h"
 #include "stream/record/record_reader.h"
 #include "stream/topic.h"
@@ -101,7 +102,7 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
   request.at_ms = wall_now();
   const std::vector<std::string_view> views(values.begin(), values.end());
   request.batch = stream::frame_batch(views, request.at_ms);
-  CO_TRY(const stream::AppendReply reply, co_await engine_.append(std::move(request)));
+  CO_TRY(const stream::AppendReply reply, co_await engine_.append_in_line(std::move(request)));
   if (reply.status != stream::AppendStatus::appended) {
     co_return core::fail(core::Errc::unavailable, "the internal stream takes no records");
   }
@@ -132,6 +133,7 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
     request.offset = read.next;
   }
   if (!is_mine(*shard)) co_return core::fail(core::Errc::elsewhere, "it moved meanwhile");
+  restore_entries(*shard);
   co_return core::Result<void>{};
 }
 
@@ -142,8 +144,8 @@ core::Result<void> GroupCoordinator::take_in(Shard& shard, const stream::ReadRep
       TRY(const stream::BatchHeader header, stream::peek_batch(rest));
       stream::RecordReader reader(header, rest.substr(0, header.size));
       for (stream::Record record; reader.next(record);) {
-        TRY(auto decoded, stream::decode_group_record(record.value.value_or("")));
-        take_in(shard, std::move(decoded));
+        TRY(const auto decoded, stream::decode_group_record(record.value.value_or("")));
+        shard.ledger.apply(decoded);
         shard.records += 1;
       }
       rest.remove_prefix(header.size);
@@ -152,78 +154,39 @@ core::Result<void> GroupCoordinator::take_in(Shard& shard, const stream::ReadRep
   return {};
 }
 
-void GroupCoordinator::take_in(Shard& shard, stream::GroupRecord record) {
-  const auto entry_of = [&](const std::string& name) -> Entry& {
-    EntryPtr& entry = shard.entries[name];
-    if (!entry) entry = std::make_shared<Entry>(name, engine_.context().ports.executor);
-    return *entry;
-  };
-  if (auto* group = std::get_if<stream::StoredGroup>(&record)) {
-    Entry& entry = entry_of(group->name);
-    std::vector<stream::GroupMember> members;
-    for (stream::StoredMember& one : group->members) {
-      stream::GroupMember member;
-      member.id = std::move(one.id);
-      member.instance = std::move(one.instance);
-      member.client_id = std::move(one.client_id);
-      member.client_host = std::move(one.client_host);
-      member.session_timeout = std::chrono::milliseconds(one.session_ms);
-      member.rebalance_timeout = std::chrono::milliseconds(one.rebalance_ms);
-      member.protocols.emplace_back(group->protocol, std::move(one.metadata));
-      member.assignment = std::move(one.assignment);
-      members.push_back(std::move(member));
+void GroupCoordinator::restore_entries(Shard& shard) {
+  for (const auto& [name, stored] : shard.ledger.groups()) {
+    const auto entry = std::make_shared<Entry>(name, engine_.context().ports.executor);
+    entry->used_ms = stored.used_ms;
+    if (stored.classic) {
+      entry->group = stream::group_of(*stored.classic, now());
+      entry->stored_generation = stored.classic->generation;
+    } else if (stored.consumers) {
+      entry->become_consumers(&stored, now());
+      entry->consumers->look_at_topics(finder());
     }
-    entry.consumers.reset();
-    entry.stored_generation = group->generation;
-    entry.used_ms = group->at_ms;
-    entry.group.restore(group->generation, std::move(group->protocol_type),
-                        std::move(group->protocol), std::move(group->leader), std::move(members),
-                        now());
-  } else if (auto* commit = std::get_if<stream::StoredCommit>(&record)) {
-    Entry& entry = entry_of(commit->group);
-    entry.used_ms = std::max(entry.used_ms, commit->at_ms);
-    for (stream::StoredOffset& offset : commit->offsets) {
-      const Place place{offset.topic, offset.partition};
-      if (offset.offset < 0) {
-        // Of a topic that was made again since it is another one's position.
-        const auto known = entry.offsets.find(place);
-        const bool is_it = known != entry.offsets.end() &&
-                           (offset.stream == 0 || offset.stream == known->second.stream);
-        if (is_it) entry.offsets.erase(known);
-      } else {
-        entry.offsets.insert_or_assign(place, std::move(offset));
-      }
-    }
-  } else if (const auto* removal = std::get_if<stream::StoredRemoval>(&record)) {
-    shard.entries.erase(removal->group);
-  } else if (auto* waiting = std::get_if<stream::StoredPending>(&record)) {
-    auto& pending = entry_of(waiting->commit.group).pending[waiting->producer];
-    for (stream::StoredOffset& offset : waiting->commit.offsets) {
-      const Place place{offset.topic, offset.partition};
-      pending.insert_or_assign(place, std::move(offset));
-    }
-  } else if (const auto* consumers = std::get_if<stream::StoredConsumers>(&record)) {
-    Entry& entry = entry_of(consumers->group);
-    if (!entry.consumers) entry.become_consumers();
-    entry.used_ms = std::max(entry.used_ms, consumers->at_ms);
-    entry.consumers->restore(*consumers, now());
-  } else if (const auto* outcome = std::get_if<stream::StoredOutcome>(&record)) {
-    for (const auto& [name, entry] : shard.entries) {
-      const auto ended = entry->pending.extract(outcome->producer);
-      if (ended.empty() || !outcome->commits) continue;
-      for (auto& [place, offset] : ended.mapped()) entry->offsets.insert_or_assign(place, offset);
-    }
+    shard.entries.emplace(name, entry);
   }
 }
 
-/// Makes a record durable; then it counts. unavailable: the stream is not this node's any more.
+bool GroupCoordinator::is_listed(const Shard& shard, const Entry& entry) {
+  const auto found = shard.entries.find(entry.group.name());
+  return found != shard.entries.end() && found->second.get() == &entry;
+}
+
+/// Makes a record durable and applies it to the ledger. Records are stored in the order of the
+/// calls. unavailable: the stream is not this node's any more.
 ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
                                                         stream::GroupRecord record) {
+  AppendLine::Place place(shard->line, shard->stream);
+  co_await place.turn();
   while (shard->is_rewriting && !shard->is_gone) co_await shard->changed.wait();
+  place.leave();
   if (shard->is_gone) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
   shard->in_flight += 1;
   std::vector<std::string> values{stream::encode_group_record(record)};
   const auto stored = co_await append(*shard, std::move(values));
+  if (stored) shard->ledger.apply(record);
   shard->in_flight -= 1;
   shard->records += 1;
   shard->changed.notify_all();
@@ -234,50 +197,21 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
   co_return core::Result<void>{};
 }
 
-/// Writes all that counts anew and drops what came before, so that loading stays short. Nothing
-/// else is stored meanwhile: what is in memory then is what is stored.
+/// Writes a snapshot of the ledger and trims the records before it, so that loading stays short.
+/// Nothing else is stored meanwhile.
 ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   shard->is_rewriting = true;
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
-  const stream::ViewPtr view = engine_.context().view();
-  std::vector<std::string> values;
-  for (const auto& [name, entry] : shard->entries) {
-    // A rebalance that is under way is not stored; the generation before it was, and is again.
-    const bool is_settled = entry->group.state() == stream::GroupState::stable ||
-                            entry->group.state() == stream::GroupState::empty;
-    if (!is_settled) {
-      shard->is_rewriting = false;
-      shard->changed.notify_all();
-      co_return;  // At another time.
-    }
-    if (entry->consumers) {
-      values.push_back(stream::encode_group_record(entry->consumers->whole(wall_now())));
-    } else {
-      values.push_back(stream::encode_group_record(stored(entry->group, nullptr)));
-    }
-    stream::StoredCommit commit{name, {}, entry->used_ms};
-    for (const auto& [place, offset] : entry->offsets) {
-      if (partition_of(*view, offset).row != nullptr) commit.offsets.push_back(offset);
-    }
-    if (!commit.offsets.empty()) values.push_back(stream::encode_group_record(commit));
-    for (const auto& [producer, offsets] : entry->pending) {
-      stream::StoredPending pending{producer, {name, {}, entry->used_ms}};
-      for (const auto& [place, offset] : offsets) pending.commit.offsets.push_back(offset);
-      values.push_back(stream::encode_group_record(pending));
-    }
-  }
+  std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
+  if (batches.empty()) batches.emplace_back();
   const stream::StoredOpening opening{raw(engine_.context().life.node)};
-  values.push_back(stream::encode_group_record(opening));
+  batches.back().push_back(stream::encode_group_record(opening));
   std::optional<core::Offset> first;
   core::Result<void> written;
-  const std::uint64_t count = values.size();
-  for (std::size_t at = 0; at < values.size() && written && !shard->is_gone;
-       at += kRewrittenAtOnce) {
-    const auto from = values.begin() + static_cast<std::ptrdiff_t>(at);
-    const auto until = values.begin() +
-                       static_cast<std::ptrdiff_t>(std::min(at + kRewrittenAtOnce, values.size()));
-    std::vector<std::string> some(std::make_move_iterator(from), std::make_move_iterator(until));
-    const auto offset = co_await append(*shard, std::move(some));
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i < batches.size() && written && !shard->is_gone; ++i) {
+    count += batches[i].size();
+    const auto offset = co_await append(*shard, std::move(batches[i]));
     if (!offset) {
       written = tl::unexpected<core::Error>(offset.error());
     } else if (!first) {
@@ -319,6 +253,7 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
   const std::map<std::string, EntryPtr> entries = shard->entries;
   for (const auto& [name, entry] : entries) {
     if (shard->is_gone) co_return;
+    if (!is_listed(*shard, *entry)) continue;
     if (entry->consumers) {
       co_await look_after_consumers(shard, entry);
     } else if (entry->group.tick(now())) {
@@ -331,15 +266,16 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
     if (is_empty && is_new && !entry->is_storing) {
       entry->is_storing = true;
       const std::int32_t generation = entry->group.generation();
-      const auto done = co_await store(shard, stored(entry->group, nullptr));
+      const auto done = co_await store(shard, stream::record_of(entry->group, wall_now()));
       entry->is_storing = false;
       if (done) entry->stored_generation = generation;
     }
     const auto age_ms = wall_now() - entry->used_ms;
     const auto kept_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
-    const bool is_old = is_deserted(*entry) && entry->pending.empty() && age_ms > kept_ms.count();
-    if (is_old) (void)co_await remove_group(shard, name);
+    const bool is_old = is_deserted(*entry) && age_ms > kept_ms.count() &&
+                        !shard->ledger.offsets(name).has_transactions();
+    if (is_old && is_listed(*shard, *entry)) (void)co_await remove_group(shard, name);
   }
   const stream::ViewPtr view = engine_.context().view();
   const std::uint64_t removals = raw(view->next_stream) - view->streams.size();

@@ -45,15 +45,13 @@ ErrorCode GroupCoordinator::standing_of(const Shard& shard,
 ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
     kafka::TransactionOffsetsRequest request) {
   const kafka::OffsetCommitRequest& commit = request.commit;
-  const Found found = co_await look_up(commit.group, true);
+  Found found = co_await look_up(commit.group, true);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
     // Another node may have heard of the transaction a moment ago.
     const auto heard = co_await engine_.context().ports.proposer.sync();
-    if (!heard) error = ErrorCode::coordinator_not_available;
-  }
-  while (found.shard && found.shard->is_rewriting && !found.shard->is_gone) {
-    co_await found.shard->changed.wait();
+    found = co_await look_up(commit.group, true);  // The group may have been deleted meanwhile.
+    error = heard ? found.error : ErrorCode::coordinator_not_available;
   }
   // From here to the log nothing may come between: the end of the transaction is behind it there,
   // and so is a generation that gives the partition to another member. Older clients do not say
@@ -62,7 +60,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   if (error == ErrorCode::none && says_who) {
     error =
         found.entry->consumers
-            ? error_of(found.entry->consumers->check(commit.member, commit.generation))
+            ? error_of(check_commit(*found.entry->consumers, commit))
             : error_of(found.entry->group.check(commit.member, commit.instance, commit.generation));
     // Producers know no other word for it.
     if (error == ErrorCode::stale_member_epoch) error = ErrorCode::illegal_generation;
@@ -73,14 +71,10 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   kafka::OffsetCommitAnswer answer = answer_to(commit, error, record.commit.offsets);
   if (error != ErrorCode::none || record.commit.offsets.empty()) co_return answer;
   found.shard->pending_in_flight += 1;
-  stream::GroupRecord whole = record;
-  const auto done = co_await store(found.shard, std::move(whole));
+  stream::GroupRecord whole = std::move(record);
+  const auto done = co_await store_offsets(found, std::move(whole));
   found.shard->pending_in_flight -= 1;
-  if (done) {
-    take_in(*found.shard, std::move(record));
-  } else {
-    fail_all(answer, ErrorCode::not_coordinator);
-  }
+  if (!done) fail_all(answer, ErrorCode::not_coordinator);
   found.shard->changed.notify_all();
   co_return answer;
 }
@@ -101,16 +95,9 @@ ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::Marker
   if (!is_mine(*held)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
   if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
-  const bool has_any =
-      std::any_of(held->entries.begin(), held->entries.end(),
-                  [&](const auto& one) { return one.second->pending.contains(producer); });
-  if (!has_any) co_return core::Result<void>{};
-  const stream::StoredOutcome outcome{producer, debt.marker.commits};
-  stream::GroupRecord record = outcome;
-  CO_TRY_VOID(co_await store(held, std::move(record)));
-  stream::GroupRecord applied = outcome;
-  take_in(*held, std::move(applied));
-  co_return core::Result<void>{};
+  if (!held->ledger.has_transaction(producer)) co_return core::Result<void>{};
+  stream::GroupRecord record = stream::StoredOutcome{producer, debt.marker.commits};
+  co_return co_await store(held, std::move(record));
 }
 
 }  // namespace drivers

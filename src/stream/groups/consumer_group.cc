@@ -28,11 +28,12 @@ ConsumerVerdict ConsumerGroup::beat(const ConsumerBeat& beat, const FindTopics& 
     return verdict;
   }
   const bool joins = beat.epoch == ConsumerBeat::kJoins;
+  const std::size_t size_before = members_.size();
   verdict.error = joins ? admit(beat) : recognize(beat);
   if (verdict.error != GroupError::none) return verdict;
   Consumer& member = members_.at(beat.member);
   member.deadline = now + kSession;
-  take_wishes(member, beat);
+  if (take_wishes(member, beat) || members_.size() > size_before) outdate();
   if (is_outdated_ && now >= next_share_) {
     share_out(find);
     next_share_ = now + kPause * (members_.size() / kCrowd);
@@ -57,7 +58,6 @@ GroupError ConsumerGroup::admit(const ConsumerBeat& beat) {
   if (beat.instance) instances_[*beat.instance] = beat.member;
   members_[beat.member] = Consumer{.id = beat.member, .instance = beat.instance};
   note_change(beat.member);
-  outdate();
   return GroupError::none;
 }
 
@@ -67,7 +67,6 @@ void ConsumerGroup::replace(const std::string& before, const std::string& after)
   Consumer& member = node.mapped();
   member.id = after;
   member.epoch = ConsumerBeat::kJoins;
-  for (const GroupPart& part : member.assigned) holders_[part] = after;
   instances_[*member.instance] = after;
   node.key() = after;
   members_.insert(std::move(node));
@@ -105,15 +104,15 @@ GroupError ConsumerGroup::dismiss(const ConsumerBeat& beat, core::Time now) {
   }
   Consumer& member = found->second;
   if (!member.instance) return GroupError::invalid_request;
-  for (const GroupPart& part : member.revoking) holders_.erase(part);
-  member.revoking.clear();
+  free_revoked(member);
   member.epoch = ConsumerBeat::kPauses;
   member.deadline = now + kSession;
   note_change(beat.member);
   return GroupError::none;
 }
 
-void ConsumerGroup::take_wishes(Consumer& member, const ConsumerBeat& beat) {
+/// Returns whether the member's subscription or assignor changed.
+bool ConsumerGroup::take_wishes(Consumer& member, const ConsumerBeat& beat) {
   const auto take = [](auto& known, const auto& said) {
     if (!said || known == *said) return false;
     known = *said;
@@ -127,7 +126,7 @@ void ConsumerGroup::take_wishes(Consumer& member, const ConsumerBeat& beat) {
   const bool has_name = take(member.client_id, std::optional(beat.client_id));
   const bool is_other = wants_others || finds_others || shares_otherwise;
   if (is_other || has_time || has_name) note_change(member.id);
-  if (is_other) outdate();
+  return is_other;
 }
 
 /// One step from what the member has towards its target. What it is to give up comes first; its
@@ -135,38 +134,48 @@ void ConsumerGroup::take_wishes(Consumer& member, const ConsumerBeat& beat) {
 bool ConsumerGroup::advance(Consumer& member, const ConsumerBeat& beat, core::Time now) {
   // Most beats say that all is well, and a member may have very many partitions.
   if (member.epoch == epoch_ && member.is_settled()) return false;
-  bool has_others = false;
   const bool has_nothing = beat.epoch == ConsumerBeat::kJoins;
-  bool has_moved = std::erase_if(member.revoking, [&](const GroupPart& part) {
-                     const bool is_free =
-                         has_nothing || (beat.owned && !beat.owned->contains(part));
-                     if (is_free) holders_.erase(part);
-                     return is_free;
-                   }) > 0;
+  const auto may_own = [&beat](const GroupPart& part) {
+    return !beat.owned || beat.owned->contains(part);
+  };
+  bool has_released =
+      has_nothing || std::none_of(member.revoking.begin(), member.revoking.end(), may_own);
+  bool has_others = false;
   if (!covers(member.target, member.assigned)) {
-    if (member.revoking.empty()) member.revoke_deadline = now + member.rebalance_timeout;
-    std::erase_if(member.assigned, [&](const GroupPart& part) {
+    if (has_released) member.revoke_deadline = now + member.rebalance_timeout;
+    std::erase_if(member.assigned, [&member](const GroupPart& part) {
       if (member.target.contains(part)) return false;
-      has_nothing ? (void)holders_.erase(part) : (void)member.revoking.insert(part);
+      member.revoking.insert(part);
       return true;
     });
-    has_moved = has_others = true;
+    has_others = true;
+    has_released = has_nothing;
+  }
+  const bool takes_epoch = has_released && member.epoch != epoch_;
+  if (takes_epoch) {
+    free_revoked(member);
+    member.previous_epoch = member.epoch;
+    member.epoch = epoch_;
   }
   if (member.revoking.empty()) {
-    if (member.epoch != epoch_) {
-      member.previous_epoch = member.epoch;
-      member.epoch = epoch_;
-      has_moved = true;
-    }
     for (const GroupPart& part : member.target) {
-      if (member.assigned.contains(part)) continue;
-      if (!holders_.try_emplace(part, member.id).second) continue;  // Another one has it still.
+      if (owned_.contains(part)) continue;  // By this member already, or still by another.
+      owned_.insert(part);
       member.assigned.insert(part);
-      has_moved = has_others = true;
+      member.assigned_at[part] = member.epoch;
+      has_others = true;
     }
   }
-  if (has_moved) note_change(member.id);
+  if (takes_epoch || has_others) note_change(member.id);
   return has_others;
+}
+
+void ConsumerGroup::free_revoked(Consumer& member) {
+  for (const GroupPart& part : member.revoking) {
+    owned_.erase(owned_.find(part));
+    member.assigned_at.erase(part);
+  }
+  member.revoking.clear();
 }
 
 GroupError ConsumerGroup::check(const std::string& member, std::int32_t epoch) const {
@@ -175,6 +184,17 @@ GroupError ConsumerGroup::check(const std::string& member, std::int32_t epoch) c
   const auto found = members_.find(member);
   if (found == members_.end()) return GroupError::unknown_member;
   return found->second.epoch == epoch ? GroupError::none : GroupError::stale_epoch;
+}
+
+bool ConsumerGroup::has_owned_since(const std::string& member, std::int32_t epoch,
+                                    const GroupParts& parts) const {
+  const auto found = members_.find(member);
+  if (found == members_.end() || epoch > found->second.epoch) return false;
+  const auto& assigned_at = found->second.assigned_at;
+  return std::all_of(parts.begin(), parts.end(), [&](const GroupPart& part) {
+    const auto since = assigned_at.find(part);
+    return since != assigned_at.end() && since->second <= epoch;
+  });
 }
 
 void ConsumerGroup::tick(core::Time now) {
@@ -197,15 +217,19 @@ void ConsumerGroup::forget(const std::string& id) {
   if (found == members_.end()) return;
   const Consumer& member = found->second;
   for (const GroupParts* parts : {&member.assigned, &member.revoking}) {
-    for (const GroupPart& part : *parts) holders_.erase(part);
+    for (const GroupPart& part : *parts) owned_.erase(owned_.find(part));
   }
-  if (member.instance) instances_.erase(*member.instance);
+  // While records are restored, the instance may already belong to its next member.
+  const auto instance = member.instance ? instances_.find(*member.instance) : instances_.end();
+  if (instance != instances_.end() && instance->second == id) instances_.erase(instance);
   members_.erase(found);
 }
 
 void ConsumerGroup::outdate() {
-  if (!is_outdated_) epoch_ += 1;
+  epoch_ += 1;
+  version_ += 1;
   is_outdated_ = true;
+  has_stored_targets_ = false;
 }
 
 TopicWishes ConsumerGroup::wishes() const {
@@ -218,8 +242,8 @@ TopicWishes ConsumerGroup::wishes() const {
 }
 
 void ConsumerGroup::look_at_topics(const FindTopics& find) {
-  if (is_outdated_ || members_.empty()) return;
-  if (find(wishes()) != found_) outdate();
+  if (!is_outdated_ && !members_.empty() && find(wishes()) != found_) outdate();
+  if (is_outdated_) share_out(find);
 }
 
 void ConsumerGroup::share_out(const FindTopics& find) {
@@ -228,7 +252,9 @@ void ConsumerGroup::share_out(const FindTopics& find) {
   for (const auto& [name, shape] : found_.shapes) sizes[shape.id] = shape.partitions;
   std::vector<Claimant> claimants;
   for (const auto& [id, member] : members_) {
-    Claimant claimant{member.instance.value_or(id), {}, member.assigned};
+    // Stored targets that are still valid come out unchanged.
+    const GroupParts& has = has_stored_targets_ ? member.target : member.assigned;
+    Claimant claimant{member.instance.value_or(id), {}, has};
     const auto want = [&](const std::vector<std::string>& names) {
       for (const std::string& name : names) {
         const auto shape = found_.shapes.find(name);
@@ -241,7 +267,18 @@ void ConsumerGroup::share_out(const FindTopics& find) {
   }
   auto shares = assignor() == kRangeAssignor ? share_in_ranges(claimants, sizes)
                                              : share_evenly(claimants, sizes);
-  for (std::size_t i = 0; auto& [id, member] : members_) member.target = std::move(shares[i++]);
+  for (std::size_t i = 0; auto& [id, member] : members_) {
+    GroupParts& share = shares[i++];
+    if (share != member.target) note_change(id);
+    member.target = std::move(share);
+    // A member that must release partitions needs a later epoch to move to. It can already have
+    // the group's epoch after a restore, or if this call was delayed.
+    const bool must_release = !member.revoking.empty() || !covers(member.target, member.assigned);
+    if (must_release && member.epoch >= epoch_) {
+      epoch_ = member.epoch + 1;
+      version_ += 1;
+    }
+  }
   is_outdated_ = false;
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,10 +30,12 @@ struct Consumer {
   std::int32_t previous_epoch = 0;
   GroupParts assigned{};  // It may use them.
   GroupParts revoking{};  // It was told to give them up, and has not said that it did.
+  GroupParts target{};    // What it is to have in the end.
+  /// For each partition in `assigned` and `revoking`: the member's epoch when it received it.
+  std::map<GroupPart, std::int32_t> assigned_at{};
 
   // What is not stored:
   std::string client_host{};
-  GroupParts target{};    // What it is to have in the end.
   core::Time deadline{};  // Of its session.
   core::Time revoke_deadline{};
   bool is_settled() const { return revoking.empty() && assigned == target; }
@@ -41,6 +44,9 @@ struct Consumer {
 /// A group whose members say what they want and what they have, and are told what they may use
 /// (KIP-848). Each is led from the share that it has to its target, and nobody gets a partition
 /// before who had it says that it is given up. What members have changes only with their own beats.
+///
+/// A partition becomes free only in a step that also ends its owner's epoch, so a late commit from
+/// the former owner is always refused.
 class ConsumerGroup {
  public:
   /// How long a member may be silent; Kafka's default.
@@ -58,14 +64,20 @@ class ConsumerGroup {
   /// which a group without members allows.
   GroupError check(const std::string& member, std::int32_t epoch) const;
 
+  /// Whether the member has owned all of `parts` without interruption since `epoch`. It may then
+  /// commit their offsets at that epoch, although check() reports the epoch as stale (KIP-1251).
+  bool has_owned_since(const std::string& member, std::int32_t epoch,
+                       const GroupParts& parts) const;
+
   /// Lets go who was silent for too long, or does not give up what it was told to.
   void tick(core::Time now);
-  /// Topics may have come, grown or gone.
+  /// Topics may have come, grown or gone. Afterwards all targets are up to date.
   void look_at_topics(const FindTopics& find);
 
   // What is stored: the newest state of each member.
   std::uint64_t version() const { return version_; }
   bool is_stored(std::uint64_t version) const { return stored_version_ >= version; }
+  bool has_unstored_changes() const { return !is_stored(version_); }
   /// What changed since what is stored; or everything.
   StoredConsumers changes(core::WallMs now) const;
   StoredConsumers whole(core::WallMs now) const;
@@ -86,8 +98,9 @@ class ConsumerGroup {
   GroupError recognize(const ConsumerBeat& beat) const;
   GroupError dismiss(const ConsumerBeat& beat, core::Time now);
   void replace(const std::string& before, const std::string& after);
-  void take_wishes(Consumer& member, const ConsumerBeat& beat);
+  bool take_wishes(Consumer& member, const ConsumerBeat& beat);
   bool advance(Consumer& member, const ConsumerBeat& beat, core::Time now);
+  void free_revoked(Consumer& member);
   void remove(const std::string& id);
   void forget(const std::string& id);
   TopicWishes wishes() const;
@@ -100,10 +113,13 @@ class ConsumerGroup {
   std::int32_t epoch_ = 0;
   std::map<std::string, Consumer> members_;
   std::map<std::string, std::string> instances_;  // To members.
-  std::map<GroupPart, std::string> holders_;      // Members that may still use a partition.
-  FoundTopics found_;                             // When targets were found.
-  bool is_outdated_ = false;                      // Targets are not what they should be.
-  core::Time next_share_{};                       // Before that they stay so.
+  /// The partitions in all members' `assigned` and `revoking`. Earlier releases stored groups in
+  /// which two members own one partition; such a partition is free once both have released it.
+  std::multiset<GroupPart> owned_;
+  FoundTopics found_;                // When targets were found.
+  bool is_outdated_ = false;         // Targets are not what they should be.
+  core::Time next_share_{};          // Before that they stay so.
+  bool has_stored_targets_ = false;  // Restored, and the group has not changed since.
 
   std::map<std::string, std::uint64_t> changed_;  // Members, and those that left; since when.
   std::uint64_t version_ = 0;

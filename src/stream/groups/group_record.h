@@ -127,6 +127,17 @@ struct StoredConsumers {
   bool operator==(const StoredConsumers&) const = default;
 };
 
+/// Calls `visit(member, extension)` for each member of a record. An entry that has the ID of the
+/// entry after it is that member's extension entry; `extension` is null if there is none.
+template <class Member, class Visit>
+void for_each_member(const std::vector<Member>& entries, Visit visit) {
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (i + 1 < entries.size() && entries[i + 1].id == entries[i].id) continue;
+    const bool is_extended = i > 0 && entries[i - 1].id == entries[i].id;
+    visit(entries[i], is_extended ? &entries[i - 1] : nullptr);
+  }
+}
+
 using GroupRecord = std::variant<StoredGroup, StoredCommit, StoredRemoval, StoredOpening,
                                  StoredPending, StoredOutcome, StoredConsumers>;
 
