@@ -139,17 +139,26 @@ ProducerUndo ProducerTable::apply(const AppendIdentity& identity, core::WallMs a
   return undo;
 }
 
+void ProducerTable::replay(const AppendIdentity& identity, core::WallMs at_ms,
+                           const TransactionStep& step) {
+  (void)body();
+  (void)apply(identity, at_ms, step);
+}
+
 void ProducerTable::take_later(const ProducerTable& later) {
   if (later.body_ == nullptr) return;
   for (const auto& [id, state] : later.body_->producers) {
     ProducerState& known = body().producers[id];
     ProducerState newest = state;
+    // As in apply(). A table with a loss is not from the WAL, and may repeat this table's entries.
+    if (!later.has_loss()) newest.at_ms = std::max(state.at_ms, body().newest_ms);
     if (!state.has_ended) newest.open_from = std::min(known.open_from, state.open_from);
     newest.has_ended = known.has_ended || state.has_ended;
     known = newest;
   }
   if (later.body_->stream_seq) body().stream_seq = later.body_->stream_seq;
   body().newest_ms = std::max(body().newest_ms, later.body_->newest_ms);
+  drop_empty_body();
 }
 
 void ProducerTable::undo(ProducerUndo undo) {

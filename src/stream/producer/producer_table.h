@@ -100,9 +100,13 @@ class ProducerTable {
   std::size_t size() const { return body_ == nullptr ? 0 : body_->producers.size(); }
   bool empty() const { return body_ == nullptr; }
 
-  /// Takes in an append that check_claim() accepted, or that is read back from storage.
+  /// Takes in an append that check_claim() accepted.
   ProducerUndo apply(const AppendIdentity& identity, core::WallMs at_ms,
                      const TransactionStep& step = TransactionStep());
+
+  /// Takes in an append from the WAL, for a table that is then passed to take_later(). Unlike
+  /// apply(), it keeps the append's time even in an empty table: earlier producers expire by it.
+  void replay(const AppendIdentity& identity, core::WallMs at_ms, const TransactionStep& step);
 
   /// Takes in all that was appended after what this one knows. What `later` had lost is what this
   /// one knows.
