@@ -68,7 +68,7 @@ ports::Task<kafka::JoinGroupAnswer> SimMember::ask_to_join() {
   kafka::JoinGroupRequest request;
   request.group = group_;
   request.session_ms = static_cast<std::int32_t>(session_ / milliseconds(1));
-  request.rebalance_ms = 300;  // Soon the others go on without one that is in the middle of work.
+  request.rebalance_ms = static_cast<std::int32_t>(rebalance_ / milliseconds(1));
   request.member = id_;
   request.protocol_type = "consumer";
   request.protocols = {{"turns", ""}};
@@ -125,12 +125,49 @@ ports::Task<ErrorCode> SimMember::beat() {
   co_return answer.error;
 }
 
+ports::Task<std::vector<std::int32_t>> SimMember::reconcile(std::string id, std::string assignor,
+                                                            std::vector<std::int32_t> owned) {
+  id_ = std::move(id);
+  kafka::ConsumerHeartbeatRequest request{.group = group_, .member = id_, .epoch = generation_};
+  request.rebalance_ms = static_cast<std::int32_t>(rebalance_ / milliseconds(1));
+  request.topics = {kTopic};
+  request.assignor = std::move(assignor);
+  request.owned.emplace();
+  if (!owned.empty()) request.owned->push_back({topic_, owned});
+  const auto ask = [request](KafkaFront& at) { return at.groups.beat(request, {"client"}); };
+  const kafka::ConsumerHeartbeatAnswer answer = co_await insist(cluster_, coordinator_, ask);
+  // Lost responses can leave a member behind its epoch, but no failover removes a member.
+  EXPECT_TRUE(answer.error == ErrorCode::none || answer.error == ErrorCode::fenced_member_epoch)
+      << kafka::name_of(answer.error);
+  generation_ = answer.error == ErrorCode::none ? answer.epoch : 0;
+  if (!answer.assigned || answer.assigned->empty()) co_return std::vector<std::int32_t>();
+  topic_ = answer.assigned->at(0).topic;
+  co_return answer.assigned->at(0).partitions;
+}
+
+ports::Task<void> SimMember::leave() {
+  if (is_classic_) {
+    const kafka::LeaveGroupRequest request{group_, {{id_, std::nullopt}}};
+    const auto ask = [request](KafkaFront& at) { return at.groups.leave(request); };
+    (void)co_await insist(cluster_, coordinator_, ask);
+  } else {
+    const kafka::ConsumerHeartbeatRequest request{.group = group_, .member = id_, .epoch = -1};
+    const auto ask = [request](KafkaFront& at) { return at.groups.beat(request, {"client"}); };
+    (void)co_await insist(cluster_, coordinator_, ask);
+  }
+  id_.clear();
+  generation_ = 0;
+}
+
 kafka::OffsetCommitRequest SimMember::commit_of(std::int32_t partition, std::int64_t offset) const {
   return {group_, generation_, id_, std::nullopt, {{kTopic, {{partition, offset, -1, ""}}}}};
 }
 
 ports::Task<ErrorCode> SimMember::commit(std::int32_t partition, std::int64_t offset) {
-  const kafka::OffsetCommitRequest request = commit_of(partition, offset);
+  return commit(commit_of(partition, offset));
+}
+
+ports::Task<ErrorCode> SimMember::commit(kafka::OffsetCommitRequest request) {
   const auto ask = [request](KafkaFront& at) { return at.groups.commit(request); };
   co_return error_in(co_await insist(cluster_, coordinator_, ask));
 }

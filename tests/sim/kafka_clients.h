@@ -22,18 +22,27 @@ ports::Task<void> follow_partition(KafkaCluster& cluster, std::int32_t partition
 
 class SimMember {
  public:
-  SimMember(KafkaCluster& cluster, std::string group, core::Time session)
-      : cluster_(cluster), group_(std::move(group)), session_(session) {}
+  /// With the default rebalance timeout, the others soon go on without a member that is busy.
+  SimMember(KafkaCluster& cluster, std::string group, core::Time session,
+            core::Time rebalance = milliseconds(300))
+      : cluster_(cluster), group_(std::move(group)), session_(session), rebalance_(rebalance) {}
 
   /// By the classic protocol, until it has its partitions: others with each generation.
   ports::Task<std::vector<std::int32_t>> join();
   /// Without join() it is by the protocol in which the server shares out, and the first one joins.
   ports::Task<ErrorCode> beat();
+  /// A KIP-848 heartbeat that reports `owned`; the first one joins. Returns the partitions that the
+  /// member may use from now on. After an error these are none, and the next call joins again.
+  ports::Task<std::vector<std::int32_t>> reconcile(std::string id, std::string assignor,
+                                                   std::vector<std::int32_t> owned);
+  ports::Task<void> leave();
   ports::Task<ErrorCode> commit(std::int32_t partition, std::int64_t offset);
+  ports::Task<ErrorCode> commit(kafka::OffsetCommitRequest request);
   /// Waits for transactions that are about to change it. 0 if there is none.
   ports::Task<std::int64_t> position(std::int32_t partition);
 
   kafka::OffsetCommitRequest commit_of(std::int32_t partition, std::int64_t offset) const;
+  void drop_strays() { coordinator_.drops_strays = true; }
   bool take_strays() { return std::exchange(coordinator_.has_strays, false); }
 
  private:
@@ -43,10 +52,12 @@ class SimMember {
   KafkaCluster& cluster_;
   const std::string group_;
   const core::Time session_;
+  const core::Time rebalance_;
   KafkaCluster::Connection coordinator_;
   bool is_classic_ = false;
   std::string id_;
   std::int32_t generation_ = 0;
+  kafka::Uuid topic_{};  // Known from the first KIP-848 assignment.
 };
 
 class SimProducer {

@@ -80,11 +80,13 @@ ports::Task<void> KafkaCluster::supervise() {
   }
 }
 
-ports::Task<core::Result<bool>> KafkaCluster::serve(StreamNode& node, Request request) {
+ports::Task<core::Result<bool>> KafkaCluster::serve(StreamNode& node, Request request,
+                                                    std::shared_ptr<const bool> is_dropped) {
   if (world.random().chance(late_percent_) && world.random().chance(20)) {
     note("a late request");
     co_await world.pass(draw_time(world.random(), milliseconds(1), 2 * kPatience));
   }
+  if (*is_dropped) co_return false;
   const ErrorCode error = co_await request(front_of(node));
   if (error != ErrorCode::none) note(kafka::name_of(error), fmt::format("by {}", raw(node.id())));
   co_return !kafka::may_pass(error) && error != ErrorCode::unstable_offset_commit;
@@ -94,8 +96,12 @@ ports::Task<bool> KafkaCluster::try_once(Connection& connection, Request request
   core::Random& random = world.random();
   if (random.chance(5)) connection.node = random.below(kNodes);  // It broke, and was made anew.
   StreamNode& node = cluster_.node(connection.node).process();
-  const auto serving = [this, &node, request](drivers::Node&) { return serve(node, request); };
+  const auto is_dropped = std::make_shared<bool>(false);
+  const auto serving = [this, &node, request, is_dropped](drivers::Node&) {
+    return serve(node, request, is_dropped);
+  };
   const auto is_final = co_await node.ask(serving);
+  *is_dropped = connection.drops_strays;
   if (is_final && *is_final) co_return true;
   if (!is_final && is_final.error().code == core::Errc::unknown) connection.has_strays = true;
   connection.node = random.below(kNodes);
@@ -111,6 +117,11 @@ ports::Task<void> KafkaCluster::transfer_some() {
     const core::NodeId to = cluster_.any().process().id();
     (void)co_await asked.transfer(row.name, to);
   }
+}
+
+void KafkaCluster::set_wal_delay(core::Time delay) {
+  wal_delay_ = delay;
+  for (std::size_t i = 0; i < kNodes; ++i) cluster_.node(i).wal_objects().faults().delay = delay;
 }
 
 void KafkaCluster::strike(ClusterNode& victim) {
@@ -148,6 +159,7 @@ void KafkaCluster::suffer(core::Time duration) {
     node.set_log_faults({});
     node.lost_answers = 0;
     victim.wal_objects().faults() = {};
+    victim.wal_objects().faults().delay = wal_delay_;
     world.run_for(draw_time(random, milliseconds(1), seconds(1)));
   }
   late_percent_ = 0;

@@ -20,7 +20,8 @@ class KafkaCluster {
   /// A client's idea of who leads or coordinates something.
   struct Connection {
     std::size_t node = 0;
-    bool has_strays = false;  // A request got no answer: it may still be on its way.
+    bool has_strays = false;    // A request got no answer: it may still be on its way.
+    bool drops_strays = false;  // Such a request is lost if its node has not started on it.
   };
 
   explicit KafkaCluster(std::uint64_t seed);
@@ -28,6 +29,11 @@ class KafkaCluster {
 
   /// One mishap after the other for so long; then all is well again.
   void suffer(core::Time duration);
+
+  /// Moves most streams to random nodes. A coordinator loads the groups that it receives.
+  ports::Task<void> transfer_some();
+  /// From now on, WAL writes take this long between faults, so that more changes share a record.
+  void set_wal_delay(core::Time delay);
 
   /// Asks node after node, until the answer is one that no client would ask again for.
   template <class Answer, class Ask, class ErrorIn>
@@ -57,10 +63,10 @@ class KafkaCluster {
   }
 
   ports::Task<bool> try_once(Connection& connection, Request request);
-  ports::Task<core::Result<bool>> serve(StreamNode& node, Request request);
+  ports::Task<core::Result<bool>> serve(StreamNode& node, Request request,
+                                        std::shared_ptr<const bool> is_dropped);
   KafkaFront& front_of(StreamNode& node);
   ports::Task<void> supervise();
-  ports::Task<void> transfer_some();
   void strike(ClusterNode& victim);
 
   SimLogStore log_;
@@ -70,6 +76,7 @@ class KafkaCluster {
   std::map<core::Life, std::unique_ptr<KafkaFront>> fronts_;
   stream::ViewPtr newest_ = std::make_shared<stream::View>();
   std::uint64_t late_percent_ = 0;
+  core::Time wal_delay_{};
 };
 
 }  // namespace sim
