@@ -101,7 +101,7 @@ ports::Task<core::Result<void>> Engine::hand_over(std::vector<core::StreamId> st
   for (const core::StreamId id : streams) {
     const auto stored = co_await store_all_of(id);
     if (stored) {
-      ready.push_back(id);
+      if (is_releasing(id) || context_.view()->transfers.contains(id)) ready.push_back(id);
     } else if (stored.error().code == core::Errc::corrupt) {
       context_.log_line("a stream stays here: " + stored.error().context);
       releasing_.erase(id);
@@ -135,6 +135,9 @@ ports::Task<core::Result<void>> Engine::store_all_of(core::StreamId id) {
   for (;;) {
     const ActiveStream* stream = context_.active.find(id);
     if (stream == nullptr) co_return core::Result<void>{};
+    // A stream whose transfer was cancelled takes appends again, and may never be fully stored.
+    const bool is_leaving = is_releasing(id) || context_.view()->transfers.contains(id);
+    if (!is_leaving) co_return core::Result<void>{};
     if (stream->is_set_aside || stream->damage) {
       co_return core::fail(core::Errc::corrupt, *stream->damage);
     }
