@@ -31,25 +31,27 @@ constexpr core::Time kRebalance = seconds(60);
 
 class GroupRun {
  public:
-  explicit GroupRun(std::uint64_t seed) : cluster(seed) {}
+  explicit GroupRun(std::uint64_t seed) : cluster_(seed) {}
 
   void run() {
-    ASSERT_EQ(world_.run(kClient, create_topic(cluster)), ErrorCode::none);
+    ASSERT_EQ(world_.run(kClient, create_topic(cluster_)), ErrorCode::none);
     world_.run_for(seconds(1));
     for (Group& group : groups_) {
       for (int i = 0; i < kMembers; ++i) world_.spawn(kClient, consume(group, std::to_string(i)));
       world_.spawn(kClient, watch(group));
     }
-    if (world_.random().chance(70)) cluster.set_wal_delay(milliseconds(40));
+    if (world_.random().chance(70)) cluster_.set_wal_delay(milliseconds(40));
     const core::Time duration = seconds(25);
     if (world_.random().chance(70)) world_.spawn(kClient, move_coordinators(duration));
-    cluster.suffer(duration);
+    cluster_.suffer(duration);
     // Afterwards every partition must find an owner that makes progress.
     for (Group& group : groups_) {
       for (Partition& partition : group.partitions) partition.at_recovery = partition.committed;
     }
     EXPECT_TRUE(world_.run_until([this] { return has_progressed(); }, seconds(120)));
   }
+
+  const std::map<std::string, std::uint64_t>& reached() const { return cluster_.reached; }
 
  private:
   struct Partition {
@@ -77,7 +79,7 @@ class GroupRun {
   /// Faults alone make coordinators load their groups only a few times in a run.
   ports::Task<void> move_coordinators(core::Time duration) {
     for (const core::Time until = world_.now() + duration; world_.now() < until;) {
-      co_await cluster.transfer_some();
+      co_await cluster_.transfer_some();
       co_await world_.pass(draw_time(world_.random(), milliseconds(300), milliseconds(1'500)));
     }
   }
@@ -92,13 +94,13 @@ class GroupRun {
         EXPECT_EQ(owner, "") << "at " << world_.now().count() << " us partition " << index << " of "
                              << group.name << " is also assigned to " << member;
         owner = member;
-        cluster.note("assigned", fmt::format("{} of {} to {}", index, group.name, member));
+        cluster_.note("assigned", fmt::format("{} of {} to {}", index, group.name, member));
       }
     }
   }
 
   ports::Task<void> consume(Group& group, std::string name) {
-    SimMember member(cluster, group.name, kSession, kRebalance);
+    SimMember member(cluster_, group.name, kSession, kRebalance);
     member.drop_strays();
     core::Random& random = world_.random();
     const std::vector<std::int32_t> nothing;
@@ -138,7 +140,7 @@ class GroupRun {
     const kafka::OffsetCommitRequest request = member.commit_of(index, next);
     const ErrorCode error = co_await member.commit(request);
     if (error != ErrorCode::none) co_return;
-    cluster.note("committed in " + group.name, fmt::format("{} in {} by {}", next, index, name));
+    cluster_.note("committed in " + group.name, fmt::format("{} in {} by {}", next, index, name));
     partition.committed = std::max(partition.committed, next);
     const std::string former = std::exchange(partition.last_committer, name);
     const kafka::OffsetCommitRequest late = std::exchange(partition.last_commit, request);
@@ -147,7 +149,7 @@ class GroupRun {
     EXPECT_NE(refusal, ErrorCode::none)
         << "at " << world_.now().count() << " us " << group.name << " accepts a commit of "
         << former << ", the former owner of partition " << index;
-    cluster.note("a late commit in " + group.name);
+    cluster_.note("a late commit in " + group.name);
   }
 
   ports::Task<std::int64_t> fetch(Group& group, SimMember& client, std::int32_t index) {
@@ -160,7 +162,7 @@ class GroupRun {
   }
 
   ports::Task<void> watch(Group& group) {
-    SimMember observer(cluster, group.name, kSession);
+    SimMember observer(cluster_, group.name, kSession);
     for (std::int32_t index = 0;; index = (index + 1) % kPartitions) {
       (void)co_await fetch(group, observer, index);
       co_await world_.pass(milliseconds(200));
@@ -170,12 +172,8 @@ class GroupRun {
   // Declared before the cluster, whose destructor ends the clients that use them.
   std::array<Group, 3> groups_{Group{"classic", ""}, Group{"range", "range"},
                                Group{"uniform", "uniform"}};
-
- public:
-  KafkaCluster cluster;
-
- private:
-  SimWorld& world_ = cluster.world;
+  KafkaCluster cluster_;
+  SimWorld& world_ = cluster_.world;
 };
 
 TEST(KafkaGroupSimTest, APartitionHasOneOwnerAndItsOffsetNeverGoesBack) {
@@ -188,7 +186,7 @@ TEST(KafkaGroupSimTest, APartitionHasOneOwnerAndItsOffsetNeverGoesBack) {
         "to repeat: SIM_SEED={} build/release/sim_test --gtest_filter='KafkaGroupSim*'", seed));
     GroupRun run(seed);
     run.run();
-    for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
+    for (const auto& [what, times] : run.reached()) reached[what] += times;
   }
   if (seeds < kEnoughToReachAll || HasFailure()) return;
   for (const std::string group : {"classic", "range", "uniform"}) {
