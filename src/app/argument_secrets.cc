@@ -1,7 +1,9 @@
 #include "app/argument_secrets.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
+#include <utility>
 
 namespace app {
 namespace {
@@ -12,6 +14,28 @@ void cross_out(char* word, TextRange range) {
   std::fill_n(word + range.at, range.size, '*');
 }
 
+/// Matches libpq's password, sslpassword, oauth_client_secret, scram_client_key and
+/// scram_server_key, and similar names.
+bool ends_with_secret_name(std::string_view text) {
+  constexpr std::array<std::string_view, 4> kEndings{"password", "secret", "_key", "token"};
+  return std::any_of(kEndings.begin(), kEndings.end(),
+                     [text](std::string_view ending) { return text.ends_with(ending); });
+}
+
+/// Sorts the ranges and joins those that overlap.
+std::vector<TextRange> merged(std::vector<TextRange> ranges) {
+  std::sort(ranges.begin(), ranges.end(), [](TextRange a, TextRange b) { return a.at < b.at; });
+  std::vector<TextRange> result;
+  for (const TextRange range : ranges) {
+    if (result.empty() || result.back().at + result.back().size < range.at) {
+      result.push_back(range);
+    } else {
+      result.back().size = std::max(result.back().size, range.at + range.size - result.back().at);
+    }
+  }
+  return result;
+}
+
 }  // namespace
 
 std::vector<TextRange> passwords_in(std::string_view word) {
@@ -19,18 +43,21 @@ std::vector<TextRange> passwords_in(std::string_view word) {
   const std::size_t scheme = word.find("://");
   if (scheme == std::string_view::npos) return found;
   const std::size_t begin = scheme + 3;
-  const std::size_t host_end = std::min(word.find_first_of("/?", begin), word.size());
-  const std::size_t end = word.substr(0, host_end).rfind('@');
-  if (end != std::string_view::npos && end > begin) {
-    const std::size_t colon = word.find(':', begin);
-    if (colon < end) found.push_back({colon + 1, end - colon - 1});
+  // As in libpq, only a slash ends the search for the '@': a password may contain a '?'.
+  const std::size_t end = word.substr(0, word.find('/', begin)).rfind('@');
+  const bool has_user = end != std::string_view::npos && end > begin;
+  const std::size_t colon = word.find(':', begin);
+  const bool has_password = has_user && colon < end;
+  if (has_password) found.push_back({colon + 1, end - colon - 1});
+  for (std::size_t at = begin; (at = word.find('=', at)) != std::string_view::npos;) {
+    const bool is_secret = ends_with_secret_name(word.substr(0, at));
+    at += 1;
+    if (!is_secret) continue;
+    const std::size_t size = std::min(word.find('&', at), word.size()) - at;
+    found.push_back({at, size});
+    at += size;
   }
-  constexpr std::string_view kOption = "password=";
-  for (std::size_t at = host_end; (at = word.find(kOption, at)) != std::string_view::npos;) {
-    at += kOption.size();
-    found.push_back({at, std::min(word.find('&', at), word.size()) - at});
-  }
-  return found;
+  return merged(std::move(found));
 }
 
 void cross_out_secrets(int count, char** words) {

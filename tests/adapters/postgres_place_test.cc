@@ -35,7 +35,7 @@ TEST(PostgresPlaceTest, ADeadServerIsNoticedUnlessTheUrlSaysOtherwise) {
 
 TEST(PostgresPlaceTest, OfSeveralHostsTheOneThatTakesWritesIsMeant) {
   EXPECT_THAT(parse_postgres_url("postgres://a,b/d")->settings,
-              Contains(Pair("target_session_attrs", "primary")));
+              Contains(Pair("target_session_attrs", "read-write")));
 }
 
 TEST(PostgresPlaceTest, OthersFindItByAUrlWithoutCredentials) {
@@ -51,6 +51,41 @@ TEST(PostgresPlaceTest, OthersFindItByAUrlWithoutCredentials) {
   EXPECT_THAT(found.settings, Contains(Pair("user", "you")));
   EXPECT_THAT(found.settings, Contains(Pair("password", "other")));
   EXPECT_THAT(found.settings, Contains(Pair("host", "h")));
+}
+
+TEST(PostgresPlaceTest, OnlyKnownHarmlessOptionsAreStored) {
+  for (const char* keyword : {"user", "password", "passfile", "sslkey", "sslcert", "sslpassword",
+                              "sslcertmode", "oauth_client_id", "oauth_client_secret",
+                              "scram_client_key", "scram_server_key", "option_of_a_later_libpq"}) {
+    EXPECT_FALSE(is_public_option(keyword)) << keyword;
+  }
+}
+
+// The expected value is what earlier releases stored for this URL.
+TEST(PostgresPlaceTest, TheStoredUrlKeepsEveryHarmlessOptionOfLibpq15) {
+  const std::string options =
+      "service=s&channel_binding=prefer&connect_timeout=1&dbname=d&host=h&hostaddr=127.0.0.1&"
+      "port=1&client_encoding=UTF8&options=o&application_name=a&fallback_application_name=f&"
+      "keepalives=1&keepalives_idle=1&keepalives_interval=1&keepalives_count=1&tcp_user_timeout=1&"
+      "sslmode=require&sslcompression=0&sslrootcert=r&sslcrl=c&sslcrldir=d&sslsni=1&requirepeer=p&"
+      "ssl_min_protocol_version=TLSv1.2&ssl_max_protocol_version=TLSv1.3&gssencmode=disable&"
+      "krbsrvname=k&gsslib=g&replication=0&target_session_attrs=any";
+  EXPECT_EQ(parse_postgres_url("postgres://me:pw@?" + options)->bare_url,
+            "postgres://?schema=clouduler&" + options);
+}
+
+// An earlier release with libpq 18 stored these options in the command log.
+TEST(PostgresPlaceTest, OwnCredentialsReplaceStoredOnesOfTheSameName) {
+  PostgresPlace stored = *parse_postgres_url("postgres://h/d");
+  stored.settings.emplace_back("oauth_client_id", "stored");
+  stored.settings.emplace_back("oauth_client_secret", "stored");
+  PostgresPlace own = *parse_postgres_url("postgres://elsewhere/d");
+  own.settings.emplace_back("oauth_client_secret", "own");
+  stored.take_credentials_of(own);
+  EXPECT_THAT(stored.settings, Contains(Pair("oauth_client_id", "stored")));
+  EXPECT_THAT(stored.settings, Contains(Pair("oauth_client_secret", "own")));
+  EXPECT_THAT(stored.settings, Not(Contains(Pair("oauth_client_secret", "stored"))));
+  EXPECT_THAT(stored.settings, Not(Contains(Pair("host", "elsewhere"))));
 }
 
 TEST(PostgresPlaceTest, WhatMakesNoSenseIsRefusedWithoutThePassword) {

@@ -101,6 +101,10 @@ TEST(ArgumentSecretsTest, PasswordsInUrlsAreFound) {
   };
   EXPECT_EQ(found("postgres://u:a@b@h/d"), "a@b;");
   EXPECT_EQ(found("--wal=postgres://u:a@h/d?password=b&x=1&sslpassword=c"), "a;b;c;");
+  EXPECT_EQ(found("postgres://h/d?oauth_client_secret=a&scram_client_key=b=&scram_server_key=c"),
+            "a;b=;c;");
+  EXPECT_EQ(found("postgres://u:a?b@h/d"), "a?b;");
+  EXPECT_EQ(found("postgres://u:a?password=b@h/d"), "a?password=b@h/d;");
   EXPECT_EQ(found("postgres://u@h:5432/d"), "");
   EXPECT_EQ(found("http://127.0.0.1:80/a:b@c"), "");
   EXPECT_EQ(found("one:two@three"), "");

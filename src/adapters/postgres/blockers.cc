@@ -14,6 +14,8 @@ std::string safely_written() {
   return fmt::format(
       "(SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit') "
       "WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true) || "
+      // A cancelled wait for a standby is reported only by a warning, which a role may suppress.
+      "set_config('client_min_messages', 'warning', true) || "
       "set_config('lock_timeout', '{}', true)) IS NOT NULL",
       kPatienceMs);
 }

@@ -1,9 +1,19 @@
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "adapters/postgres/log_end.h"
 #include "adapters/postgres/session.h"
 
 namespace adapters {
+
+/// Runs `SELECT columns FROM table WHERE condition` in a transaction whose commit waits for the
+/// synchronous standbys, so that all returned rows are durable. The result has one extra column at
+/// its end. Fails with `lost` if the wait was cancelled or timed out.
+SqlResult<SqlRows> select_confirmed(SqlSession& session, const std::string& table,
+                                    const std::string& columns, const std::string& condition,
+                                    const std::vector<SqlParameter>& parameters);
 
 /// Whether the entry at `end` is in the log, and as durable as one whose append was answered. What
 /// can be read need not be: a session that is ended while it waits for a synchronous standby leaves

@@ -79,7 +79,7 @@ SqlResult<LogAppender::Tried> LogAppender::try_insert(const LogDraft& draft) {
   if (!rows) return tl::unexpected(rows.error());
   if (rows->number(0, 0) == 0) return Tried::no_predecessor;
   if (!session_.was_warned()) return Tried::inserted;
-  return tl::unexpected(SqlError{SqlEnd::lost, "the commit did not wait for a standby"});
+  return tl::unexpected(unreplicated_commit());
 }
 
 /// $1 the entry before the draft, $2 its last one, $3 the one that is known.

@@ -29,12 +29,20 @@ const std::vector<std::pair<std::string, std::string>>& defaults() {
   return all;
 }
 
-constexpr std::array kCredentials{"user",    "password",    "passfile",   "sslkey",
-                                  "sslcert", "sslpassword", "sslcertmode"};
-
-bool is_credential(std::string_view keyword) {
-  return std::find(kCredentials.begin(), kCredentials.end(), keyword) != kCredentials.end();
-}
+// An allow-list, because new libpq versions add options that hold secrets.
+constexpr std::array kPublicOptions{
+    // The server and database.
+    "host", "hostaddr", "port", "dbname", "service", "options", "replication",
+    "target_session_attrs", "load_balance_hosts",
+    // The connection.
+    "connect_timeout", "client_encoding", "application_name", "fallback_application_name",
+    "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout",
+    "min_protocol_version", "max_protocol_version",
+    // Encryption, and authentication of the server.
+    "sslmode", "requiressl", "sslnegotiation", "sslcompression", "sslrootcert", "sslcrl",
+    "sslcrldir", "sslsni", "ssl_min_protocol_version", "ssl_max_protocol_version",
+    "channel_binding", "requirepeer", "require_auth", "gssencmode", "krbsrvname", "gsslib",
+    "gssdelegation"};
 
 /// As a part of a URL.
 std::string escaped(std::string_view text) {
@@ -56,7 +64,7 @@ std::string escaped(std::string_view text) {
 std::string bare_url_of(const PQconninfoOption* options, const std::string& schema) {
   std::string url = "postgres://?schema=" + schema;
   for (const PQconninfoOption* option = options; option->keyword != nullptr; ++option) {
-    if (option->val == nullptr || is_credential(option->keyword)) continue;
+    if (option->val == nullptr || !is_public_option(option->keyword)) continue;
     url += fmt::format("&{}={}", option->keyword, escaped(option->val));
   }
   return url;
@@ -104,6 +112,10 @@ std::string or_else(const char* value, const char* otherwise) {
 
 }  // namespace
 
+bool is_public_option(std::string_view keyword) {
+  return std::find(kPublicOptions.begin(), kPublicOptions.end(), keyword) != kPublicOptions.end();
+}
+
 core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
   std::string plain = url;
   PostgresPlace place;
@@ -137,7 +149,7 @@ core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
   // Of several hosts the one that takes writes is meant.
   if (host.find(',') != std::string::npos &&
       value_of(options.get(), "target_session_attrs") == nullptr) {
-    place.settings.emplace_back("target_session_attrs", "primary");
+    place.settings.emplace_back("target_session_attrs", "read-write");
   }
   place.name = or_else(host.c_str(), "localhost") + ":" +
                or_else(value_of(options.get(), "port"), "5432") + "/" + database;
@@ -145,9 +157,10 @@ core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
 }
 
 void PostgresPlace::take_credentials_of(const PostgresPlace& other) {
-  std::erase_if(settings, [](const auto& setting) { return is_credential(setting.first); });
   for (const auto& setting : other.settings) {
-    if (is_credential(setting.first)) settings.push_back(setting);
+    if (is_public_option(setting.first)) continue;
+    std::erase_if(settings, [&](const auto& own) { return own.first == setting.first; });
+    settings.push_back(setting);
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -14,18 +15,24 @@ struct PostgresPlace {
   std::vector<std::pair<std::string, std::string>> settings;  // libpq's, the password among them.
   std::string schema;
   std::string name;  // For people: host:port/database, without user or password.
-  /// The URL again, without what says who connects: user, password, files of keys. Other nodes,
-  /// with credentials of their own, find the same place by it. Rule P17.
+  /// The URL with only those options that are known to hold no credentials. It is stored in the
+  /// command log; other nodes connect to it with their own credentials.
   std::string bare_url;
+  /// The caller only inspects the database (fsck). It may use a read-only server, and does not wait
+  /// for synchronous standbys.
+  bool is_inspected = false;
   bool operator==(const PostgresPlace&) const = default;
 
   /// A table of the schema, as statements name it.
   std::string table(const std::string& plain) const { return schema + "." + plain; }
-  /// What says who connects is taken from `other`.
+  /// Copies from `other` all settings that `bare_url` omits, replacing those of the same name.
   void take_credentials_of(const PostgresPlace& other);
   /// What appends are announced on.
   std::string channel() const { return schema + "_log"; }
 };
+
+/// Whether the libpq option `keyword` may be stored and logged. False for unknown options.
+bool is_public_option(std::string_view keyword);
 
 /// Reads postgres://USER:PASSWORD@HOST:PORT/DATABASE?schema=NAME. Further options are libpq's
 /// (sslmode, target_session_attrs …). The schema is `clouduler` unless it is named.

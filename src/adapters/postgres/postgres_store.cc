@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/postgres/blockers.h"
+#include "adapters/postgres/confirm.h"
 #include "adapters/postgres/schema.h"
 #include "ports/object_name.h"
 
@@ -32,6 +33,7 @@ SqlResult<SqlRows> write(SqlSession& session, const std::string& statement,
     (void)end_blockers(session, kObjectTable);
     rows = session.run(statement, parameters);
   }
+  if (rows && session.was_warned()) return tl::unexpected(unreplicated_commit());
   return rows;
 }
 
@@ -41,6 +43,36 @@ core::Result<SqlRows> look(SqlSession& session, const std::string& statement,
   if (rows) return std::move(*rows);
   return tl::unexpected(
       error_of(rows.error(), SqlUse::looks, "read an object in", session.place().name));
+}
+
+/// Returns the name and size of each object that matches `condition`, once these are durable. A row
+/// is visible before a synchronous standby has it if its writer's wait was cancelled, or if the
+/// server restarted during that wait.
+SqlResult<SqlRows> select_durable(SqlSession& session, const std::string& condition,
+                                  const std::string& parameter) {
+  const std::string table = session.place().table(kObjectTable);
+  const std::string columns = "name, octet_length(payload)::bigint";
+  auto rows = session.run(
+      fmt::format("SELECT {}, (current_setting('synchronous_standby_names') <> '')::int::bigint "
+                  "FROM {} WHERE {}",
+                  columns, table, condition),
+      {sql_text(parameter)});
+  const bool has_standbys = rows && rows->size() > 0 && rows->number(0, 2) != 0;
+  if (!has_standbys || session.place().is_inspected) return rows;
+  return select_confirmed(session, table, columns, condition, {sql_text(parameter)});
+}
+
+/// The error for an INSERT that found its name taken. Callers treat a conflict with their own
+/// earlier attempt as success, so `conflict` is returned only for a durable row.
+core::Error error_for_taken_name(SqlSession& session, const std::string& name) {
+  const std::string& where = session.place().name;
+  const auto rows = select_durable(session, "name = $1", name);
+  if (rows && rows->size() == 1) {
+    return {Errc::conflict, fmt::format("object {} in PostgreSQL {} exists", name, where)};
+  }
+  return {Errc::unknown,
+          fmt::format("PostgreSQL {} does not confirm that object {} is durable: {}", where, name,
+                      rows ? "it no longer exists" : rows.error().text)};
 }
 
 }  // namespace
@@ -79,8 +111,7 @@ Task<core::Result<void>> PostgresStore::put_if_absent(std::string name,
     const auto done = write(session, statement, {sql_text(name), sql_bytes(std::move(payload))});
     if (done) return {};
     if (done.error().end == SqlEnd::raced) {
-      return fail(Errc::conflict,
-                  fmt::format("object {} in PostgreSQL {} exists", name, session.place().name));
+      return tl::unexpected(error_for_taken_name(session, name));
     }
     return tl::unexpected(
         error_of(done.error(), SqlUse::changes, "create an object in", session.place().name));
@@ -118,18 +149,20 @@ Task<core::Result<ObjectInfo>> PostgresStore::head(std::string name) {
 }
 
 Task<core::Result<std::vector<ObjectInfo>>> PostgresStore::list(std::string prefix) {
-  // '~' comes after every character that a name may have; the column is sorted by bytes.
-  std::string statement = fmt::format(
-      "SELECT name, octet_length(payload)::bigint FROM {} "
-      "WHERE name >= $1 AND name < $1 || '~' ORDER BY name",
-      table_);
-  auto work = [statement = std::move(statement), prefix = std::move(prefix)](
-                  SqlSession& session) -> core::Result<std::vector<ObjectInfo>> {
-    TRY(const SqlRows rows, look(session, statement, {sql_text(prefix)}));
-    std::vector<ObjectInfo> found;
-    for (std::size_t row = 0; row < rows.size(); ++row) {
-      found.push_back({std::string(rows.bytes(row, 0)), rows.number(row, 1)});
+  auto work =
+      [prefix = std::move(prefix)](SqlSession& session) -> core::Result<std::vector<ObjectInfo>> {
+    // '~' comes after every character that a name may have; the column is sorted by bytes.
+    const auto rows = select_durable(session, "name >= $1 AND name < $1 || '~'", prefix);
+    if (!rows) {
+      return tl::unexpected(
+          error_of(rows.error(), SqlUse::looks, "list objects in", session.place().name));
     }
+    std::vector<ObjectInfo> found;
+    for (std::size_t row = 0; row < rows->size(); ++row) {
+      found.push_back({std::string(rows->bytes(row, 0)), rows->number(row, 1)});
+    }
+    std::sort(found.begin(), found.end(),
+              [](const ObjectInfo& a, const ObjectInfo& b) { return a.name < b.name; });
     return found;
   };
   return looks_.run(std::move(work));

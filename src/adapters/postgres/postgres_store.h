@@ -23,6 +23,10 @@ struct PostgresStoreOptions {
 /// name is the table's key, so of several writers of one name one succeeds, however late a
 /// statement arrives. docs/postgres.md has the table.
 ///
+/// With synchronous standbys, success and `conflict` from put_if_absent() mean that they have the
+/// object, and list() returns only objects that they have. A takeover relies on the latter: it must
+/// not trust a seal that a database failover can remove.
+///
 /// While PostgreSQL is away everything is `unavailable` or `unknown`, and works again by itself.
 class PostgresStore final : public ports::ObjectStore {
  public:

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <libpq-fe.h>
 #include <poll.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,7 +13,9 @@ namespace adapters {
 namespace {
 
 constexpr int kBinary = 1;
-constexpr std::uint64_t kOldestServer = 120'000;  // PostgreSQL 12.
+constexpr std::uint64_t kOldestServer = 120'000;      // PostgreSQL 12.
+constexpr std::string_view kReadOnlyState = "25006";  // read_only_sql_transaction
+constexpr const char* kReadOnly = "it is read-only (default_transaction_read_only=on)";
 
 /// Messages of libpq and the server in one line, without what follows the first.
 std::string first_line(const char* text) {
@@ -35,6 +38,11 @@ void note_warning(void* was_warned, const PGresult* notice) {
   const char* severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
   const bool is_warning = severity != nullptr && std::string_view(severity) == "WARNING";
   if (is_warning) *static_cast<bool*>(was_warned) = true;
+}
+
+bool is_read_only_error(const PGresult* result) {
+  const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+  return state != nullptr && state == kReadOnlyState;
 }
 
 SqlError error_in(const PGresult* result) {
@@ -86,6 +94,25 @@ SqlError SqlSession::lose(std::string text) {
   return {SqlEnd::lost, std::move(text)};
 }
 
+/// Sessions that only read never get SQLSTATE 25006, and would stay on a server that no longer
+/// receives the writes. PostgreSQL 14 and later report the setting when it changes. A pooler may
+/// report an outdated value, and chooses the server itself.
+bool SqlSession::has_become_read_only() const {
+  if (is_pooled_ || place_.is_inspected) return false;
+  const char* value = PQparameterStatus(connection_.get(), "default_transaction_read_only");
+  return value != nullptr && std::string_view(value) == "on";
+}
+
+void SqlSession::leave_read_only_server() {
+  if (!std::exchange(has_logged_read_only_, true)) {
+    spdlog::warn(
+        "PostgreSQL {}:{} is read-only; disconnecting and retrying until a host of {} accepts "
+        "writes",
+        PQhost(connection_.get()), PQport(connection_.get()), place_.name);
+  }
+  disconnect();
+}
+
 SqlResult<void> SqlSession::connect() {
   if (connection_) return {};
   std::vector<const char*> keywords;
@@ -109,10 +136,12 @@ SqlResult<void> SqlSession::connect() {
 
 /// Refuses a server on which "committed" would not mean what this program relies on.
 SqlResult<void> SqlSession::judge_server() {
+  is_pooled_ = true;  // Until the query below shows otherwise.
   const auto rows = run(
       "SELECT pg_is_in_recovery()::int::bigint, (current_setting('fsync') = 'on')::int::bigint, "
       "(current_setting('full_page_writes') = 'on')::int::bigint, "
-      "current_setting('server_version_num')::bigint, pg_backend_pid()::bigint");
+      "current_setting('server_version_num')::bigint, pg_backend_pid()::bigint, "
+      "(current_setting('transaction_read_only') = 'on')::int::bigint");
   if (!rows) {
     disconnect();
     return tl::unexpected(SqlError{SqlEnd::not_sent, rows.error().text});
@@ -133,6 +162,11 @@ SqlResult<void> SqlSession::judge_server() {
     disconnect();
     return tl::unexpected(SqlError{SqlEnd::unfit, std::move(complaint)});
   }
+  if (rows->number(0, 5) != 0 && !place_.is_inspected) {
+    leave_read_only_server();
+    return tl::unexpected(SqlError{SqlEnd::not_sent, kReadOnly});
+  }
+  has_logged_read_only_ = false;
   is_pooled_ = rows->number(0, 4) != static_cast<std::uint64_t>(PQbackendPID(connection_.get()));
   return {};
 }
@@ -206,6 +240,7 @@ SqlResult<SqlRows> SqlSession::finish() {
   }
   std::optional<SqlRows> last;
   std::optional<SqlError> failure;
+  bool is_read_only = false;
   for (;;) {
     while (PQisBusy(connection) != 0) {
       if (!wait_for_socket(false, deadline)) return tl::unexpected(too_late());
@@ -219,10 +254,16 @@ SqlResult<SqlRows> SqlSession::finish() {
       last = std::move(rows);
     } else if (!failure) {
       failure = error_in(result);
+      is_read_only = is_read_only_error(result);
     }
   }
   if (PQstatus(connection) != CONNECTION_OK && !failure) {
     failure = SqlError{SqlEnd::lost, first_line(PQerrorMessage(connection))};
+  }
+  if (is_read_only || has_become_read_only()) {
+    leave_read_only_server();
+    // A read may be outdated. A write may have committed just before the change.
+    return tl::unexpected(failure.value_or(SqlError{SqlEnd::lost, kReadOnly}));
   }
   if (failure) {
     // A server that ends the connection may have an error of its own to say before.

@@ -42,6 +42,9 @@ using SqlResult = tl::expected<T, SqlError>;
 ///
 /// Every statement is a transaction of its own unless `begin` was said, and nothing is kept in the
 /// session, so that a pooler may give each transaction to another server process.
+///
+/// A connection to a read-only server is closed, so that the next statement looks for the writable
+/// host again.
 class SqlSession {
  public:
   SqlSession(PostgresPlace place, std::chrono::milliseconds patience);
@@ -82,12 +85,15 @@ class SqlSession {
   bool take_notifications();
   bool wait_for_socket(bool is_writing, Clock::time_point deadline) const;
   SqlError lose(std::string text);
+  bool has_become_read_only() const;
+  void leave_read_only_server();
 
   PostgresPlace place_;
   std::chrono::milliseconds patience_;
   std::unique_ptr<bool> was_warned_ = std::make_unique<bool>(false);  // The connection knows where.
   std::unique_ptr<pg_conn, Finish> connection_;
   bool is_pooled_ = false;
+  bool has_logged_read_only_ = false;  // Since the last connection to a writable server.
 };
 
 }  // namespace adapters

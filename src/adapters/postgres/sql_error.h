@@ -28,6 +28,11 @@ struct SqlError {
   bool operator==(const SqlError&) const = default;
 };
 
+/// The error for a commit that the server reported as done with a warning (SqlSession::was_warned).
+inline SqlError unreplicated_commit() {
+  return {SqlEnd::lost, "the commit did not wait for a standby"};
+}
+
 /// The error of a call that wanted to do `doing` and that changes something (`lost` is unknown) or
 /// only looks (it is unavailable).
 enum class SqlUse : std::uint8_t { changes, looks };
