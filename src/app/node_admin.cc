@@ -238,6 +238,8 @@ std::vector<Sample> NodeAdmin::samples() {
       counter("uploads_total", "Data objects uploaded and committed", stats.uploads),
       counter("upload_bytes_total", "Bytes of them", stats.upload_bytes),
       counter("upload_failures_total", "Uploads that must be tried again", stats.upload_failures),
+      counter("wal_trim_failures_total", "Failed attempts to delete from a write-ahead log",
+              stats.wal_trim_failures),
       counter("compactions_total", "Merges of small data objects", stats.compactions),
       counter("replayed_records_total", "Write-ahead log records replayed at start",
               stats.replayed_records),

@@ -58,6 +58,7 @@ Opened open_objects_as_found(const std::string& place, ports::Timers& timers) {
   if (is_s3(place)) return open_bucket(place, timers);
   if (is_postgres(place)) {
     TRY(auto database, adapters::parse_postgres_url(place));
+    database.is_inspected = true;
     return adapters::PostgresStore::open_as_found(std::move(database));
   }
   return adapters::FileStore::open_as_found(place);
@@ -72,6 +73,12 @@ ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& 
   CO_TRY(const auto store, open_bucket(place, timers));
   const std::vector<std::string> hazards = co_await store->find_hazards();
   for (const std::string& line : hazards) spdlog::warn("{}", line);
+  if (const auto deleted = co_await adapters::probe_batch_delete(*store, random); !deleted) {
+    spdlog::warn(
+        "the bucket failed a test of DeleteObjects, so write-ahead logs in it will grow without "
+        "limit; check the s3:DeleteObject permission and the store's version: {}",
+        deleted.error().context);
+  }
   const auto aborted = co_await store->abort_abandoned();
   if (!aborted) {
     spdlog::warn("uploads in parts that died were not looked for: {}", aborted.error().context);

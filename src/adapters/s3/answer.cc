@@ -51,7 +51,7 @@ std::string Answer::header(const std::string& name) const {
 Meaning meaning_of(const Answer& answer, std::string_view code) {
   const int status = answer.status;
   if (status == 0) return answer.was_sent ? Meaning::unclear : Meaning::later;
-  if (status >= 200 && status < 300) return Meaning::done;
+  if (status >= 200 && status < 300) return code.empty() ? Meaning::done : Meaning::unclear;
   if (code == "RequestTimeTooSkewed") return Meaning::skewed;
   if (is_throttled(code) || status == 429) return Meaning::later;
   if (is_of_room(code) || status == 507) return Meaning::full;

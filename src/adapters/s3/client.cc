@@ -31,6 +31,7 @@ Place completed(Place place, const AwsSettings& settings) {
   if (place.endpoint.empty()) {
     place.endpoint = fmt::format("https://s3.{}.amazonaws.com", place.region);
   }
+  place.is_path_style = uses_path_style(place);
   return place;
 }
 
@@ -41,6 +42,51 @@ TransportOptions with_bundle(TransportOptions options, const AwsSettings& settin
 
 bool is_worth_another_try(Meaning meaning) {
   return meaning == Meaning::later || meaning == Meaning::unclear || meaning == Meaning::skewed;
+}
+
+bool is_blank(std::string_view body) {
+  return body.find_first_not_of(" \t\r\n") == std::string_view::npos;
+}
+
+/// Whether the response has headers that only a stored object has.
+bool describes_object(const Answer& answer) {
+  return answer.status == 206 || answer.headers.contains("etag") ||
+         answer.headers.contains("last-modified");
+}
+
+/// Whether a 2xx response without an error code looks like a success for this request. A store or a
+/// proxy may fail after it has sent the status. Other bodies are checked by their parsers.
+bool is_plausible_success(const Request& request, const Answer& answer) {
+  if (request.is_completion) return is_completion_result(answer.body);
+  if (request.method == "PUT" || request.method == "DELETE") {
+    return is_blank(answer.body) ||
+           (describes_object(answer) && answer.body.find("<Error") == std::string::npos);
+  }
+  if (request.method == "HEAD" && !request.key.empty()) return describes_object(answer);
+  return true;
+}
+
+Reply reply_to(const Request& request, Answer answer) {
+  Reply reply;
+  // The content of an object is data even if it looks like an error.
+  const bool is_content =
+      request.kind == RequestKind::get && answer.status < 300 && describes_object(answer);
+  if (!is_content) reply.error = parse_error(answer.body);
+  reply.meaning = meaning_of(answer, reply.error.code);
+  if (reply.meaning == Meaning::done && !is_plausible_success(request, answer)) {
+    reply.meaning = Meaning::unclear;
+    reply.error.message = "the response does not confirm the request";
+  }
+  reply.answer = std::move(answer);
+  return reply;
+}
+
+/// An endpoint from the environment or a profile may contain a user name and password.
+std::string without_userinfo(const std::string& endpoint) {
+  const std::size_t at = endpoint.rfind('@');
+  if (at == std::string::npos) return endpoint;
+  const std::size_t scheme = endpoint.find("://");
+  return endpoint.substr(0, scheme < at ? scheme + 3 : 0) + endpoint.substr(at + 1);
 }
 
 /// Signs on the transport's thread: hashing a body there keeps nobody waiting.
@@ -58,6 +104,9 @@ void sign(Call& call, Signable signable, const Credentials& credentials, const s
   if (is_sum_wanted || is_delete) {
     signable.headers.emplace_back("x-amz-checksum-crc32c", crc32c_base64(call.body));
   }
+  // Stores that predate the x-amz-checksum headers require Content-MD5 for DeleteObjects.
+  const std::string md5 = is_delete ? md5_base64(call.body) : std::string();
+  if (!md5.empty()) signable.headers.emplace_back("content-md5", md5);
   call.headers = signable.headers;
   call.headers.emplace_back("Authorization", authorization(signable, credentials, region, date));
 }
@@ -127,16 +176,8 @@ ports::Task<core::Result<Reply>> Client::send(Request request) {
   bool is_ambiguous = false;
   for (int tries_left = options_.most_tries - 1;; --tries_left) {
     Call call = call_of(request);
-    Reply reply;
-    CO_TRY(reply.answer, co_await transport_.send(std::move(call)));
-    // A completion's 200 may have an error for a body: it was begun before all was done. The body
-    // of an answer to GET is data, whatever it looks like.
-    const bool may_be_error = reply.answer.status >= 300 || request.method == "POST";
-    if (may_be_error) reply.error = parse_error(reply.answer.body);
-    reply.meaning = meaning_of(reply.answer, reply.error.code);
-    if (reply.meaning == Meaning::done && !reply.error.code.empty()) {
-      reply.meaning = Meaning::unclear;
-    }
+    CO_TRY(Answer answer, co_await transport_.send(std::move(call)));
+    Reply reply = reply_to(request, std::move(answer));
     is_ambiguous = is_ambiguous || reply.meaning == Meaning::unclear;
     reply.is_ambiguous = is_ambiguous;
     count(request, reply);
@@ -144,6 +185,7 @@ ports::Task<core::Result<Reply>> Client::send(Request request) {
     if (is_skewed) correct_clock(reply.answer);
     const bool is_last = tries_left <= 0 || backoff.has_given_up() ||
                          !is_worth_another_try(reply.meaning) ||
+                         (request.is_completion && reply.answer.status == 409) ||
                          (is_skewed && corrections_left-- == 0);
     if (is_last) co_return reply;
     counters_.retries += 1;
@@ -165,8 +207,8 @@ ports::Task<core::Result<Reply>> Client::send_twice_if_slow(Request request) {
 }
 
 core::Error Client::error_of(const Reply& reply, const std::string& key) const {
-  const std::string where =
-      fmt::format("s3://{}{}{} at {}", place_.bucket, key.empty() ? "" : "/", key, place_.endpoint);
+  const std::string where = fmt::format("s3://{}{}{} at {}", place_.bucket, key.empty() ? "" : "/",
+                                        key, without_userinfo(place_.endpoint));
   const Answer& answer = reply.answer;
   if (reply.meaning == Meaning::absent) return {Errc::not_found, "there is no object " + where};
   if (reply.meaning == Meaning::exists) return {Errc::conflict, where + " exists"};

@@ -57,6 +57,7 @@ struct Request {
   Fields headers;                 // Signed; names in lower case.
   std::vector<core::Bytes> body;  // Its checksum is sent along.
   std::uint64_t most_answer = 64 << 10;
+  bool is_completion = false;  // CompleteMultipartUpload, which must not be repeated after a 409.
 };
 
 struct Reply {

@@ -61,4 +61,17 @@ std::string crc32c_base64(const std::vector<core::Bytes>& parts) {
   return text;
 }
 
+std::string md5_base64(const std::vector<core::Bytes>& parts) {
+  std::string whole;
+  for (const core::Bytes& part : parts) whole += part.view();
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned int length = 0;
+  if (EVP_Digest(whole.data(), whole.size(), digest.data(), &length, EVP_md5(), nullptr) != 1) {
+    return {};
+  }
+  std::string text;
+  core::append_base64(std::string_view(reinterpret_cast<const char*>(digest.data()), length), text);
+  return text;
+}
+
 }  // namespace adapters::s3

@@ -25,4 +25,7 @@ inline std::string_view view_of(const Sha256& digest) {
 /// As `x-amz-checksum-crc32c` has it: big-endian, in base64.
 std::string crc32c_base64(const std::vector<core::Bytes>& parts);
 
+/// The value for `Content-MD5`. Empty if OpenSSL provides no MD5 (FIPS mode).
+std::string md5_base64(const std::vector<core::Bytes>& parts);
+
 }  // namespace adapters::s3

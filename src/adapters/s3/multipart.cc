@@ -17,6 +17,7 @@ using core::fail;
 
 constexpr std::time_t kAbandonedAfterSec = 24 * 60 * 60;
 constexpr std::uint64_t kLargestAnswer = 4 << 20;
+constexpr int kMaxUploads = 3;  // Of one object; each sends all parts again.
 
 Request request_of(const char* method, const std::string& key, Fields query) {
   Request request;
@@ -47,6 +48,7 @@ ports::Task<core::Result<Reply>> complete(Client& client, std::string key, std::
   request.headers.emplace_back("if-none-match", "*");
   request.headers.emplace_back("content-type", "application/xml");
   request.body.emplace_back(complete_body(etags));
+  request.is_completion = true;
   co_return co_await client.send(std::move(request));
 }
 
@@ -90,8 +92,10 @@ std::vector<std::vector<core::Bytes>> cut_into(const std::vector<core::Bytes>& p
   return runs;
 }
 
-ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, Fields headers,
-                                              std::vector<core::Bytes> parts) {
+namespace {
+
+ports::Task<core::Result<Reply>> upload_once(Client& client, std::string key, Fields headers,
+                                             std::vector<core::Bytes> parts) {
   CO_TRY(Reply begun, co_await begin(client, key, std::move(headers)));
   if (begun.meaning != Meaning::done) co_return nothing_happened(std::move(begun));
   CO_TRY(const std::string id, parse_upload_id(begun.answer.body));
@@ -118,6 +122,23 @@ ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, F
   // An abort behind a completion that is still on its way takes that back too, or comes too late.
   if (!is_done) co_await abort(client, key, id);
   co_return completed;
+}
+
+}  // namespace
+
+ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, Fields headers,
+                                              std::vector<core::Bytes> parts) {
+  Backoff backoff(client.timers(), client.random(), client.options().backoff);
+  bool is_ambiguous = false;
+  for (int uploads = 1;; ++uploads) {
+    CO_TRY(Reply reply, co_await upload_once(client, key, headers, parts));
+    is_ambiguous = is_ambiguous || reply.is_ambiguous;
+    reply.is_ambiguous = is_ambiguous;
+    // After a conflict with a concurrent request, S3 requires a new upload.
+    const bool is_conflict = reply.meaning == Meaning::later && reply.answer.status == 409;
+    if (!is_conflict || uploads == kMaxUploads) co_return reply;
+    co_await backoff.pause();
+  }
 }
 
 ports::Task<core::Result<std::size_t>> abort_abandoned(Client& client, std::string prefix) {

@@ -13,7 +13,7 @@ std::vector<std::vector<core::Bytes>> cut_into(const std::vector<core::Bytes>& p
                                                std::uint64_t length);
 
 /// Creates an object only if absent, in parts side by side. Whatever does not end in an object is
-/// aborted.
+/// aborted. If the completion gets a 409 conflict, a new upload is started, up to three in all.
 ///
 /// The reply is that of what decided: the completion, or the step that failed. `refused` with
 /// NoSuchUpload: an earlier try of the completion may have made the object.

@@ -75,6 +75,7 @@ core::Result<void> set_option(Place& place, std::string_view name, const std::st
       return fail(Errc::invalid, "path-style= must be true or false");
     }
     place.is_path_style = value == "true";
+    place.is_virtual_hosted = value == "false";
   } else {
     return fail(Errc::invalid, "takes region=, endpoint= and path-style= alone");
   }
@@ -144,7 +145,17 @@ std::string text_of(const Place& place) {
   add("region", place.region);
   add("endpoint", place.endpoint);
   add("path-style", place.is_path_style ? "true" : "");
+  add("path-style", place.is_virtual_hosted ? "false" : "");
   return text;
+}
+
+bool uses_path_style(const Place& place) {
+  const std::string host = host_of(place.endpoint);
+  const bool is_ip_address =
+      host.starts_with('[') || host.find_first_not_of("0123456789.:") == std::string::npos;
+  if (place.is_path_style || is_ip_address) return true;
+  return !place.is_virtual_hosted && place.endpoint.starts_with("https://") &&
+         place.bucket.find('.') != std::string::npos;
 }
 
 std::string host_of(std::string_view endpoint) {

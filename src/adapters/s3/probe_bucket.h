@@ -10,4 +10,8 @@ namespace adapters {
 ports::Task<core::Result<void>> probe_bucket(s3::Place place, s3::AwsSettings settings,
                                              ports::Timers& timers, core::Random random);
 
+/// Creates two objects, deletes them with one DeleteObjects request as WAL trimming does, and
+/// checks that they are gone.
+ports::Task<core::Result<void>> probe_batch_delete(S3Store& store, core::Random& random);
+
 }  // namespace adapters

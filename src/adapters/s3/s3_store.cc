@@ -149,19 +149,29 @@ ports::Task<core::Result<Reply>> S3Store::head_key(std::string key) {
   co_return co_await client_.send(std::move(request));
 }
 
+/// Fails with `unavailable` unless the bucket is known to exist.
+ports::Task<core::Result<void>> S3Store::check_bucket_exists() {
+  Request request = request_of(RequestKind::head, "HEAD", "");
+  CO_TRY(const Reply reply, co_await client_.send(std::move(request)));
+  if (reply.meaning == Meaning::done) co_return core::Result<void>();
+  // HeadBucket gets a 403 under a policy that allows listing only our prefix, and its errors have
+  // no body. A list of the prefix succeeds under that policy, and otherwise reports the real
+  // reason.
+  if (reply.answer.status == 403 || reply.meaning == Meaning::absent) {
+    auto listed = co_await check_bucket();
+    if (!listed) listed.error().code = Errc::unavailable;
+    co_return listed;
+  }
+  co_return fail(Errc::unavailable, client_.error_of(reply, "").context);
+}
+
 ports::Task<core::Result<ports::ObjectInfo>> S3Store::head(std::string name) {
   CO_TRY_VOID(ports::check_object_name(name));
   const std::string key = key_of(name);
   CO_TRY(const Reply reply, co_await head_key(key));
   if (reply.meaning == Meaning::absent) {
     // An answer to HEAD has no body that says what is absent: it may be the bucket.
-    Request request = request_of(RequestKind::head, "HEAD", "");
-    CO_TRY(const Reply bucket, co_await client_.send(std::move(request)));
-    if (bucket.meaning != Meaning::done) {
-      co_return fail(Errc::unavailable,
-                     fmt::format("bucket {} at {} is not there", client_.place().bucket,
-                                 client_.place().endpoint));
-    }
+    CO_TRY_VOID(co_await check_bucket_exists());
   }
   if (reply.meaning != Meaning::done) {
     core::Error error = client_.error_of(reply, key);

@@ -52,6 +52,7 @@ class S3Store final : public ports::ObjectStore {
                                                  std::vector<core::Bytes> parts);
   ports::Task<core::Result<void>> settle(std::string key, std::string token, s3::Reply reply);
   ports::Task<core::Result<s3::Reply>> head_key(std::string key);
+  ports::Task<core::Result<void>> check_bucket_exists();
   ports::Task<core::Result<void>> remove_some(std::vector<std::string> keys);
   ports::Task<core::Result<void>> list_page(std::string prefix, std::string& token,
                                             std::vector<ports::ObjectInfo>& found);

@@ -102,6 +102,11 @@ core::Result<std::string> parse_upload_id(std::string_view body) {
   return id;
 }
 
+bool is_completion_result(std::string_view body) {
+  pugi::xml_document document;
+  return parse(document, body, "CompleteMultipartUploadResult").has_value();
+}
+
 core::Result<std::vector<StartedUpload>> parse_started_uploads(std::string_view body) {
   pugi::xml_document document;
   TRY(const pugi::xml_node root, parse(document, body, "ListMultipartUploadsResult"));

@@ -36,6 +36,9 @@ ErrorBody parse_error(std::string_view body);
 
 core::Result<std::string> parse_upload_id(std::string_view body);
 
+/// Whether `body` is a complete, successful response to CompleteMultipartUpload.
+bool is_completion_result(std::string_view body);
+
 struct StartedUpload {
   std::string key;
   std::string id;

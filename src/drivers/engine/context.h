@@ -48,6 +48,7 @@ struct EngineStats {
   std::uint64_t uploads = 0;
   std::uint64_t upload_bytes = 0;
   std::uint64_t upload_failures = 0;
+  std::uint64_t wal_trim_failures = 0;
   std::uint64_t compactions = 0;
   std::uint64_t replayed_records = 0;
   std::uint64_t replayed_bytes = 0;

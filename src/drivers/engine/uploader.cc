@@ -265,7 +265,21 @@ ports::Task<void> Uploader::trim_logs() {
   if (context_.lacks_uses) first = std::min(first, context_.mark.value_or(0));
   if (wal_ == nullptr || first <= trimmed_) co_return;
   const PhaseHold trimming(context_.options.phases, Phase::trim);
-  if (co_await wal_->trim(first)) trimmed_ = first;
+  const auto trimmed = co_await wal_->trim(first);
+  if (trimmed) {
+    trimmed_ = first;
+  } else {
+    note_trim_failure(trimmed.error());
+  }
+}
+
+/// Counts every failure, and logs at most one per minute.
+void Uploader::note_trim_failure(const core::Error& error) {
+  context_.stats.wal_trim_failures += 1;
+  const core::Time now = context_.ports.timers.now();
+  if (trim_failure_logged_at_ && now - *trim_failure_logged_at_ < std::chrono::minutes(1)) return;
+  trim_failure_logged_at_ = now;
+  context_.log_line("trimming the write-ahead log failed and will be retried: " + error.context);
 }
 
 ports::Task<void> Uploader::remove_log(core::Life life) {
@@ -276,7 +290,10 @@ ports::Task<void> Uploader::remove_log(core::Life life) {
   const stream::Command command = recovered;
   const auto told = co_await context_.ports.proposer.propose(command);
   const bool is_known = told && told->holds();
-  if (!is_known || !co_await context_.ports.wals.remove(life)) {
+  core::Result<void> removed;
+  if (is_known) removed = co_await context_.ports.wals.remove(life);
+  if (!removed) note_trim_failure(removed.error());
+  if (!is_known || !removed) {
     earlier_.push_back(life);  // The next time, then.
   }
   removals_ -= 1;

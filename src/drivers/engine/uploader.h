@@ -85,6 +85,7 @@ class Uploader {
   ports::Task<void> mark(const Load& load);
   void forget_producers(ActiveStream& stream);
   ports::Task<void> remove_log(core::Life life);
+  void note_trim_failure(const core::Error& error);
 
   EngineContext& context_;
   ports::Wal* wal_ = nullptr;
@@ -92,6 +93,7 @@ class Uploader {
   std::uint64_t next_sequence_ = 0;
   std::uint64_t uploaded_sequence_ = 0;  // What it was when the last upload began.
   std::uint64_t trimmed_ = 0;
+  std::optional<core::Time> trim_failure_logged_at_;
   int removals_ = 0;  // Of earlier lives' logs, under way.
   bool is_uploading_ = false;
   bool is_running_ = false;

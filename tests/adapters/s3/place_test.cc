@@ -40,6 +40,19 @@ TEST(S3PlaceTest, CredentialsInAUrlAreRefusedAndNotRepeated) {
   EXPECT_EQ(said.find("hidden"), std::string::npos);
 }
 
+TEST(S3PlaceTest, PathStyleIsUsedWhereAVirtualHostCannotWork) {
+  const auto is_path = [](const char* url) { return uses_path_style(*parse_place(url)); };
+  EXPECT_TRUE(is_path("s3://abc?endpoint=http://127.0.0.1:9000"));
+  EXPECT_TRUE(is_path("s3://abc?endpoint=https://[::1]:9000&path-style=false"));
+  EXPECT_TRUE(is_path("s3://a.b.c?endpoint=https://h.example"));
+  EXPECT_TRUE(is_path("s3://abc?endpoint=https://h.example&path-style=true"));
+  EXPECT_FALSE(is_path("s3://abc?endpoint=https://1.h.example"));
+  EXPECT_FALSE(is_path("s3://a.b.c?endpoint=http://h.example"));
+  const std::string chosen = "s3://a.b.c?endpoint=https://h.example&path-style=false";
+  EXPECT_FALSE(is_path(chosen.c_str()));
+  EXPECT_EQ(text_of(*parse_place(chosen)), chosen);
+}
+
 TEST(S3PlaceTest, AHostHasItsPortUnlessItIsTheSchemesOwn) {
   EXPECT_EQ(host_of("https://h.example"), "h.example");
   EXPECT_EQ(host_of("https://h.example:443"), "h.example");
