@@ -8,6 +8,7 @@
 #include "drivers/topic_retention.h"
 #include "drivers/transaction_timeouts.h"
 #include "stream/plan/failover_plan.h"
+#include "stream/plan/wal_stall_tracker.h"
 
 namespace drivers {
 namespace {
@@ -108,7 +109,13 @@ void Node::make_heartbeat() {
 /// What this node says of itself. Its readers take a newer view when they miss something, so what
 /// is applied now is the oldest that they still need.
 cluster::Heartbeat Node::beat(core::Life life) {
-  const core::Time waits = engine_->has_wal() ? engine_->wal_stuck_for() : options_.node_timeout;
+  // A node whose writes fail quickly, or that is stopping, has no write that waits. A stuck node
+  // must not conclude from this that its streams would be served here.
+  const bool is_unable =
+      (engine_->is_wal_failing() || is_leaving_) &&
+      stream::is_another_stuck(proposer_->view()->nodes, life, options_.node_timeout);
+  const core::Time waits =
+      engine_->has_wal() && !is_unable ? engine_->wal_stuck_for() : options_.node_timeout;
   const auto stuck = std::chrono::duration_cast<std::chrono::milliseconds>(waits);
   return {.life = life,
           .used = proposer_->view()->applied,
@@ -228,6 +235,7 @@ ports::Task<void> Node::run_transaction_timeouts() {
 ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
   const core::Time limit = std::max(options_.node_timeout, kLongestStart);
   core::Time moved = ports_.timers.now();
+  stream::WalStallTracker stall(life(), options_.node_timeout);
   for (std::uint64_t replayed = 0; !*has_started;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
     const std::uint64_t now_replayed = engine_->context().stats.replayed_records;
@@ -235,21 +243,23 @@ ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
     // A start needs the command log as well, which is nobody's fault here.
     const bool is_cut_off = now - engine_->context().alive_at > options_.node_timeout;
     if (std::exchange(replayed, now_replayed) != now_replayed || is_cut_off) moved = now;
-    if (now - moved >= limit && !*has_started) co_await give_up_if_others_can_write(now - moved);
+    const bool is_local = stall.observe(proposer_->view()->nodes, now - moved, now);
+    if (is_local && now - moved >= limit && !*has_started) co_await give_up_streams();
   }
 }
 
 /// Rule P13: a node whose log hangs while another's works hands its streams over by its own death.
 ports::Task<void> Node::watch_wal() {
+  stream::WalStallTracker stall(life(), options_.node_timeout);
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
-    co_await give_up_if_others_can_write(engine_->wal_stuck_for());
+    const bool is_local =
+        stall.observe(proposer_->view()->nodes, engine_->wal_stuck_for(), ports_.timers.now());
+    if (is_local) co_await give_up_streams();
   }
 }
 
-ports::Task<void> Node::give_up_if_others_can_write(core::Time stuck) {
-  const stream::ViewPtr view = proposer_->view();
-  if (!stream::should_give_up(view->nodes, life(), stuck, options_.node_timeout)) co_return;
+ports::Task<void> Node::give_up_streams() {
   (void)co_await heartbeat_->fence_self();
   on_fatal(core::Error{core::Errc::fenced,
                        "this node's write-ahead log hangs and another node's does not: this one "

@@ -101,7 +101,7 @@ class Node {
   ports::Task<void> run_transaction_timeouts();
   ports::Task<void> watch_start(std::shared_ptr<const bool> has_started);
   ports::Task<void> watch_wal();
-  ports::Task<void> give_up_if_others_can_write(core::Time stuck);
+  ports::Task<void> give_up_streams();
   ports::Task<void> try_wal_for_others();
 
   NodePorts ports_;

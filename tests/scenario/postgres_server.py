@@ -54,6 +54,11 @@ class PostgresServer:
         self.process.wait(timeout=60)
         self.process = None
 
+    def copy_to(self, data):
+        """Writes a base backup of the running server to the new directory `data`."""
+        subprocess.run(as_its_user([str(PROGRAMS / "pg_basebackup"), "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres",
+                                    "-D", str(data), "--checkpoint=fast", "--no-sync"]), check=True, cwd="/")
+
     def query(self, statement):
         """What psql prints, without frills."""
         done = subprocess.run([str(PROGRAMS / "psql"), "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-AtXc",

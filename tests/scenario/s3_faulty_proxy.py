@@ -6,6 +6,7 @@ import socketserver
 import threading
 
 BUSY = b"<Error><Code>SlowDown</Code><Message>as told</Message></Error>"
+DENIED = b"<Error><Code>AccessDenied</Code><Message>as told</Message></Error>"
 
 
 class FaultyProxy(socketserver.ThreadingMixIn, http.server.HTTPServer):
@@ -20,6 +21,7 @@ class FaultyProxy(socketserver.ThreadingMixIn, http.server.HTTPServer):
         self.random = random.Random(seed)
         self.counts = dict.fromkeys(("passed", *self.FAULTS), 0)
         self.lock = threading.Lock()
+        self.refuses = lambda method, path: False  # Selects requests that always get a 403.
 
     def __enter__(self):
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -44,6 +46,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def _handle(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.server.refuses(self.command, self.path):
+            return self._answer(403, [("Content-Type", "application/xml")], DENIED)
         fate = self.server.draw()
         if fate == "busy":
             return self._answer(503, [("Content-Type", "application/xml")], BUSY)

@@ -85,6 +85,8 @@ class Engine final : public StreamService, private WalWriterEvents {
 
   /// How long the oldest write to the write-ahead log has been under way.
   core::Time wal_stuck_for() const { return writer_ ? writer_->stuck_for() : core::Time::zero(); }
+  /// Whether the most recently finished write to the write-ahead log failed.
+  bool is_wal_failing() const { return writer_ && writer_->is_failing(); }
   /// False before the start, after the stop, and while a log for this life cannot be made.
   bool has_wal() const { return writer_ != nullptr; }
   /// Writes to the write-ahead log, at most once a second however many ask. Success proves that

@@ -71,6 +71,8 @@ class WalWriter {
   std::size_t waiting_bytes() const { return waiting_bytes_; }
   /// How long the oldest write that is under way has been.
   core::Time stuck_for() const;
+  /// Whether the most recently finished write failed.
+  bool is_failing() const { return is_failing_; }
 
   ports::Wal& wal() { return *wal_; }
   bool is_idle() const { return in_flight_.empty() && pending_.empty(); }
@@ -120,6 +122,7 @@ class WalWriter {
   std::size_t waiting_bytes_ = 0;
   std::optional<core::Error> lost_;
   bool is_watched_ = false;
+  bool is_failing_ = false;
   Histogram flush_times_;
   ports::Signal idle_;
   std::shared_ptr<Life> life_;

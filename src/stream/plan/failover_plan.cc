@@ -38,21 +38,26 @@ FailoverPlan plan_failover(const View& view, core::Life self, const cluster::Hea
   return plan;
 }
 
+bool is_stall(std::uint64_t stuck_ms, core::Time node_timeout) {
+  return stuck_ms > core::ms_of(node_timeout) / 16;
+}
+
+bool reports_working_wal(const cluster::NodeRow& row, core::Time node_timeout) {
+  return !row.fenced && row.beats > 0 && row.stuck_ms < core::ms_of(node_timeout) / 4;
+}
+
 bool is_another_stuck(const cluster::Nodes& nodes, core::Life self, core::Time node_timeout) {
-  const std::uint64_t limit = core::ms_of(node_timeout);
   return std::any_of(nodes.rows.begin(), nodes.rows.end(), [&](const auto& node) {
     const auto& [id, row] = node;
-    return id != self.node && !row.fenced && row.stuck_ms > limit / 16;
+    return id != self.node && !row.fenced && is_stall(row.stuck_ms, node_timeout);
   });
 }
 
 bool should_give_up(const cluster::Nodes& nodes, core::Life self, core::Time stuck,
                     core::Time node_timeout) {
   if (stuck < node_timeout) return false;
-  const std::uint64_t limit = core::ms_of(node_timeout);
   return std::any_of(nodes.rows.begin(), nodes.rows.end(), [&](const auto& node) {
-    const auto& [id, row] = node;
-    return id != self.node && !row.fenced && row.beats > 0 && row.stuck_ms < limit / 4;
+    return node.first != self.node && reports_working_wal(node.second, node_timeout);
   });
 }
 
