@@ -13,6 +13,15 @@ using core::Errc;
 using core::fail;
 using ports::Task;
 
+namespace {
+
+tl::unexpected<core::Error> rolled_back(const ports::LogEntry& seen) {
+  return fail(Errc::corrupt,
+              fmt::format("the simulated log no longer has entry {}", core::raw(seen.index)));
+}
+
+}  // namespace
+
 const ports::LogEntry* SimLogStore::find(core::Index index) const {
   const std::uint64_t number = core::raw(index);
   return number > truncated_ && index <= last() ? &entries_[number - truncated_ - 1] : nullptr;
@@ -27,6 +36,24 @@ core::Index SimLogStore::append(const std::vector<std::string>& batch) {
   }
   for (SimLog* link : links_) link->appended_.notify_all();
   return first;
+}
+
+std::vector<std::string> SimLogStore::lose_last(std::size_t count) {
+  const core::Index kept = snapshot_ ? snapshot_->index : core::Index{0};
+  std::vector<std::string> lost;
+  while (lost.size() < count && last() > kept) {
+    lost.insert(lost.begin(), std::move(entries_.back().payload));
+    entries_.pop_back();
+  }
+  checksum_ = snapshot_ ? snapshot_->checksum : 0;
+  if (!entries_.empty()) checksum_ = entries_.back().checksum;
+  for (SimLog* link : links_) link->appended_.notify_all();
+  return lost;
+}
+
+bool SimLogStore::has_lost(const ports::LogEntry& seen) const {
+  const ports::LogEntry* entry = find(seen.index);
+  return seen.index > last() || (entry != nullptr && entry->checksum != seen.checksum);
 }
 
 SimLog::SimLog(SimWorld& world, SimLogStore& store, asio::any_io_executor executor)
@@ -62,12 +89,17 @@ Task<core::Result<core::Index>> SimLog::append(std::vector<std::string> batch,
     const core::Time late = draw(core::Time(0), faults_.late_by);
     SimLogStore& store = store_;
     world_.at(fate == Fate::late ? reply + late : arrival,
-              [&store, batch = std::move(batch), answer] { *answer = store.append(batch); });
+              [&store, batch = std::move(batch), answer, seen = seen_] {
+                if (store.has_lost(*seen)) return;
+                *answer = store.append(batch);
+                *seen = ports::LogEntry{store.last(), {}, store.checksum_};
+              });
   }
   co_await world_.sleep_until(reply);
   if (fate == Fate::refused) co_return fail(Errc::unavailable, "the simulated log refused");
   if (is_full) co_return fail(Errc::full, "the simulated log is full");
   if (fate != Fate::done) co_return fail(Errc::unknown, "the simulated log did not answer");
+  if (*answer == core::Index{}) co_return rolled_back(*seen_);
   co_return *answer;
 }
 
@@ -82,6 +114,7 @@ Task<core::Result<void>> SimLog::arrive() {
 Task<core::Result<std::vector<ports::LogEntry>>> SimLog::read(core::Index after,
                                                               std::size_t limit) {
   CO_TRY_VOID(co_await arrive());
+  if (store_.has_lost(*seen_)) co_return rolled_back(*seen_);
   if (core::raw(after) < store_.truncated_) {
     co_return fail(Errc::not_found, fmt::format("entry {} was truncated; the first is {}",
                                                 core::raw(after) + 1, store_.truncated_ + 1));
@@ -91,6 +124,9 @@ Task<core::Result<std::vector<ports::LogEntry>>> SimLog::read(core::Index after,
     const ports::LogEntry* entry = store_.find(index);
     if (entry == nullptr) break;
     entries.push_back(*entry);
+  }
+  if (!entries.empty() && entries.back().index > seen_->index) {
+    *seen_ = ports::LogEntry{entries.back().index, {}, entries.back().checksum};
   }
   co_await world_.pass(draw_latency());
   co_return entries;

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,11 +25,18 @@ class SimLogStore {
 
   core::Index append(const std::vector<std::string>& batch);
 
+  /// The log loses its last `count` entries, as when a replica that was behind is promoted. It
+  /// keeps all that its snapshot covers. Returns the payloads that were lost, oldest first.
+  std::vector<std::string> lose_last(std::size_t count);
+
   /// Hears of each entry when it comes to be there. For checkers.
   std::function<void(const ports::LogEntry&)> on_entry = [](const ports::LogEntry&) {};
 
  private:
   friend class SimLog;
+
+  /// Whether an entry that a node has seen is gone or was replaced.
+  bool has_lost(const ports::LogEntry& seen) const;
 
   std::uint64_t truncated_ = 0;  // How many entries were dropped from the front.
   std::deque<ports::LogEntry> entries_;
@@ -84,6 +92,9 @@ class SimLog final : public ports::CommandLog {
   SimLogStore& store_;
   LogFaults faults_;
   ports::Signal appended_;
+  // The newest entry that this node has seen, without its payload. As with PostgreSQL, reads and
+  // appends fail with `corrupt` once the log has lost it. Shared with requests in flight.
+  std::shared_ptr<ports::LogEntry> seen_ = std::make_shared<ports::LogEntry>();
 };
 
 }  // namespace sim

@@ -98,12 +98,13 @@ ports::Task<core::Result<void>> check_places(drivers::Checker& checker, drivers:
     sink.add(drivers::Finding{false, "write-ahead log", place_of(options.wal), line, {}});
   }
   auto objects = open_objects_as_found(options.storage_path, timers);
-  if (!objects) {
+  if (objects) {
+    places.objects = std::move(*objects);
+    CO_TRY_VOID(co_await checker.check_objects(*places.objects));
+  } else {
     add_unopened(sink, has_objects(*view), "object store", options.storage_path, objects.error());
-    co_return core::Result<void>();
   }
-  places.objects = std::move(*objects);
-  co_return co_await checker.check_objects(*places.objects);
+  co_return co_await checker.check_rollback(places.wals.get(), places.objects.get());
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "adapters/files/file_wal_store.h"
 #include "adapters/postgres/postgres_lease.h"
 #include "adapters/postgres/postgres_log.h"
+#include "adapters/postgres/replica_check.h"
 #include "adapters/sqlite/sqlite_log.h"
 #include "app/allocator.h"
 #include "app/chain_place.h"
@@ -79,6 +80,19 @@ drivers::ServeOptions serving_options(const ServeOptions& options, const drivers
   spdlog::error("stopping at once: {}", error.context);
   spdlog::default_logger()->flush();
   std::_Exit(kFailed);
+}
+
+/// `loss` names what a failover to one of those replicas can lose.
+void warn_of_asynchronous_replicas(const adapters::PostgresPlace& place, const char* loss) {
+  const auto replicas = adapters::count_only_asynchronous_replicas(place);
+  if (!replicas) {
+    spdlog::warn("{}", replicas.error().context);
+  } else if (*replicas > 0) {
+    spdlog::warn(
+        "PostgreSQL {} has only asynchronous replicas ({}): promoting one can lose {}. Set "
+        "synchronous_standby_names on the server",
+        place.name, *replicas, loss);
+  }
 }
 
 /// A stop that is not done then hangs: what is uploaded at a stop is given the time that requests
@@ -168,6 +182,8 @@ core::Result<void> StreamNode::open_stores() {
   if (options_.meta.postgres) {
     // Who may write is the log's business: nodes elsewhere have it open too.
     TRY(log_, adapters::PostgresLog::open(logic_.get_executor(), *options_.meta.postgres));
+    warn_of_asynchronous_replicas(*options_.meta.postgres,
+                                  "the end of the command log, and then no node can start");
     const auto patience = std::chrono::duration_cast<std::chrono::milliseconds>(options_.lease_ttl);
     lease_ = std::make_unique<adapters::PostgresLease>(*options_.meta.postgres, patience / 4);
   } else if (options_.meta.in_memory) {
@@ -191,6 +207,10 @@ core::Result<void> StreamNode::open_wals() {
   }
   // Not the one of the data objects: a large one there must keep no append waiting.
   TRY(wal_objects_, open_objects(options_.wal.path, timers_));
+  if (is_postgres(options_.wal.path)) {
+    TRY(const auto database, adapters::parse_postgres_url(options_.wal.path));
+    warn_of_asynchronous_replicas(database, "acknowledged records");
+  }
   const std::string url = chain_url(options_.wal.path);
   adapters::ChainOptions chain;
   chain.least_between = options_.wal_flush;

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "ports/store_claim.h"
 #include "stream/object/data_object.h"
+#include "stream/state/rollback_audit.h"
 
 namespace drivers {
 namespace {
@@ -108,17 +110,15 @@ Task<core::Result<void>> check_objects(Proposer& proposer, ports::ObjectStore& s
   // Ids are handed out by the log before anything has their names, to other nodes as well.
   CO_TRY(const auto objects, co_await store.list(stream::data_prefix(cluster)));
   CO_TRY_VOID(co_await proposer.sync());
-  const core::ObjectId next = proposer.view()->next_object;
+  const stream::ViewPtr view = proposer.view();
+  std::vector<stream::RollbackEvidence> evidence;
   for (const ports::ObjectInfo& info : objects) {
     const auto object = stream::data_object_of(cluster, info.name);
-    if (!object || object->id < next) continue;
-    co_return fail(
-        Errc::corrupt,
-        fmt::format("the command log ends at entry {} and is older than object {}: it was "
-                    "restored from an older copy. Restore the newest command log",
-                    raw(proposer.position().first), info.name));
+    if (!object) continue;
+    if (auto ahead = stream::check_object_name(*view, *object)) evidence.push_back(*ahead);
   }
-  co_return core::Result<void>();
+  if (evidence.empty()) co_return core::Result<void>();
+  co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
 }
 
 Task<core::Result<Admission::Admitted>> Admission::run() {
@@ -130,10 +130,41 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
   // What is in the write-ahead logs can be served without it.
   const bool is_away = !objects && objects.error().code == Errc::unavailable && !may_be_new;
   if (!objects && !is_away) co_return tl::unexpected<core::Error>(objects.error());
+  if (may_be_new) co_await warn_of_other_clusters();
   CO_TRY(const core::WalPlace place, co_await claim_wals());
   CO_TRY(const std::vector<FoundWal> wals, co_await find_wals());
-  CO_TRY_VOID(check_wals(nodes(), options_.node, proposer_.position().first, place, wals));
+  const auto own = check_wals(nodes(), options_.node, proposer_.position().first, place, wals);
+  // A rollback can explain a missing WAL, and abandoning that WAL would be the wrong remedy.
+  if (options_.check_rollback && (own || own.error().code == Errc::not_found)) {
+    CO_TRY_VOID(co_await options_.check_rollback(place, !is_away));
+  }
+  CO_TRY_VOID(own);
   co_return Admitted{place, !is_away};
+}
+
+/// Clusters may share a store, but an empty database is more often a wrong or a lost one.
+Task<void> Admission::warn_of_other_clusters() {
+  const std::string prefix = "clusters/";
+  const auto markers = co_await store_.list(prefix);
+  if (!markers) {
+    options_.log_line("could not search the object store for other clusters: " +
+                      markers.error().context);
+    co_return;
+  }
+  const core::ClusterIdentity own = nodes().cluster.identity;
+  std::set<std::string> others;
+  for (const ports::ObjectInfo& marker : *markers) {
+    const std::string rest = marker.name.substr(prefix.size());
+    const auto cluster = core::parse_cluster_identity(rest.substr(0, rest.find('/')));
+    if (cluster && *cluster != own) others.insert(core::text_of(*cluster));
+  }
+  if (others.empty()) co_return;
+  options_.log_line(fmt::format(
+      "the command log was empty, so this node created the new, empty cluster {}, but the object "
+      "store already holds cluster {}. That data is untouched and cannot be read without its own "
+      "command log. To serve it, stop this node and set --meta-url to that command log, or restore "
+      "the newest backup of it",
+      core::text_of(own), fmt::join(others, ", ")));
 }
 
 Task<core::Result<void>> Admission::found() {

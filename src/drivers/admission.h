@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,6 +49,11 @@ struct AdmissionOptions {
   core::StoreId fresh_objects;
   core::StoreId fresh_wal;
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads.
+  /// Compares the command log with what all nodes have stored (RollbackGuard::check_start). Empty
+  /// for a single node, whose recovery does that.
+  std::function<ports::Task<core::Result<void>>(core::WalPlace own, bool has_store)>
+      check_rollback{};
+  std::function<void(const std::string&)> log_line = [](const std::string&) {};
 };
 
 /// What a start does before its node says anything in the log: founds the cluster if the log is
@@ -71,6 +77,7 @@ class Admission {
 
  private:
   ports::Task<core::Result<void>> found();
+  ports::Task<void> warn_of_other_clusters();
   ports::Task<core::Result<core::WalPlace>> claim_wals();
   ports::Task<core::Result<std::vector<FoundWal>>> find_wals();
   ports::Task<core::Result<std::optional<std::uint64_t>>> checksum_at(core::Index index);

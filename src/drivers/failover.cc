@@ -20,6 +20,9 @@ namespace asio = ports::asio;
 constexpr std::size_t kStreamsPerCommand = 1'000;
 constexpr std::size_t kRowsPerSlice = 4'096;
 
+// A healthy node can miss one of this node's heartbeat intervals, but not two.
+constexpr core::Beats kSuspectSilence = 2;
+
 std::string name_of(core::Life life) {
   return "node " + std::to_string(raw(life.node)) + " at epoch " + std::to_string(raw(life.epoch));
 }
@@ -160,6 +163,7 @@ ports::Task<void> Failover::take_over(core::Life of) {
 }
 
 ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, FailoverReport& report) {
+  CO_TRY_VOID(co_await check_before_takeover(of));
   EnginePorts ports = ports_;
   ports::WalStore* wals = &ports_.wals;
   const stream::ViewPtr now = view();
@@ -174,6 +178,9 @@ ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, Failover
                    ports_.timers,   ports_.wal_place, ports_.is_store_checked};
   Takeover takeover(std::move(with), self_, of, options_.engine, reservations_);
   takeover.context().log_line = log_line;
+  takeover.context().on_fatal = [this](const core::Error& error) {
+    if (error.code == core::Errc::corrupt) on_fatal(error);
+  };
   efforts_.at(of.node).under_way = &takeover.context();
   const auto taken = co_await takeover.run();
   efforts_.at(of.node).under_way = nullptr;
@@ -183,6 +190,16 @@ ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, Failover
   co_await place(std::move(rest));
   co_await takeover.remove_logs();
   co_return core::Result<void>{};
+}
+
+ports::Task<core::Result<void>> Failover::check_before_takeover(core::Life of) {
+  std::set<core::NodeId> suspects;
+  for (const auto& [id, row] : view()->nodes.rows) {
+    if (row.fenced || clock_.silence(id) >= kSuspectSilence) suspects.insert(id);
+  }
+  const auto checked = co_await check_rollback(of.node, std::move(suspects));
+  if (!checked && checked.error().code == core::Errc::corrupt) on_fatal(checked.error());
+  co_return checked;
 }
 
 /// 0: any use of the node's streams may be unknown. Those that the command log knows were dated by

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,6 +68,11 @@ class Failover {
   const TakeoverTotals& totals() const { return totals_; }
   const cluster::HeartbeatClock& clock() const { return clock_; }
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  /// Runs before each takeover (RollbackGuard::check_takeover). Must be set.
+  std::function<ports::Task<core::Result<void>>(core::NodeId dead, std::set<core::NodeId> suspects)>
+      check_rollback;
+  /// Called when the stores are ahead of the command log. The process must exit.
+  std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
 
  private:
   /// What this node has tried to take over, and how far it came.
@@ -93,6 +99,7 @@ class Failover {
   void recover(core::Life of);
   ports::Task<void> take_over(core::Life of);
   ports::Task<core::Result<void>> take_over_from(core::Life of, FailoverReport& report);
+  ports::Task<core::Result<void>> check_before_takeover(core::Life of);
   std::uint32_t least_slack_after(const Takeover& takeover) const;
   ports::Task<void> place(std::vector<Placement> placements);
   FailoverReport& report_of(core::Life of);

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "drivers/marker_keeper.h"
+#include "drivers/rollback/guard.h"
+#include "drivers/rollback/recording_log.h"
 #include "drivers/topic_retention.h"
 #include "drivers/transaction_timeouts.h"
 #include "stream/plan/failover_plan.h"
@@ -39,9 +41,11 @@ Node::Node(NodePorts ports, NodeOptions options)
     // Longer than from one heartbeat to the next, or each read would wait for a proof.
     options_.engine.fresh_for =
         std::min(options_.node_timeout / 2, options_.heartbeat_interval + kLateBeat);
+    make_recording_log();
   }
-  proposer_ =
-      std::make_unique<Proposer>(ports_.executor, ports_.log, ports_.timers, options_.proposer);
+  ports::CommandLog& log = recording_log_ ? *recording_log_ : ports_.log;
+  proposer_ = std::make_unique<Proposer>(ports_.executor, log, ports_.timers, options_.proposer);
+  if (ports_.lease != nullptr) make_rollback_guard();
 }
 
 Node::~Node() = default;
@@ -70,6 +74,7 @@ ports::Task<core::Result<void>> Node::start() {
   loops_.spawn(run_transaction_timeouts());
   if (ports_.lease == nullptr) co_return core::Result<void>{};
   make_failover(admitted);
+  loops_.spawn(run_rollback_watch());
   loops_.spawn(run_lease());
   loops_.spawn(run_failover());
   loops_.spawn(watch_wal());
@@ -86,8 +91,33 @@ ports::Task<core::Result<Admission::Admitted>> Node::admit() {
   options.fresh_objects = {random.next() | 1, random.next()};
   options.fresh_wal = {random.next() | 1, random.next()};
   options.newest_format = options_.newest_format;
+  options.log_line = [this](const std::string& line) { log_line(line); };
+  if (rollback_guard_) {
+    options.check_rollback = [this](core::WalPlace own, bool has_store) {
+      wal_place_ = own;
+      return rollback_guard_->check_start(std::move(own), has_store);
+    };
+  }
   Admission admission(*proposer_, ports_.log, ports_.store, ports_.wals, std::move(options));
   co_return co_await admission.run();
+}
+
+void Node::make_recording_log() {
+  RecordingLog::Hooks hooks{[this] { return proposer_->view()->nodes.cluster.identity; },
+                            [this](const std::string& line) { log_line(line); }};
+  recording_log_ = std::make_unique<RecordingLog>(ports_.log, ports_.store, ports_.timers,
+                                                  options_.node, std::move(hooks));
+}
+
+void Node::make_rollback_guard() {
+  RollbackGuard::Ports with{*proposer_,
+                            ports_.log,
+                            ports_.store,
+                            ports_.timers,
+                            [this](core::WalPlace place) { return wals_at(std::move(place)); },
+                            [this](const std::string& line) { log_line(line); }};
+  // A third of the time after which a takeover counts as stuck.
+  rollback_guard_ = std::make_unique<RollbackGuard>(std::move(with), options_.lease_ttl);
 }
 
 void Node::make_heartbeat() {
@@ -149,6 +179,10 @@ void Node::make_failover(const Admission::Admitted& admitted) {
       [this](core::WalPlace place) { return wals_at(std::move(place)); }, *lease_,
       std::move(failing), engine_->context().reservations);
   failover_->log_line = [this](const std::string& line) { log_line(line); };
+  failover_->check_rollback = [this](core::NodeId dead, std::set<core::NodeId> suspects) {
+    return rollback_guard_->check_takeover(dead, std::move(suspects));
+  };
+  failover_->on_fatal = [this](const core::Error& error) { on_fatal(error); };
 }
 
 /// Opened once: a takeover that is tried again must not begin with what is known already.
@@ -194,6 +228,12 @@ ports::Task<void> Node::run_proposer() {
 
 ports::Task<void> Node::run_heartbeat() {
   const core::Error error = co_await heartbeat_->run();
+  if (!is_leaving_) on_fatal(error);
+}
+
+ports::Task<void> Node::run_rollback_watch() {
+  const core::Time period = 2 * options_.heartbeat_interval;
+  const core::Error error = co_await rollback_guard_->watch(options_.node, period);
   if (!is_leaving_) on_fatal(error);
 }
 

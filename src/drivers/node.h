@@ -18,6 +18,8 @@
 
 namespace drivers {
 
+class RollbackGuard;
+
 /// What a node works on. All of it outlives the node.
 struct NodePorts {
   ports::asio::any_io_executor executor;
@@ -86,6 +88,8 @@ class Node {
 
  private:
   ports::Task<core::Result<Admission::Admitted>> admit();
+  void make_recording_log();
+  void make_rollback_guard();
   void make_heartbeat();
   void make_engine(const Admission::Admitted& admitted, core::Time registered);
   void make_failover(const Admission::Admitted& admitted);
@@ -94,6 +98,7 @@ class Node {
   cluster::Heartbeat beat(core::Life life);
   ports::Task<void> run_proposer();
   ports::Task<void> run_heartbeat();
+  ports::Task<void> run_rollback_watch();
   ports::Task<void> run_lease();
   ports::Task<void> run_failover();
   ports::Task<void> run_retention();
@@ -108,7 +113,9 @@ class Node {
   NodeOptions options_;
   core::WalPlace wal_place_;  // Of this node's own logs.
   std::map<core::StoreId, std::shared_ptr<ports::WalStore>> other_wals_;
+  std::unique_ptr<ports::CommandLog> recording_log_;  // Null if this node is alone.
   std::unique_ptr<Proposer> proposer_;
+  std::unique_ptr<RollbackGuard> rollback_guard_;  // Null if this node is alone.
   std::unique_ptr<Heartbeat> heartbeat_;
   std::unique_ptr<Engine> engine_;
   std::unique_ptr<LeaseKeeper> lease_;

@@ -55,12 +55,15 @@ class LeftoverWalTest : public testing::Test {
     return world_.run(kNode, wal.append(std::move(parts))).has_value();
   }
   /// What that life does first at its start.
-  void recover_as(Life life) {
+  core::Result<std::vector<Life>> try_recover_as(Life life) {
     const EnginePorts ports{
         world_.executor(kNode), proposer_, store_, wals_, timers_, place_, true};
     EngineContext context(ports, life, EngineOptions());
     Recovery recovery(context);
-    const auto recovered = world_.run(kNode, recovery.run());
+    return world_.run(kNode, recovery.run());
+  }
+  void recover_as(Life life) {
+    const auto recovered = try_recover_as(life);
     EXPECT_TRUE(recovered) << recovered.error().context;
   }
   bool is_there(Life life) {
@@ -119,7 +122,9 @@ TEST_F(LeftoverWalTest, RecordsThatTheCommandLogDoesNotKnowOfStay) {
   const auto unheard = begin_log(kFirst);
   ASSERT_TRUE(append_to(*unheard));
   register_node();
-  recover_as(kSecond);
+  const auto recovered = try_recover_as(kSecond);
+  ASSERT_FALSE(recovered);
+  EXPECT_EQ(recovered.error().code, core::Errc::corrupt);
   EXPECT_EQ(wals_.count(kFirst), 1u);
 }
 

@@ -137,10 +137,17 @@ def test_an_object_that_is_missing_or_short_is_named_with_all_its_streams(stoppe
 
 def test_an_object_that_the_log_does_not_know_is_a_note(stopped):
     (path,) = [path for path in (stopped / "objects" / "data").rglob("*") if path.is_file()]
-    shutil.copy(path, path.with_name("0000000000000777"))
+    shutil.copy(path, path.with_name("0000000000000000"))
     done = fsck(stopped)
     assert done.returncode == 0, done.stdout
     assert f"1 objects of {path.stat().st_size} bytes" in done.stdout
+
+
+def test_an_object_whose_id_was_never_reserved_shows_that_the_log_is_old(stopped):
+    (path,) = [path for path in (stopped / "objects" / "data").rglob("*") if path.is_file()]
+    shutil.copy(path, path.with_name("0000000000000777"))
+    (line,) = damage_of(stopped)
+    assert "command log: it is older than object" in line and "0000000000000777" in line
 
 
 @pytest.mark.parametrize("wal", ["file", "chain+file"])

@@ -61,6 +61,37 @@ class PostgresServer:
         return done.stdout.strip()
 
 
+class Replica(PostgresServer):
+    """A streaming replica of `primary`. It is running and connected when this returns."""
+
+    def __init__(self, primary, dir):
+        self.primary = primary
+        self.dir = pathlib.Path(dir)
+        self.dir.mkdir()
+        self.port = free_port()
+        self.settings = primary.settings | {"port": self.port, "unix_socket_directories": self.dir}
+        if os.geteuid() == 0:
+            shutil.chown(self.dir, "postgres", "postgres")
+        subprocess.run(as_its_user([str(PROGRAMS / "pg_basebackup"), "-D", str(self.dir / "data"), "-h", "127.0.0.1",
+                                    "-p", str(primary.port), "-U", "postgres", "--write-recovery-conf", "--checkpoint=fast",
+                                    "--no-sync"]), check=True, cwd="/")
+        self.start()
+        wait_for("the replica to stream", lambda: primary.query("SELECT state FROM pg_stat_replication") == "streaming")
+
+    def stop_when_current(self):
+        """Stops it once it has all that the primary has committed so far."""
+        end = self.primary.query("SELECT pg_current_wal_flush_lsn()")
+        wait_for("the replica to catch up", lambda: self.query(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t")
+        self.stop()
+
+    def promote_at(self, port):
+        """Starts the stopped replica on `port` and makes it the primary."""
+        self.port = self.settings["port"] = port
+        self.settings["primary_conninfo"] = ""
+        self.start()
+        assert self.query("SELECT pg_promote()") == "t"
+
+
 class PgBouncer:
     """In transaction mode, with few connections."""
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "log/entry.h"
+#include "stream/object/builder.h"
 #include "stream/object/data_object.h"
 #include "stream/state/machine.h"
 #include "tests/sim/stream_cluster_world.h"
@@ -111,8 +112,11 @@ TEST_F(ClusterJobsTest, WhatArrivesInTheStoreForANodeThatDiedIsRemovedByAnother)
   const auto is_forgotten = [&] { return view(kFirst).objects.find(object) == nullptr; };
   ASSERT_TRUE(world.run_until(is_forgotten, seconds(20))) << "its reservation was not given up";
   const std::string name = data_name(kFirst, object, dead);
-  std::vector<core::Bytes> content{core::Bytes(std::string("records"))};
-  ASSERT_TRUE(world.run(kClient, store.put_if_absent(name, std::move(content))));
+  stream::ObjectBuilder builder({view(kFirst).nodes.cluster.identity, dead, object});
+  const std::string_view value = "last";
+  const core::Bytes batch(stream::frame_batch({&value, 1}, 0).bytes);
+  ASSERT_TRUE(builder.add(*view(kFirst).names.find("/a"), core::Epoch{1}, {batch}, {}));
+  ASSERT_TRUE(world.run(kClient, store.put_if_absent(name, builder.finish().parts)));
   EXPECT_TRUE(world.run_until([&] { return !store.find(name); }, seconds(20)));
   EXPECT_TRUE(world.run_until([&] { return is_tidy(kFirst); }, seconds(20)));
   EXPECT_EQ(client(kFirst).text("/a"), "last");

@@ -33,7 +33,7 @@ class RecoveryTest : public StreamNodeWorld {
 
 // P03: whoever wrote it, the command log never gave the stream to them.
 TEST_F(RecoveryTest, RecordsOfAnEpochThatNobodyHeldAreNotTakenIn) {
-  for (const core::Epoch epoch : {core::Epoch{1}, core::Epoch{2}}) {
+  for (const core::Epoch epoch : {core::Epoch{1}, core::Epoch{0}}) {
     const std::string name = "/" + std::to_string(raw(epoch));
     ASSERT_TRUE(create(name));
     ASSERT_TRUE(append(name, "one"));
@@ -46,8 +46,22 @@ TEST_F(RecoveryTest, RecordsOfAnEpochThatNobodyHeldAreNotTakenIn) {
     EXPECT_EQ(text(name), epoch == core::Epoch{1} ? "one stranger" : "one");
   }
   EXPECT_TRUE(std::any_of(lines.begin(), lines.end(), [](const std::string& line) {
-    return line.find("nobody held the stream at its epoch 2 there") != std::string::npos;
+    return line.find("nobody held the stream at its epoch 0 there") != std::string::npos;
   }));
+}
+
+TEST_F(RecoveryTest, RecordsOfAFutureEpochRefuseTheStart) {
+  ASSERT_TRUE(create("/a"));
+  ASSERT_TRUE(append("/a", "one"));
+  const core::Bytes next = record("/a", 1, core::Epoch{2});
+  const core::Life life = node.life();
+  node.crash();
+  wals.forge(life, next);
+  node.start();
+  EXPECT_FALSE(world.run_until([this] { return node.is_up(); }, seconds(1)));
+  EXPECT_NE(node.last_error().find("stream /a at epoch 2, and the command log is at epoch 1"),
+            std::string::npos)
+      << node.last_error();
 }
 
 // Seed 30026 of the clusters: who wrote which record is forgotten once nobody may read it, and the

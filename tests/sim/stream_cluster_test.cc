@@ -265,13 +265,16 @@ TEST_F(StreamClusterTest, AnObjectOfALifeThatTheLogDoesNotKnowIsNeverDeleted) {
     EXPECT_TRUE(world.run(kClient, store.put_if_absent(name, std::move(content))));
     return name;
   };
-  const std::string orphan = put({kFirst, core::Epoch{1}});
-  const std::string later = put({kFirst, core::Epoch{2}});
-  const std::string unknown = put({core::NodeId{9}, core::Epoch{1}});
-  world.run_for(seconds(20));
-  EXPECT_FALSE(store.find(orphan)) << "nobody looked";
-  EXPECT_TRUE(store.find(later));
-  EXPECT_TRUE(store.find(unknown));
+  for (const core::Life life :
+       {core::Life{kFirst, core::Epoch{1'000}}, core::Life{core::NodeId{9}, core::Epoch{1}}}) {
+    const std::string name = put(life);
+    world.run_for(seconds(20));
+    EXPECT_TRUE(store.find(name));
+    EXPECT_FALSE(node(kFirst).is_up());
+    EXPECT_THAT(node(kFirst).last_error(), testing::HasSubstr("is older than object " + name));
+    store.erase(name);
+    ASSERT_TRUE(world.run_until([&] { return node(kFirst).is_up(); }, seconds(20)));
+  }
 }
 
 // P12

@@ -250,6 +250,11 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::replay(core
                                                                             std::uint64_t from,
                                                                             std::size_t max_bytes) {
   CO_TRY(const ChainPtr chain, co_await sealed_chain(ended));
+  co_return co_await read_records(ended, chain, from, max_bytes);
+}
+
+ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_records(
+    core::Life ended, ChainPtr chain, std::uint64_t from, std::size_t max_bytes) {
   const auto begin = std::lower_bound(
       chain->links.begin(), chain->links.end(), from,
       [](const Chain::Link& link, std::uint64_t sequence) { return link.sequence < sequence; });

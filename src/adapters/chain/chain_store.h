@@ -11,15 +11,15 @@
 #include "adapters/chain/chain_walk.h"
 #include "core/random.h"
 #include "ports/object_store.h"
+#include "ports/shared_wal.h"
 #include "ports/timers.h"
-#include "ports/wal.h"
 
 namespace adapters {
 
 /// Write-ahead logs as chains of objects below `wal/{cluster}/{node}/{epoch}/` of any object store,
 /// so that one node can take over the log of another. docs/chain-format.md has the format. The
 /// store, the timers and this must outlive the logs.
-class ChainStore final : public ports::WalStore {
+class ChainStore final : public ports::SharedWalStore {
  public:
   /// `url` is where the store is, for people.
   ChainStore(ports::ObjectStore& store, ports::Timers& timers, core::Random random,
@@ -48,6 +48,10 @@ class ChainStore final : public ports::WalStore {
   /// The seal stays for ever: it outlives a writer that sleeps.
   ports::Task<core::Result<void>> remove(core::Life ended) override;
 
+  ports::Task<core::Result<std::vector<ports::ListedWal>>> list_all() override;
+  ports::Task<core::Result<ports::WalOrigin>> scan(
+      core::Life life, std::function<void(const ports::WalRecord&)> visit) override;
+
  private:
   using ChainPtr = std::shared_ptr<const Chain>;
 
@@ -57,6 +61,10 @@ class ChainStore final : public ports::WalStore {
   std::shared_ptr<ChainWalk> take_walk(core::Life life);
   ports::Task<core::Result<Chain>> follow(core::Life life);
   ports::Task<core::Result<ChainPtr>> sealed_chain(core::Life ended);
+  ports::Task<core::Result<std::vector<ports::WalRecord>>> read_records(core::Life ended,
+                                                                        ChainPtr chain,
+                                                                        std::uint64_t from,
+                                                                        std::size_t max_bytes);
   ports::Task<core::Result<core::Bytes>> read_object(core::Life ended, const Chain& chain,
                                                      Chain::Link link);
   ports::Task<core::Result<void>> put_seal(core::Life ended, std::uint64_t number,

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/chain/side_by_side.h"
+#include "core/identity.h"
 
 namespace adapters::s3 {
 namespace {
@@ -17,6 +18,14 @@ using core::fail;
 
 constexpr std::time_t kAbandonedAfterSec = 24 * 60 * 60;
 constexpr std::uint64_t kLargestAnswer = 4 << 20;
+
+/// Whether `name` starts with `data/{cluster}/` or `wal/{cluster}/`. Other programs may share the
+/// bucket, and their uploads may take longer than a day.
+bool is_cluster_object(std::string_view name) {
+  if (!name.starts_with("data/") && !name.starts_with("wal/")) return false;
+  name.remove_prefix(name.find('/') + 1);
+  return core::parse_cluster_identity(name.substr(0, name.find('/'))).has_value();
+}
 
 Request request_of(const char* method, const std::string& key, Fields query) {
   Request request;
@@ -133,6 +142,9 @@ ports::Task<core::Result<std::size_t>> abort_abandoned(Client& client, std::stri
   const std::time_t now = curl_getdate(reply.answer.header("date").c_str(), nullptr);
   std::size_t aborted = 0;
   for (const StartedUpload& upload : uploads) {
+    const bool is_ours = upload.key.starts_with(prefix) &&
+                         is_cluster_object(std::string_view(upload.key).substr(prefix.size()));
+    if (!is_ours) continue;
     const std::time_t began = time_of(upload.initiated);
     if (now < 0 || began < 0 || now - began < kAbandonedAfterSec) continue;
     co_await abort(client, upload.key, upload.id);

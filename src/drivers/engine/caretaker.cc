@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drivers/engine/expire_stream.h"
+#include "stream/state/rollback_audit.h"
 
 namespace drivers {
 namespace {
@@ -19,11 +20,6 @@ constexpr std::size_t kStreamsPerPass = 1024;
 // Many may expire together: if each waited for the log by itself, those that come next would pile
 // up.
 constexpr std::size_t kExpiredAtOnce = 256;
-
-bool knows(const cluster::Nodes& nodes, core::Life life) {
-  const cluster::NodeRow* row = nodes.find(life.node);
-  return row != nullptr && life.epoch <= row->epoch;
-}
 
 }  // namespace
 
@@ -135,7 +131,14 @@ ports::Task<void> Caretaker::give_up_reservations() {
     const bool mine = row.life == context_.life;
     const bool is_left =
         mine ? context_.reservations->is_left(id) : is_holder && !view->nodes.is_live(row.life);
-    if (is_left) abandoned.push_back(id);
+    if (!is_left) continue;
+    // This life knows that its own upload was not committed, so the WAL still has the records.
+    if (!mine) {
+      const stream::DataObject object{context_.cluster(), row.life, id};
+      const bool may_delete = co_await deletions_.may_delete(object);
+      if (!may_delete) continue;
+    }
+    abandoned.push_back(id);
   }
   if (abandoned.empty()) co_return;
   const stream::Command command = stream::AbandonObjects{context_.life, std::move(abandoned)};
@@ -186,10 +189,14 @@ ports::Task<void> Caretaker::remove_orphans() {
   for (const ports::ObjectInfo& info : *listed) {
     if (slice_.is_full()) co_await slice_.pause();
     const auto object = stream::data_object_of(context_.cluster(), info.name);
-    // What the log never handed out, or to a life that it does not know, is not ours to judge: the
-    // log may be the one that is wrong (rule P09).
-    if (!object || !knows(view->nodes, object->life)) continue;
-    if (object->id >= view->next_object || view->objects.contains(object->id)) continue;
+    if (!object) continue;
+    if (const auto ahead = stream::check_object_name(*view, *object)) {
+      context_.on_fatal(stream::rollback_error(view->applied, {*ahead}));
+      co_return;
+    }
+    if (view->objects.contains(object->id)) continue;
+    const bool may_delete = co_await deletions_.may_delete(*object);
+    if (!may_delete) continue;
     (void)co_await context_.ports.store.remove(info.name);
   }
 }

@@ -4,6 +4,7 @@
 
 #include "drivers/engine/compactor.h"
 #include "drivers/engine/context.h"
+#include "drivers/engine/deletion_guard.h"
 #include "drivers/engine/use_keeper.h"
 #include "drivers/slice.h"
 
@@ -21,6 +22,7 @@ class Caretaker {
         uses_(uses),
         forget_(std::move(forget)),
         compactor_(context),
+        deletions_(context),
         slice_(context.ports.executor),
         changed_(context.ports.executor) {}
 
@@ -50,6 +52,7 @@ class Caretaker {
   UseKeeper& uses_;
   std::function<void(const stream::View&, core::StreamId)> forget_;
   Compactor compactor_;
+  DeletionGuard deletions_;
   core::Time next_search_{0};         // For orphans.
   core::StreamId next_unwatched_{1};  // Streams from here on are not watched for expiry yet.
   core::ObjectId next_doomed_{};      // They go round: what cannot be removed holds up no other.

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "drivers/rollback/store_scan.h"
 #include "drivers/slice.h"
 #include "stream/record/marker.h"
 #include "stream/state/retention.h"
@@ -53,10 +54,13 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
         context_.is_takeover() ? row.life <= context_.of : row.life < context_.life;
     if (row.life.node == context_.of.node && is_over) earlier.push_back(row.life);
   }
+  CO_TRY_VOID(co_await load_reserved_objects());
   for (const core::Life life : earlier) {
     CO_TRY_VOID(co_await context_.ports.wals.take_over(life));
     CO_TRY_VOID(co_await replay(life));
+    audit_.complete_wal(life);
   }
+  CO_TRY_VOID(co_await check_reserved_objects());
   if (!earlier.empty() && !context_.lacks_uses) {
     // In a cluster earlier builds answered whether or not the command log had heard of a use.
     const bool is_earlier_build =
@@ -65,6 +69,44 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
   }
   CO_TRY_VOID(co_await remove_leftovers());
   co_return earlier;
+}
+
+/// A node may start while the object store is unavailable. DeletionGuard still keeps the objects.
+ports::Task<core::Result<void>> Recovery::load_reserved_objects() {
+  auto loaded = co_await scan_reserved_objects(audit_, context_.view(), context_.ports.store,
+                                               context_.of.node);
+  const bool may_skip = !context_.is_takeover() && !context_.ports.is_store_checked;
+  co_return may_skip ? core::Result<void>{} : loaded;
+}
+
+/// Fails if an uncommitted object has records that the replayed WALs no longer have.
+ports::Task<core::Result<void>> Recovery::check_reserved_objects() {
+  if (audit_.evidence(*context_.view()).empty()) co_return core::Result<void>{};
+  // Another node may have recovered the same WALs and removed them.
+  CO_TRY_VOID(co_await context_.ports.proposer.sync());
+  co_return refuse(audit_.evidence(*context_.view()));
+}
+
+/// The view cannot lag here: it includes the end of `life`, so also all that `life` was granted.
+core::Result<void> Recovery::check_entries(core::Life life, const stream::ParsedWalBatch& batch) {
+  const stream::ViewPtr view = context_.view();
+  for (const stream::ParsedWalEntry& one : batch.entries) {
+    const std::string reason =
+        stream::why_entry_is_ahead(*view, life, one.entry.stream, one.entry.epoch);
+    if (!reason.empty()) {
+      const cluster::LifeRow* row = view->nodes.find(life);
+      return refuse({stream::wal_evidence(life, row == nullptr ? "" : row->wal.url, reason)});
+    }
+    if (audit_.has_reserved_objects()) audit_.add_entry(*view, life, one.entry);
+  }
+  return {};
+}
+
+core::Result<void> Recovery::refuse(const std::vector<stream::RollbackEvidence>& evidence) {
+  if (evidence.empty()) return {};
+  const core::Error error = stream::rollback_error(context_.view()->applied, evidence);
+  if (context_.is_takeover()) context_.on_fatal(error);
+  return tl::unexpected(error);
 }
 
 /// Logs that nobody needs: they were recovered, and a crash came before they were removed, or their
@@ -82,10 +124,9 @@ ports::Task<core::Result<void>> Recovery::remove_leftovers() {
     if (life.epoch > nodes.find(life.node)->opened) {
       CO_TRY(const auto records, co_await context_.ports.wals.replay(life, 0, 1));
       if (!records.empty()) {
-        context_.log_line("the write-ahead log of node " + std::to_string(raw(life.node)) +
-                          " epoch " + std::to_string(raw(life.epoch)) +
-                          " has records, and the command log does not know of it: it stays");
-        continue;
+        const stream::RollbackEvidence unknown = stream::wal_evidence(
+            life, "", "it has records, and the command log does not know that it was opened");
+        co_return refuse({unknown});
       }
     }
     if (const auto removed = co_await context_.ports.wals.remove(life); !removed) {
@@ -121,6 +162,7 @@ core::Result<void> Recovery::take_in(core::Life life, const ports::WalRecord& re
                           ". Any stream may have lost records in it, so the node does not start; "
                           "restore the file from a copy, or set it aside to accept the loss");
   }
+  TRY_VOID(check_entries(life, *parsed));
   if (damaged) {
     context_.log_line(record.damage);
     context_.active.keep_for_ever(life, record.sequence);
@@ -143,7 +185,7 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   const stream::WalEntry& entry = one.entry;
   const stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(entry.stream);
-  if (row == nullptr) return true;  // Deleted since.
+  if (row == nullptr) return true;  // Deleted since: check_entries refuses IDs never assigned.
   const bool is_mark = entry.kind == stream::WalEntryKind::close;
   if (is_mark ? row->ended.has_value() : entry.end <= row->end) return true;  // Committed.
 

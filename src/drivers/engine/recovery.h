@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "drivers/engine/context.h"
+#include "stream/state/rollback_audit.h"
 
 namespace drivers {
 
@@ -21,6 +22,8 @@ class Recovery {
 
   /// The lives whose logs were taken over, oldest first. corrupt: a log cannot be told apart from
   /// one that lost records of any stream; the line says what is wrong and what an operator can do.
+  /// Also corrupt: a WAL or an object is ahead of the command log. A takeover then calls
+  /// `on_fatal`.
   ports::Task<core::Result<std::vector<core::Life>>> run();
 
   /// After `run`: whether the log of `life` was among them, and says that the command log knows the
@@ -29,6 +32,10 @@ class Recovery {
 
  private:
   ports::Task<core::Result<void>> remove_leftovers();
+  ports::Task<core::Result<void>> load_reserved_objects();
+  ports::Task<core::Result<void>> check_reserved_objects();
+  core::Result<void> check_entries(core::Life life, const stream::ParsedWalBatch& batch);
+  core::Result<void> refuse(const std::vector<stream::RollbackEvidence>& evidence);
   ports::Task<core::Result<void>> replay(core::Life life);
   core::Result<void> take_in(core::Life life, const ports::WalRecord& record);
   bool take_in(core::Life life, const ports::WalRecord& record, const stream::ParsedWalEntry& one);
@@ -36,6 +43,7 @@ class Recovery {
 
   EngineContext& context_;
   std::optional<core::Life> kept_to_slack_;
+  stream::RollbackAudit audit_;
 };
 
 }  // namespace drivers

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "drivers/fsck/checker.h"
+#include "drivers/object_index.h"
 #include "ports/store_claim.h"
 #include "stream/object/data_object.h"
 
@@ -16,23 +17,6 @@ namespace {
 Finding damaged_object(const stream::DataObject& object, std::string rule,
                        std::vector<std::string> streams) {
   return Finding{true, "data object", stream::name_of(object), std::move(rule), std::move(streams)};
-}
-
-/// Small objects come whole, of large ones the footer and a small index.
-constexpr std::uint64_t kTailBytes = 64u << 10;
-
-/// Reads the index as its reader would; errors as those of the decoders and the store.
-Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
-                                                   stream::DataObject object, std::uint64_t size) {
-  const std::string name = stream::name_of(object);
-  CO_TRY(const core::Bytes head, co_await store.get_range(name, 0, stream::kObjectHeaderSize));
-  CO_TRY_VOID(stream::check_object_header(object, head.view()));
-  const std::uint64_t tail_at = size > kTailBytes ? size - kTailBytes : 0;
-  CO_TRY(const core::Bytes tail, co_await store.get_range(name, tail_at, size - tail_at));
-  CO_TRY(const stream::ObjectFooter footer, stream::parse_footer(object, tail.view(), size));
-  CO_TRY(core::Bytes bytes,
-         co_await store.get_range(name, footer.index_position, footer.index_length));
-  co_return stream::parse_index(footer, std::move(bytes));
 }
 
 }  // namespace

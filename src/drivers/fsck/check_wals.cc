@@ -59,6 +59,7 @@ Task<core::Result<void>> Checker::check_wals(ports::WalStore& wals) {
     }
     co_return core::Result<void>();
   }
+  wal_url_ = place->url;
   for (const cluster::LifeRow& row : nodes.lives) {
     CO_TRY_VOID(co_await check_life(wals, *place, row));
   }
@@ -158,7 +159,8 @@ Task<core::Result<void>> Checker::note_other_lives(ports::WalStore& wals) {
   for (const auto& [id, row] : view().nodes.rows) {
     CO_TRY(const std::vector<core::Life> lives, co_await wals.lives(id));
     for (const core::Life life : lives) {
-      if (view().nodes.find(life) != nullptr) continue;
+      // check_rollback reports a WAL that the command log does not know yet.
+      if (view().nodes.find(life) != nullptr || life.epoch > row.opened) continue;
       note("write-ahead log", text_of(life),
            view().nodes.is_abandoned(life) ? "it was given up, and is kept"
                                            : "the command log does not need it any more");

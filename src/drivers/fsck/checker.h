@@ -24,6 +24,10 @@ class Checker {
   ports::Task<core::Result<void>> check_wals(ports::WalStore& wals);
   ports::Task<core::Result<void>> check_objects(ports::ObjectStore& store);
 
+  /// Last: reports each WAL, object and marker that is ahead of the command log. A store that
+  /// could not be opened is null.
+  ports::Task<core::Result<void>> check_rollback(ports::WalStore* wals, ports::ObjectStore* store);
+
   /// Its state stays empty if nothing of the log could be read.
   const LogAudit& log_audit() const { return audit_; }
 
@@ -52,6 +56,7 @@ class Checker {
   FindingSink& sink_;
   LogAudit audit_;
   stream::ViewPtr view_ = std::make_shared<stream::View>();
+  std::optional<std::string> wal_url_;  // Set once the marker of the WAL store was accepted.
 };
 
 }  // namespace drivers

@@ -300,12 +300,13 @@ TEST_F(S3PartsTest, OnlyAnUploadThatIsADayOldIsAbandoned) {
   proxy_.set_script([](const SeenRequest& request) {
     return request.method == "POST" ? tests::pass() : tests::lose();
   });
-  EXPECT_FALSE(put("a", "mine"));
-  ASSERT_EQ(uploads_left(), 1u);
+  EXPECT_FALSE(put("data/00000000000000010000000000000002/1/1/a", "mine"));
+  EXPECT_FALSE(put("data/backup.tar", "another program's"));
+  ASSERT_EQ(uploads_left(), 2u);
   EXPECT_EQ(*run(direct_->abort_abandoned()), 0u);
   age_uploads(std::chrono::hours(25));
   EXPECT_EQ(*run(direct_->abort_abandoned()), 1u);
-  EXPECT_EQ(uploads_left(), 0u);
+  EXPECT_EQ(uploads_left(), 1u);
 }
 
 // ---- the probe ---------------------------------------------------------------------------------

@@ -1,0 +1,121 @@
+#include "drivers/rollback/store_scan.h"
+
+#include <fmt/format.h>
+
+#include <functional>
+#include <utility>
+
+#include "drivers/fsck/findings.h"
+#include "drivers/object_index.h"
+#include "ports/shared_wal.h"
+
+namespace drivers {
+namespace {
+
+using core::Errc;
+using ports::Task;
+using Visit = std::function<void(const ports::WalRecord&)>;
+
+constexpr std::size_t kBytesAtOnce = 4u << 20;
+
+Task<core::Result<std::vector<ports::ListedWal>>> list_wals(stream::ViewPtr view,
+                                                            ports::WalStore& wals) {
+  if (ports::SharedWalStore* shared = ports::as_shared(wals)) co_return co_await shared->list_all();
+  std::vector<ports::ListedWal> listed;
+  for (const auto& [id, row] : view->nodes.rows) {
+    CO_TRY(const std::vector<core::Life> lives, co_await wals.lives(id));
+    for (const core::Life life : lives) listed.push_back({life, false});
+  }
+  co_return listed;
+}
+
+Task<core::Result<ports::WalOrigin>> visit_records(ports::WalStore& wals, core::Life life,
+                                                   Visit visit) {
+  if (ports::SharedWalStore* shared = ports::as_shared(wals)) {
+    co_return co_await shared->scan(life, std::move(visit));
+  }
+  CO_TRY(const auto origin, co_await wals.origin(life));
+  if (!origin) co_return core::fail(Errc::not_found, "the write-ahead log is missing");
+  for (std::uint64_t from = 0;;) {
+    CO_TRY(const auto records, co_await wals.replay(life, from, kBytesAtOnce));
+    if (records.empty()) co_return *origin;
+    for (const ports::WalRecord& record : records) visit(record);
+    from = records.back().sequence + 1;
+  }
+}
+
+}  // namespace
+
+Task<core::Result<bool>> log_lacks(ports::CommandLog& log, LogPosition position) {
+  if (position.index == core::Index{0}) co_return false;
+  const core::Index before{raw(position.index) - 1};
+  const auto entries = co_await log.read(before, 1);
+  if (!entries && entries.error().code == Errc::not_found) co_return false;
+  if (!entries) co_return tl::unexpected(entries.error());
+  co_return entries->empty() || entries->front().checksum != position.checksum;
+}
+
+Task<core::Result<void>> scan_markers(stream::RollbackAudit& audit, ports::CommandLog& log,
+                                      ports::ObjectStore& store, core::ClusterIdentity cluster) {
+  CO_TRY(const auto markers, co_await store.list(rollback_marker_prefix(cluster)));
+  for (const ports::ObjectInfo& marker : markers) {
+    const auto position = parse_rollback_marker_name(cluster, marker.name);
+    if (!position) continue;
+    CO_TRY(const bool is_lacking, co_await log_lacks(log, *position));
+    if (!is_lacking) continue;
+    audit.add({"rollback marker", marker.name,
+               fmt::format("a node had applied entry {}, which is now missing or different",
+                           raw(position->index))});
+  }
+  co_return core::Result<void>();
+}
+
+Task<core::Result<void>> scan_reserved_objects(stream::RollbackAudit& audit, stream::ViewPtr view,
+                                               ports::ObjectStore& store,
+                                               std::optional<core::NodeId> node) {
+  std::vector<stream::DataObject> reserved;
+  for (const auto& [id, row] : view->objects) {
+    if (row.state != stream::ObjectState::reserved || (node && row.life.node != *node)) continue;
+    reserved.push_back({view->nodes.cluster.identity, row.life, id});
+  }
+  for (const stream::DataObject& object : reserved) {
+    auto runs = co_await load_runs(store, object);
+    if (!runs && is_damage(runs.error())) continue;
+    if (!runs) co_return tl::unexpected(runs.error());
+    CO_TRY(auto missing, co_await find_missing_copies(store, view, *runs));
+    audit.add_reserved_object(object, std::move(*runs), std::move(missing));
+  }
+  co_return core::Result<void>();
+}
+
+Task<core::Result<std::vector<core::Life>>> scan_wal_names(stream::RollbackAudit& audit,
+                                                           stream::ViewPtr view,
+                                                           ports::WalStore& wals, std::string url) {
+  CO_TRY(const auto listed, co_await list_wals(view, wals));
+  const cluster::Nodes& nodes = view->nodes;
+  std::vector<core::Life> wanted;
+  for (const ports::ListedWal& wal : listed) {
+    audit.add_wal(wal.life, url, wal.is_removed);
+    if (wal.is_removed || !stream::is_registered(nodes, wal.life)) continue;
+    const bool is_unopened = wal.life.epoch > nodes.find(wal.life.node)->opened;
+    if (is_unopened || nodes.find(wal.life) != nullptr) wanted.push_back(wal.life);
+  }
+  co_return wanted;
+}
+
+Task<core::Result<ports::WalOrigin>> scan_wal(stream::RollbackAudit& audit, stream::ViewPtr view,
+                                              ports::WalStore& wals, core::Life life) {
+  bool is_intact = true;
+  Visit visit = [&](const ports::WalRecord& record) {
+    const auto parsed = stream::parse_wal_batch(record.payload, !record.damage.empty());
+    is_intact = is_intact && parsed && record.damage.empty();
+    if (!parsed) return;
+    for (const stream::ParsedWalEntry& one : parsed->entries)
+      audit.add_entry(*view, life, one.entry);
+  };
+  auto origin = co_await visit_records(wals, life, std::move(visit));
+  if (origin && is_intact) audit.complete_wal(life);
+  co_return origin;
+}
+
+}  // namespace drivers

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "drivers/rollback/marker.h"
+#include "ports/command_log.h"
+#include "ports/object_store.h"
+#include "ports/wal.h"
+#include "stream/state/rollback_audit.h"
+
+namespace drivers {
+
+// Reads the stores into a stream::RollbackAudit, for a start, a takeover and fsck. Nothing here
+// changes a store. `view` may lag: the caller reads the command log to its end afterwards. The
+// audit must outlive each call.
+
+/// Whether the command log ends before `position` or has a different history up to it. False if
+/// that entry was truncated behind a snapshot.
+ports::Task<core::Result<bool>> log_lacks(ports::CommandLog& log, LogPosition position);
+
+/// Adds the rollback markers whose position the command log lacks.
+ports::Task<core::Result<void>> scan_markers(stream::RollbackAudit& audit, ports::CommandLog& log,
+                                             ports::ObjectStore& store,
+                                             core::ClusterIdentity cluster);
+
+/// Adds the objects that are stored but not committed: those of `node`, or of all nodes. An object
+/// that cannot be decoded is no evidence and is skipped.
+ports::Task<core::Result<void>> scan_reserved_objects(stream::RollbackAudit& audit,
+                                                      stream::ViewPtr view,
+                                                      ports::ObjectStore& store,
+                                                      std::optional<core::NodeId> node);
+
+/// Adds the names of the WALs in `wals`, and returns the WALs whose entries must be scanned.
+ports::Task<core::Result<std::vector<core::Life>>> scan_wal_names(stream::RollbackAudit& audit,
+                                                                  stream::ViewPtr view,
+                                                                  ports::WalStore& wals,
+                                                                  std::string url);
+
+/// Adds the entries of one WAL without sealing it, and returns its origin. `wals` must be shared
+/// or opened read-only. not_found, corrupt, invalid: the WAL could not be read completely.
+ports::Task<core::Result<ports::WalOrigin>> scan_wal(stream::RollbackAudit& audit,
+                                                     stream::ViewPtr view, ports::WalStore& wals,
+                                                     core::Life life);
+
+}  // namespace drivers

@@ -1,0 +1,181 @@
+"""The command log goes back: a real streaming replica that is behind is promoted, or a single node's log loses its end."""
+import signal
+import sqlite3
+import subprocess
+
+import pytest
+import requests
+
+from cluster import append, cluster, create, text_of  # noqa: F401
+from conftest import wait_for
+from damage_test import urls
+from fsck_test import damage_of
+from postgres_server import Replica
+
+NO_UPLOADS = {"upload_interval_sec": 3600}
+# Nobody is fenced on a busy machine, so the command log has only what a test puts there.
+NO_FENCING = {"node_timeout_sec": 600}
+ASYNCHRONOUS = "has only asynchronous replicas"
+
+
+@pytest.fixture
+def replica(cluster):
+    made = Replica(cluster.server, cluster.dir / "replica")
+    yield made
+    if made.process is not None:
+        made.stop(signal.SIGQUIT)
+
+
+def promote(cluster, replica):
+    """The primary crashes, and the replica takes over at the same address."""
+    cluster.server.stop(signal.SIGQUIT)
+    replica.promote_at(cluster.server.port)
+
+
+def bring_back_the_primary(cluster, replica):
+    replica.stop()
+    cluster.server.start()
+
+
+def refusal_of(node):
+    ended = subprocess.Popen(node.command(), env=node.env, cwd=node.dir, stderr=subprocess.PIPE, text=True)
+    try:
+        wait_for("the start to end", lambda: ended.poll() is not None or node.is_ready())
+        assert ended.poll() is not None, "the start was admitted"
+    finally:
+        ended.kill()
+    line = ended.communicate()[1].splitlines()[-1]
+    assert ended.returncode == 1 and "Restore the newest command log" in line, line
+    return line
+
+
+def stored(dir):
+    return {path for place in ("objects/data", "wal") for path in (dir / place).rglob("*") if path.is_file()}
+
+
+def test_a_stream_that_the_replica_lacks_stops_the_cluster_until_the_primary_is_back(cluster, replica):
+    nodes = cluster.grow(2, **NO_UPLOADS, **NO_FENCING)
+    replica.stop_when_current()
+    assert create(nodes[0], "s") == 201
+    assert append(nodes[0], "s", "one") == 204
+    before = stored(cluster.dir)
+    promote(cluster, replica)
+    for node in nodes:
+        assert node.wait_exit() == 1
+    for node in nodes:
+        line = refusal_of(node)
+        assert "records of stream ID 1, which the command log never assigned" in line
+        assert "rollback marker clusters/" in line
+    assert stored(cluster.dir) >= before
+    bring_back_the_primary(cluster, replica)
+    for node in nodes:
+        node.start()
+    assert text_of(nodes[1], "s") == "one"
+    assert ASYNCHRONOUS in nodes[0].output()
+
+
+def test_the_old_owner_is_refused_when_the_replica_lacks_a_transfer(cluster, replica):
+    nodes = cluster.grow(2, **NO_UPLOADS, **NO_FENCING)
+    (name,) = cluster.owned_by(nodes[0], 1)
+    assert create(nodes[0], "other") == 201
+    assert append(nodes[0], name, "one") == 204
+    nodes[0].cli("admin", "transfer", name, "--to-node", "2", "--wait", "--admin-endpoint", nodes[0].admin_url)
+    replica.stop_when_current()
+    # Nothing is left to upload, so this transfer creates no data object.
+    nodes[0].cli("admin", "transfer", name, "--to-node", "1", "--wait", "--admin-endpoint", nodes[0].admin_url)
+    assert append(nodes[0], name, "two") == 204
+    for node in nodes:  # No node sees the rollback.
+        node.kill9()
+    promote(cluster, replica)
+    line = refusal_of(nodes[1])
+    assert "write-ahead log of node 1 epoch 1" in line and f"{name} at epoch" in line
+    bring_back_the_primary(cluster, replica)
+    for node in nodes:
+        node.start()
+    assert text_of(nodes[1], name) == "onetwo"
+
+
+def test_a_node_starts_again_when_the_replica_lacks_only_heartbeats(cluster, replica):
+    (node,) = cluster.grow(1, **NO_UPLOADS)
+    assert create(node, "s") == 201
+    assert append(node, "s", "one") == 204
+    replica.stop_when_current()
+    beats = cluster.rows(node)[1]["heartbeats"]
+    wait_for("heartbeats", lambda: cluster.rows(node)[1]["heartbeats"] > beats + 2)
+    promote(cluster, replica)
+    assert node.wait_exit() == 1
+    node.start()
+    assert text_of(node, "s") == "one"
+    assert b" 0 damaged" in node.cli("fsck", "--online", "--admin-endpoint", node.admin_url)
+
+
+def test_only_asynchronous_replicas_are_warned_of(cluster):
+    (node,) = cluster.grow(1)
+    node.terminate()
+    cluster.server.query("SELECT pg_create_physical_replication_slot('disconnected')")
+    assert ASYNCHRONOUS not in node.output()
+    node.start().terminate()
+    assert node.output().count(ASYNCHRONOUS) == 1
+    standby = Replica(cluster.server, cluster.dir / "replica")
+    try:
+        cluster.server.query("ALTER SYSTEM SET synchronous_standby_names = '*'")
+        cluster.server.query("SELECT pg_reload_conf()")
+        wait_for("a synchronous standby", lambda: cluster.server.query("SELECT sync_state FROM pg_stat_replication") == "sync")
+        node.start().terminate()
+    finally:
+        standby.stop(signal.SIGQUIT)
+    assert node.output().count(ASYNCHRONOUS) == 1
+
+
+def test_an_empty_database_warns_of_the_cluster_in_the_object_store(cluster):
+    first = cluster.add(1)
+    first.terminate()
+    assert "already holds cluster" not in first.output()
+    (identity,) = [path.name for path in (cluster.dir / "objects" / "clusters").iterdir()]
+    second = cluster.add(1, meta_url=cluster.server.url(options="&schema=empty"))
+    assert f"already holds cluster {identity}" in second.output()
+
+
+# ---- a single node, and fsck
+
+CREATE_STREAM, COMMIT_OBJECT = 5, 10  # docs/log-format.md
+
+
+def lose_log_from(dir, command):
+    """Deletes the newest entry with that command, and all entries after it."""
+    log = sqlite3.connect(dir / "meta.db")
+    first = max(index for index, payload in log.execute("SELECT idx, payload FROM log") if payload[7:8] == bytes([command]))
+    log.execute("DELETE FROM log WHERE idx >= ?", (first,))
+    log.commit()
+    log.close()
+
+
+@pytest.mark.parametrize("wal", ["file", "chain+file"])
+def test_a_single_node_and_fsck_name_records_of_a_stream_that_the_log_lacks(new_node, tmp_path, wal):
+    node = new_node(**urls(wal, tmp_path), **NO_UPLOADS).start()
+    assert create(node, "s") == 201
+    assert append(node, "s", "one") == 204
+    node.kill9()
+    lose_log_from(tmp_path, CREATE_STREAM)
+    before = stored(tmp_path)
+    for _ in range(2):
+        assert "records of stream ID 1" in refusal_of(node)
+        (line,) = damage_of(tmp_path, wal)
+        assert "write-ahead log of node 1 epoch 1" in line and "records of stream ID 1" in line
+    assert stored(tmp_path) >= before
+
+
+def test_a_single_node_and_fsck_name_an_object_whose_commit_the_log_lacks(new_node, tmp_path):
+    node = new_node(**urls("chain+file", tmp_path), **NO_UPLOADS, upload_bytes=1 << 16).start()
+    assert create(node, "s") == 201
+    assert append(node, "s", "x" * (1 << 17)) == 204
+    wait_for("an upload", lambda: "\nclouduler_uploads_total 1\n" in requests.get(f"{node.admin_url}/metrics", timeout=30).text)
+    assert append(node, "s", "records the trim of the write-ahead log") == 204
+    node.kill9()
+    lose_log_from(tmp_path, COMMIT_OBJECT)
+    (path,) = [path for path in (tmp_path / "objects" / "data").rglob("*") if path.is_file()]
+    for _ in range(2):
+        assert f"{path.name} (its commit is missing" in refusal_of(node)
+        (line,) = damage_of(tmp_path, "chain+file")
+        assert f"{path.name} (its commit is missing" in line
+    assert path.exists()
