@@ -68,6 +68,10 @@ void ClusterRun::wire(StreamNode& node) {
 
 void ClusterRun::note_end(const core::Error& error) {
   const std::string& why = error.context;
+  // The command log never goes back in these runs.
+  if (why.find("Restore the newest command log") != std::string::npos) {
+    history_.fail("a rollback is reported, and there was none: " + why);
+  }
   if (error.code != core::Errc::fenced) judge_.reached()["end: " + why.substr(0, 40)] += 1;
   if (why.find("took this log over") != std::string::npos) judge_.reached()["WAL seal"] += 1;
   if (why.find("gives up its streams") != std::string::npos) judge_.reached()["give up"] += 1;

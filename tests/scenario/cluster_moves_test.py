@@ -201,6 +201,7 @@ def test_a_log_that_cannot_be_reached_holds_up_its_own_streams_alone(cluster, tm
     (tmp_path / "other").rename(tmp_path / "away")
     third.kill9()
     append_patiently(first, free, "y\n")
+    wait_fenced(cluster, first, 2)  # It can be fenced a tick after node 3. Until then it gets redirects.
     assert append(first, name, "too early\n") == 503
     wait_for("a line that names the place", lambda: f"{tmp_path}/other/wal, which is no directory here" in first.output())
     (tmp_path / "away").rename(tmp_path / "other")

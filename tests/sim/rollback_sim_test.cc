@@ -83,8 +83,11 @@ class RollbackRun {
         << "the newest log is refused: " << refusal_;
     world_.run_for(seconds(5));
     expect_all_readable();
-    return refusal_.find("rollback marker") == std::string::npos ? "refused by data"
-                                                                 : "refused by marker";
+    const std::vector<std::string> names = store_.names();
+    const bool has_marker = std::any_of(names.begin(), names.end(), [](const std::string& name) {
+      return name.find("/rollback/") != std::string::npos;
+    });
+    return has_marker ? "refused with a marker" : "refused without a marker";
   }
 
  private:
@@ -196,7 +199,7 @@ TEST(RollbackSimTest, ALogThatLosesItsLastEntriesCostsNoRecordAndNoOffset) {
     for (const auto& [outcome, times] : outcomes) fmt::print("{} {}\n", times, outcome);
   }
   if (HasFailure() || count < kSeeds) return;
-  for (const char* outcome : {"went on", "refused by data", "refused by marker"}) {
+  for (const char* outcome : {"went on", "refused with a marker", "refused without a marker"}) {
     EXPECT_GT(outcomes[outcome], 0u) << "no run ended like this: " << outcome;
   }
 }

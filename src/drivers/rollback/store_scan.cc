@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <boost/asio/this_coro.hpp>
 #include <functional>
 #include <utility>
 
 #include "drivers/fsck/findings.h"
 #include "drivers/object_index.h"
+#include "drivers/slice.h"
 #include "ports/shared_wal.h"
 
 namespace drivers {
@@ -74,7 +76,10 @@ Task<core::Result<void>> scan_reserved_objects(stream::RollbackAudit& audit, str
                                                ports::ObjectStore& store,
                                                std::optional<core::NodeId> node) {
   std::vector<stream::DataObject> reserved;
+  const auto executor = co_await ports::asio::this_coro::executor;
+  Slice slice(executor);
   for (const auto& [id, row] : view->objects) {
+    if (slice.is_full()) co_await slice.pause();
     if (row.state != stream::ObjectState::reserved || (node && row.life.node != *node)) continue;
     reserved.push_back({view->nodes.cluster.identity, row.life, id});
   }
