@@ -99,6 +99,7 @@ Task<core::Result<core::Index>> SimLog::append(std::vector<std::string> batch,
   if (fate == Fate::refused) co_return fail(Errc::unavailable, "the simulated log refused");
   if (is_full) co_return fail(Errc::full, "the simulated log is full");
   if (fate != Fate::done) co_return fail(Errc::unknown, "the simulated log did not answer");
+  if (world_.now() < reply) co_return fail(Errc::unknown, "cancelled while under way");
   if (*answer == core::Index{}) co_return rolled_back(*seen_);
   co_return *answer;
 }

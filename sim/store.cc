@@ -51,6 +51,7 @@ ports::Task<core::Result<void>> SimStore::send(Write write) {
   co_await world_.sleep_until(reply);
   if (fate == Fate::refused) co_return fail(Errc::unavailable, "the simulated store refused");
   if (fate != Fate::done) co_return fail(Errc::unknown, "the simulated store did not answer");
+  if (!*answer) co_return fail(Errc::unknown, "cancelled while under way");
   co_return **answer;
 }
 

@@ -151,6 +151,10 @@ TEST_F(StreamSlicesTest, AsDoesAnUploadOfManyRecords) {
   constexpr std::size_t kRecords = 10 * drivers::Slice::kSteps;
   node.options().engine.upload_interval = std::chrono::hours(1);
   node.options().engine.upload_records = 2 * kRecords;
+  // With random latencies the proposer sometimes reads its own entries back, which adds steps.
+  LogFaults steady;
+  steady.least_latency = steady.most_latency;
+  node.set_log_faults(steady);
   crash_and_restart();
   const auto store_all = [](StreamNode& on, core::Offset end) -> ports::Task<bool> {
     const auto trimmed = co_await on.trim("/a", end);  // It has to be in data objects first.

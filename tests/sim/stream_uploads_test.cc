@@ -77,6 +77,8 @@ TEST_F(StreamUploadsTest, WhatSomebodyElseHasUnderItsNameIsNotTakenForItsOwn) {
   ASSERT_TRUE(create("/b"));
   ASSERT_TRUE(append("/a", "one"));
   ASSERT_TRUE(world.run_until([this] { return is_all_stored(); }, seconds(5)));
+  // After the first search for orphans, which stops at an object whose ID is not reserved yet.
+  world.run_for(milliseconds(300));
   const core::ObjectId first = view().find("/a")->extents.front().object;
   const core::ObjectId next = view().next_object;
   const core::Bytes theirs = *store.find(name_of(*node.engine()->context().data_object(first)));

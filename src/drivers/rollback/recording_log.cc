@@ -130,7 +130,9 @@ Task<void> RecordingLog::record_failure() {
   const std::string name = rollback_marker_name(cluster, last_change_);
   const auto ended =
       co_await (put_marker(name, failure_->context) || timers_.sleep_until(*marker_deadline_));
-  if (!std::exchange(is_marker_settled_, true) && ended.index() != 0) {
+  const bool is_stored = ended.index() == 0;
+  if (!is_stored && timers_.now() < *marker_deadline_) co_return;  // This caller was cancelled.
+  if (!std::exchange(is_marker_settled_, true) && !is_stored) {
     hooks_.log_line(
         fmt::format("could not store the rollback marker {}: do not start any node before the "
                     "command log has entry {} again",
