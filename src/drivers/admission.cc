@@ -102,8 +102,10 @@ core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, co
   return {};
 }
 
-Task<core::Result<void>> check_objects(Proposer& proposer, ports::ObjectStore& store,
-                                       core::StoreId fresh, bool may_be_new) {
+Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
+                                                                  ports::ObjectStore& store,
+                                                                  core::StoreId fresh,
+                                                                  bool may_be_new) {
   const core::ClusterIdentity cluster = proposer.view()->nodes.cluster.identity;
   const ports::StoreClaim claim{core::StoreKind::objects, cluster, fresh, may_be_new};
   CO_TRY_VOID(co_await ports::claim_store(store, claim));
@@ -112,12 +114,14 @@ Task<core::Result<void>> check_objects(Proposer& proposer, ports::ObjectStore& s
   CO_TRY_VOID(co_await proposer.sync());
   const stream::ViewPtr view = proposer.view();
   std::vector<stream::RollbackEvidence> evidence;
+  std::vector<stream::DataObject> orphans;
   for (const ports::ObjectInfo& info : objects) {
     const auto object = stream::data_object_of(cluster, info.name);
     if (!object) continue;
     if (auto ahead = stream::check_object_name(*view, *object)) evidence.push_back(*ahead);
+    if (stream::is_orphan(*view, *object)) orphans.push_back(*object);
   }
-  if (evidence.empty()) co_return core::Result<void>();
+  if (evidence.empty()) co_return orphans;
   co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
 }
 
@@ -136,7 +140,9 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
   const auto own = check_wals(nodes(), options_.node, proposer_.position().first, place, wals);
   // A rollback can explain a missing WAL, and abandoning that WAL would be the wrong remedy.
   if (options_.check_rollback && (own || own.error().code == Errc::not_found)) {
-    CO_TRY_VOID(co_await options_.check_rollback(place, !is_away));
+    std::vector<stream::DataObject> orphans;
+    if (objects) orphans = *objects;
+    CO_TRY_VOID(co_await options_.check_rollback(place, !is_away, std::move(orphans)));
   }
   CO_TRY_VOID(own);
   co_return Admitted{place, !is_away};

@@ -14,6 +14,7 @@
 #include "ports/command_log.h"
 #include "ports/object_store.h"
 #include "ports/wal.h"
+#include "stream/object/data_object.h"
 
 namespace drivers {
 
@@ -37,9 +38,11 @@ core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, co
                               const core::WalPlace& place, const std::vector<FoundWal>& found);
 
 /// Whether the object store is this cluster's, and not ahead of the command log. Makes its marker,
-/// with `fresh` as its id, if `may_be_new`.
-ports::Task<core::Result<void>> check_objects(Proposer& proposer, ports::ObjectStore& store,
-                                              core::StoreId fresh, bool may_be_new);
+/// with `fresh` as its id, if `may_be_new`. Returns the objects that have no row any more.
+ports::Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
+                                                                         ports::ObjectStore& store,
+                                                                         core::StoreId fresh,
+                                                                         bool may_be_new);
 
 struct AdmissionOptions {
   core::NodeId node{};
@@ -51,7 +54,8 @@ struct AdmissionOptions {
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads.
   /// Compares the command log with what all nodes have stored (RollbackGuard::check_start). Empty
   /// for a single node, whose recovery does that.
-  std::function<ports::Task<core::Result<void>>(core::WalPlace own, bool has_store)>
+  std::function<ports::Task<core::Result<void>>(core::WalPlace own, bool has_store,
+                                                std::vector<stream::DataObject> orphans)>
       check_rollback{};
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
 };

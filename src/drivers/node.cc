@@ -93,9 +93,10 @@ ports::Task<core::Result<Admission::Admitted>> Node::admit() {
   options.newest_format = options_.newest_format;
   options.log_line = [this](const std::string& line) { log_line(line); };
   if (rollback_guard_) {
-    options.check_rollback = [this](core::WalPlace own, bool has_store) {
+    options.check_rollback = [this](core::WalPlace own, bool has_store,
+                                    std::vector<stream::DataObject> orphans) {
       wal_place_ = own;
-      return rollback_guard_->check_start(std::move(own), has_store);
+      return rollback_guard_->check_start(std::move(own), has_store, std::move(orphans));
     };
   }
   Admission admission(*proposer_, ports_.log, ports_.store, ports_.wals, std::move(options));

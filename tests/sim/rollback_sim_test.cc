@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "log/entry.h"
 #include "sim/cluster.h"
 #include "sim/draw.h"
 #include "tests/sim/chains.h"
@@ -36,7 +37,7 @@ StreamNodeOptions node_options(std::uint64_t seed) {
   options.failover_tick = milliseconds(200);
   options.engine.upload_interval = milliseconds(seed % 2 == 0 ? 100 : 2'000);
   options.engine.sweep_interval = milliseconds(200);
-  options.engine.orphan_interval = seconds(2);
+  if (seed % 3 == 0) options.engine.orphan_interval = seconds(2);
   options.engine.compact_count = 3;
   options.proposer.resolve_for = milliseconds(300);
   return options;
@@ -49,13 +50,21 @@ class RollbackRun {
         chance_(seed + 1),
         cluster_(ClusterWorld{world_, log_, store_, lease_, make_chains}, kNodes,
                  node_options(seed)) {
+    log_.on_entry = [this](const ports::LogEntry& entry) {
+      const auto command =
+          cmdlog::decode_entry<stream::Command>(cmdlog::Service::stream, entry.payload);
+      note(fmt::format("entry {}: command {}", raw(entry.index), command->index()));
+    };
     for (std::size_t i = 0; i < kNodes; ++i) {
       node(i).patience = seconds(1);
       node(i).restart_pause = draw_time(chance_, milliseconds(50), seconds(2));
       node(i).on_give_up = [this](const core::Error& error) {
         if (error.context.find("is older than") != std::string::npos) refusal_ = error.context;
       };
-      node(i).log_line = [this](const std::string& line) { was_up_ = was_up_ || line == "is up"; };
+      node(i).log_line = [this, i](const std::string& line) {
+        note(fmt::format("node {}: {}", i + 1, line));
+        was_up_ = was_up_ || line == "is up";
+      };
       node(i).start();
     }
   }
@@ -67,6 +76,7 @@ class RollbackRun {
     EXPECT_EQ(refusal_, "") << "nothing was rolled back yet";
     const std::vector<std::string> lost = roll_back();
     const core::Index kept = log_.last();
+    note(fmt::format("the log is rolled back to entry {}", raw(kept)));
     work(40, false);
     world_.run_for(seconds(10));
     expect_all_stored();
@@ -91,6 +101,9 @@ class RollbackRun {
   }
 
  private:
+  void note(const std::string& line) const {
+    if (prints_) fmt::print(stderr, "{} us: {}\n", world_.now().count(), line);
+  }
   StreamNode& node(std::size_t i) { return cluster_.node(i).process(); }
   StreamNode& any_node() { return node(chance_.below(kNodes)); }
   std::size_t count_up() {
@@ -122,6 +135,7 @@ class RollbackRun {
     const std::string text = fmt::format("<record-{}>", ++serial_);
     const auto reply = client_.append(name, text);
     if (!reply || reply->status != stream::AppendStatus::appended) return;
+    note(fmt::format("{} is acknowledged in {}", text, name));
     const auto [at, is_new] = acknowledged_[name].emplace(reply->next_offset, text);
     EXPECT_TRUE(is_new) << text << " got the offset of " << at->second << " in " << name;
   }
@@ -171,6 +185,7 @@ class RollbackRun {
     }
   }
 
+  const bool prints_ = setting("SIM_PRINT", 0) > 0;
   SimWorld world_;
   core::Random chance_;
   SimLogStore log_;

@@ -231,6 +231,44 @@ TEST_F(RollbackTakeoverTest, ATakeoverStopsAtAnObjectWhoseCommitWasLost) {
   expect_nothing_deleted();
 }
 
+TEST_F(RollbackTakeoverTest, ATakeoverStopsAtAnObjectWhoseReservationWasLost) {
+  node(kFirst).options().engine.orphan_interval = seconds(900);
+  start(kFirst);
+  start(kSecond);
+  ASSERT_TRUE(client(kSecond).create("/a"));
+  world.run_for(seconds(1));
+  cut_from_log(kFirst, true);
+  upload_and_trim(kSecond);
+  crash_others_and_roll_back_to(before_last<stream::ReserveObjects>());
+  EXPECT_THAT(exit_of(kFirst), HasSubstr(data_objects().at(0) + " (its ID was never reserved"));
+  expect_nothing_deleted();
+}
+
+// Seed 266 of the simulation: the lost object looked like an orphan.
+TEST_F(RollbackTakeoverTest, AnObjectIsFoundAfterItsIdWasUsedAndFreedAgain) {
+  node(kFirst).options().engine.orphan_interval = seconds(900);
+  node(kFirst).options().node_timeout = seconds(5);
+  start(kFirst);
+  start(kSecond);
+  ASSERT_TRUE(client(kSecond).create("/a"));
+  world.run_for(seconds(1));
+  cut_from_log(kFirst, true);
+  upload_and_trim(kSecond);
+  crash_others_and_roll_back_to(before_last<stream::ReserveObjects>());
+  const std::string evidence = data_objects().at(0) + " (its commit is missing";
+  const core::Life survivor = node(kFirst).life();
+  const std::vector<core::ObjectId> reused{core::ObjectId{1}};
+  for (const stream::Command& command :
+       {stream::Command(stream::ReserveObjects{survivor, 1, 0}),
+        stream::Command(stream::AbandonObjects{survivor, reused}),
+        stream::Command(stream::ForgetObjects{survivor, reused})}) {
+    log.append({cmdlog::encode_entry(stream::Machine::kService, command)});
+  }
+  EXPECT_THAT(exit_of(kFirst), HasSubstr(evidence));
+  EXPECT_THAT(refusal_of(kSecond), HasSubstr(evidence));
+  expect_nothing_deleted();
+}
+
 TEST_F(RollbackTakeoverTest, TheOldOwnersStreamIsNotPlacedWhenATransferWasLost) {
   never_upload(kThird);
   for (const core::NodeId id : {kFirst, kSecond, kThird}) start(id);

@@ -37,7 +37,8 @@ ports::Task<core::Result<void>> ObjectWriter::check_store() {
   const bool is_another = !checked && checked.error().code != core::Errc::unavailable;
   if (is_another) context_.on_fatal(checked.error());
   context_.ports.is_store_checked = checked.has_value();
-  co_return checked;
+  if (!checked) co_return tl::unexpected<core::Error>(checked.error());
+  co_return core::Result<void>{};
 }
 
 ports::Task<core::Result<void>> ObjectWriter::store(core::ObjectId object,

@@ -1,5 +1,7 @@
 #include "drivers/engine/recovery.h"
 
+#include <fmt/format.h>
+
 #include <string>
 #include <utility>
 
@@ -54,13 +56,13 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
         context_.is_takeover() ? row.life <= context_.of : row.life < context_.life;
     if (row.life.node == context_.of.node && is_over) earlier.push_back(row.life);
   }
-  CO_TRY_VOID(co_await load_reserved_objects());
+  CO_TRY_VOID(co_await load_uncommitted_objects(earlier));
   for (const core::Life life : earlier) {
     CO_TRY_VOID(co_await context_.ports.wals.take_over(life));
     CO_TRY_VOID(co_await replay(life));
     audit_.complete_wal(life);
   }
-  CO_TRY_VOID(co_await check_reserved_objects());
+  CO_TRY_VOID(co_await check_uncommitted_objects());
   if (!earlier.empty() && !context_.lacks_uses) {
     // In a cluster earlier builds answered whether or not the command log had heard of a use.
     const bool is_earlier_build =
@@ -71,16 +73,28 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
   co_return earlier;
 }
 
-/// A node may start while the object store is unavailable. DeletionGuard still keeps the objects.
-ports::Task<core::Result<void>> Recovery::load_reserved_objects() {
-  auto loaded = co_await scan_reserved_objects(audit_, context_.view(), context_.ports.store,
-                                               context_.of.node);
+/// A start has listed all objects during its admission, or found the object store unavailable,
+/// which must not keep the node down. A takeover lists the objects of `lives` itself.
+ports::Task<core::Result<void>> Recovery::load_uncommitted_objects(std::vector<core::Life> lives) {
+  const stream::ViewPtr view = context_.view();
+  ports::ObjectStore& store = context_.ports.store;
+  std::vector<stream::DataObject> orphans;
+  if (context_.is_takeover()) {
+    for (const core::Life life : lives) {
+      const std::string prefix = fmt::format("{}{}/{}/", stream::data_prefix(context_.cluster()),
+                                             raw(life.node), raw(life.epoch));
+      CO_TRY(const auto more, co_await scan_object_names(audit_, view, store, prefix));
+      orphans.insert(orphans.end(), more.begin(), more.end());
+    }
+  }
+  const std::optional<core::NodeId> node = context_.of.node;
+  auto loaded = co_await scan_uncommitted_objects(audit_, view, store, node, std::move(orphans));
   const bool may_skip = !context_.is_takeover() && !context_.ports.is_store_checked;
   co_return may_skip ? core::Result<void>{} : loaded;
 }
 
-/// Fails if an uncommitted object has records that the replayed WALs no longer have.
-ports::Task<core::Result<void>> Recovery::check_reserved_objects() {
+/// Fails if an object is unknown, or is uncommitted and has records that the WALs no longer have.
+ports::Task<core::Result<void>> Recovery::check_uncommitted_objects() {
   if (audit_.evidence(*context_.view()).empty()) co_return core::Result<void>{};
   // Another node may have recovered the same WALs and removed them.
   CO_TRY_VOID(co_await context_.ports.proposer.sync());
@@ -97,7 +111,7 @@ core::Result<void> Recovery::check_entries(core::Life life, const stream::Parsed
       const cluster::LifeRow* row = view->nodes.find(life);
       return refuse({stream::wal_evidence(life, row == nullptr ? "" : row->wal.url, reason)});
     }
-    if (audit_.has_reserved_objects()) audit_.add_entry(*view, life, one.entry);
+    if (audit_.has_uncommitted_objects()) audit_.add_entry(*view, life, one.entry);
   }
   return {};
 }

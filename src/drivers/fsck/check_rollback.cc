@@ -14,12 +14,10 @@ Task<core::Result<void>> Checker::check_rollback(ports::WalStore* wals, ports::O
   stream::RollbackAudit rollback;
   if (store != nullptr) {
     CO_TRY_VOID(co_await scan_markers(rollback, log_, *store, cluster));
-    CO_TRY_VOID(co_await scan_reserved_objects(rollback, view_, *store, std::nullopt));
-    CO_TRY(const auto objects, co_await store->list(stream::data_prefix(cluster)));
-    for (const ports::ObjectInfo& info : objects) {
-      const auto object = stream::data_object_of(cluster, info.name);
-      if (object) rollback.add_object_name(view(), *object);
-    }
+    CO_TRY(auto orphans,
+           co_await scan_object_names(rollback, view_, *store, stream::data_prefix(cluster)));
+    CO_TRY_VOID(co_await scan_uncommitted_objects(rollback, view_, *store, std::nullopt,
+                                                  std::move(orphans)));
   }
   if (wals != nullptr && wal_url_) {
     CO_TRY(const auto lives, co_await scan_wal_names(rollback, view_, *wals, *wal_url_));

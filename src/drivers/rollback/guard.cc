@@ -36,13 +36,15 @@ bool is_another_node_quiet(const cluster::Nodes& before, const cluster::Nodes& n
 
 }  // namespace
 
-Task<core::Result<void>> RollbackGuard::check_start(core::WalPlace own, bool has_store) {
+Task<core::Result<void>> RollbackGuard::check_start(core::WalPlace own, bool has_store,
+                                                    std::vector<stream::DataObject> orphans) {
   // A heartbeat proves something only if it was appended after the check began.
   CO_TRY_VOID(co_await ports_.proposer.sync());
   Scan scan{ports_.proposer.view(), {}};
   for (const auto& [id, row] : scan.view->nodes.rows) scan.nodes.insert(id);
   if (has_store) {
-    CO_TRY_VOID(co_await scan_reserved_objects(scan.audit, scan.view, ports_.store, std::nullopt));
+    CO_TRY_VOID(co_await scan_uncommitted_objects(scan.audit, scan.view, ports_.store, std::nullopt,
+                                                  std::move(orphans)));
   }
   CO_TRY_VOID(co_await scan_place(scan, own));
   co_await scan_other_places(scan, own.store);

@@ -3,6 +3,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "drivers/proposer.h"
 #include "ports/object_store.h"
@@ -31,7 +32,9 @@ class RollbackGuard {
 
   /// Before the node registers. `own` is the location of its WALs, which must be readable. Without
   /// `has_store` the object store is unavailable, and `watch` checks the markers later.
-  ports::Task<core::Result<void>> check_start(core::WalPlace own, bool has_store);
+  /// `orphans` are the objects without a row that the admission has listed.
+  ports::Task<core::Result<void>> check_start(core::WalPlace own, bool has_store,
+                                              std::vector<stream::DataObject> orphans);
 
   /// Before the takeover of `dead`, whose own WAL entries are checked by its Recovery. Scans the
   /// WALs of `suspects`: the nodes that are fenced or miss heartbeats, and that may have received

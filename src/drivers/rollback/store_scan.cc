@@ -72,23 +72,42 @@ Task<core::Result<void>> scan_markers(stream::RollbackAudit& audit, ports::Comma
   co_return core::Result<void>();
 }
 
-Task<core::Result<void>> scan_reserved_objects(stream::RollbackAudit& audit, stream::ViewPtr view,
-                                               ports::ObjectStore& store,
-                                               std::optional<core::NodeId> node) {
-  std::vector<stream::DataObject> reserved;
+Task<core::Result<std::vector<stream::DataObject>>> scan_object_names(stream::RollbackAudit& audit,
+                                                                      stream::ViewPtr view,
+                                                                      ports::ObjectStore& store,
+                                                                      std::string prefix) {
+  CO_TRY(const auto listed, co_await store.list(std::move(prefix)));
+  const auto executor = co_await ports::asio::this_coro::executor;
+  Slice slice(executor);
+  std::vector<stream::DataObject> orphans;
+  for (const ports::ObjectInfo& info : listed) {
+    if (slice.is_full()) co_await slice.pause();
+    const auto object = stream::data_object_of(view->nodes.cluster.identity, info.name);
+    if (!object) continue;
+    audit.add_object_name(*view, *object);
+    if (stream::is_orphan(*view, *object)) orphans.push_back(*object);
+  }
+  co_return orphans;
+}
+
+Task<core::Result<void>> scan_uncommitted_objects(stream::RollbackAudit& audit,
+                                                  stream::ViewPtr view, ports::ObjectStore& store,
+                                                  std::optional<core::NodeId> node,
+                                                  std::vector<stream::DataObject> orphans) {
+  std::vector<stream::DataObject> objects = std::move(orphans);
   const auto executor = co_await ports::asio::this_coro::executor;
   Slice slice(executor);
   for (const auto& [id, row] : view->objects) {
     if (slice.is_full()) co_await slice.pause();
     if (row.state != stream::ObjectState::reserved || (node && row.life.node != *node)) continue;
-    reserved.push_back({view->nodes.cluster.identity, row.life, id});
+    objects.push_back({view->nodes.cluster.identity, row.life, id});
   }
-  for (const stream::DataObject& object : reserved) {
+  for (const stream::DataObject& object : objects) {
     auto runs = co_await load_runs(store, object);
     if (!runs && is_damage(runs.error())) continue;
     if (!runs) co_return tl::unexpected(runs.error());
     CO_TRY(auto missing, co_await find_missing_copies(store, view, *runs));
-    audit.add_reserved_object(object, std::move(*runs), std::move(missing));
+    audit.add_uncommitted_object(object, std::move(*runs), std::move(missing));
   }
   co_return core::Result<void>();
 }

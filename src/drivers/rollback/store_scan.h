@@ -25,12 +25,18 @@ ports::Task<core::Result<void>> scan_markers(stream::RollbackAudit& audit, ports
                                              ports::ObjectStore& store,
                                              core::ClusterIdentity cluster);
 
-/// Adds the objects that are stored but not committed: those of `node`, or of all nodes. An object
-/// that cannot be decoded is no evidence and is skipped.
-ports::Task<core::Result<void>> scan_reserved_objects(stream::RollbackAudit& audit,
-                                                      stream::ViewPtr view,
-                                                      ports::ObjectStore& store,
-                                                      std::optional<core::NodeId> node);
+/// Adds the names of the objects below `prefix`, and returns the orphans: those without a row.
+ports::Task<core::Result<std::vector<stream::DataObject>>> scan_object_names(
+    stream::RollbackAudit& audit, stream::ViewPtr view, ports::ObjectStore& store,
+    std::string prefix);
+
+/// Adds the contents of `orphans` and of the reserved objects of `node`, or of all nodes. An object
+/// that is missing or cannot be decoded is no evidence and is skipped.
+ports::Task<core::Result<void>> scan_uncommitted_objects(stream::RollbackAudit& audit,
+                                                         stream::ViewPtr view,
+                                                         ports::ObjectStore& store,
+                                                         std::optional<core::NodeId> node,
+                                                         std::vector<stream::DataObject> orphans);
 
 /// Adds the names of the WALs in `wals`, and returns the WALs whose entries must be scanned.
 ports::Task<core::Result<std::vector<core::Life>>> scan_wal_names(stream::RollbackAudit& audit,

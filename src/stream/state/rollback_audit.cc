@@ -117,10 +117,10 @@ void RollbackAudit::add_object_name(const View& view, const DataObject& object) 
   if (check_object_name(view, object)) unexplained_.push_back(object);
 }
 
-void RollbackAudit::add_reserved_object(const DataObject& object, std::vector<ObjectRun> runs,
-                                        std::set<core::ObjectId> missing) {
+void RollbackAudit::add_uncommitted_object(const DataObject& object, std::vector<ObjectRun> runs,
+                                           std::set<core::ObjectId> missing) {
   for (const ObjectRun& run : runs) in_wals_.try_emplace(run.stream);
-  reserved_.push_back({object, std::move(runs), std::move(missing)});
+  uncommitted_.push_back({object, std::move(runs), std::move(missing)});
 }
 
 void RollbackAudit::add_wal(core::Life life, const std::string& url, bool is_removed) {
@@ -147,9 +147,10 @@ void RollbackAudit::add_entry(const View& view, core::Life life, const WalEntry&
 
 std::vector<RollbackEvidence> RollbackAudit::evidence(const View& view) const {
   std::vector<RollbackEvidence> found;
-  for (const Reserved& reserved : reserved_) {
-    std::string reason = why_ahead(view, reserved);
-    if (!reason.empty()) found.push_back({"object", name_of(reserved.object), std::move(reason)});
+  for (const Uncommitted& uncommitted : uncommitted_) {
+    std::string reason = why_ahead(view, uncommitted);
+    if (!reason.empty())
+      found.push_back({"object", name_of(uncommitted.object), std::move(reason)});
   }
   for (const auto& [life, wal] : wals_) {
     std::string reason = why_ahead(view, life, wal);
@@ -179,10 +180,11 @@ std::string RollbackAudit::why_ahead(const View& view, core::Life life, const Wa
 }
 
 /// A WAL is trimmed, and a merged object is deleted, only after the commit of the new object.
-std::string RollbackAudit::why_ahead(const View& view, const Reserved& reserved) const {
-  const ObjectRow* row = view.objects.find(reserved.object.id);
-  if (row == nullptr || row->state != ObjectState::reserved) return {};
-  for (const ObjectRun& run : reserved.runs) {
+std::string RollbackAudit::why_ahead(const View& view, const Uncommitted& uncommitted) const {
+  const ObjectRow* row = view.objects.find(uncommitted.object.id);
+  // An orphan counts too: a node that missed the rollback may have used and freed its ID again.
+  if (row != nullptr && row->state != ObjectState::reserved) return {};
+  for (const ObjectRun& run : uncommitted.runs) {
     std::string reason = why_epoch_is_ahead(view, run.stream, run.epoch);
     if (!reason.empty()) return reason;
     if (!has_uncommitted_records(view, run) || !is_missing_from_wals(view, run)) continue;
@@ -190,9 +192,10 @@ std::string RollbackAudit::why_ahead(const View& view, const Reserved& reserved)
         "its commit is missing, and no write-ahead log has its records {} to {} of stream {}",
         run.base, run.end, view.find(run.stream)->name);
   }
-  for (const core::ObjectId copy : committed_copies(view, reserved.runs)) {
-    if (!reserved.missing.contains(copy)) continue;
-    const DataObject gone{reserved.object.cluster, view.objects.find(copy)->life, copy};
+  if (row == nullptr) return {};
+  for (const core::ObjectId copy : committed_copies(view, uncommitted.runs)) {
+    if (!uncommitted.missing.contains(copy)) continue;
+    const DataObject gone{uncommitted.object.cluster, view.objects.find(copy)->life, copy};
     return fmt::format("its commit is missing, and it replaced object {}, which is gone",
                        name_of(gone));
   }

@@ -42,6 +42,11 @@ std::string why_entry_is_ahead(const View& view, core::Life writer, core::Stream
 /// Evidence if the command log never reserved this object for the life in its name.
 std::optional<RollbackEvidence> check_object_name(const View& view, const DataObject& object);
 
+/// Whether the command log has assigned the object's ID and no longer has a row for it.
+inline bool is_orphan(const View& view, const DataObject& object) {
+  return object.id < view.next_object && !view.objects.contains(object.id);
+}
+
 /// One stream's records in a data object, from `base` to before `end`.
 struct ObjectRun {
   core::StreamId stream{};
@@ -58,7 +63,7 @@ std::set<core::ObjectId> committed_copies(const View& view, const std::vector<Ob
 
 /// Collects observations of the stores and checks them against a later view.
 ///
-/// Add reserved objects before WAL entries: an uncommitted object is normal as long as a WAL has
+/// Add uncommitted objects before WAL entries: such an object is normal as long as a WAL has
 /// the same records, and only the streams of those objects are tracked.
 class RollbackAudit {
  public:
@@ -68,10 +73,10 @@ class RollbackAudit {
   /// An object was listed. It is remembered only if `view` does not explain it.
   void add_object_name(const View& view, const DataObject& object);
 
-  /// An object that is reserved, not committed, exists. `missing` lists those of its
-  /// `committed_copies` that the store does not have.
-  void add_reserved_object(const DataObject& object, std::vector<ObjectRun> runs,
-                           std::set<core::ObjectId> missing);
+  /// An object exists that is only reserved, or has no row (an orphan). `missing` lists those of
+  /// its `committed_copies` that the store does not have.
+  void add_uncommitted_object(const DataObject& object, std::vector<ObjectRun> runs,
+                              std::set<core::ObjectId> missing);
 
   /// A WAL was listed at `url`, or the marker that its removal left.
   void add_wal(core::Life life, const std::string& url, bool is_removed);
@@ -82,7 +87,7 @@ class RollbackAudit {
   /// Every entry in the WAL of `life` was added.
   void complete_wal(core::Life life) { wals_[life].is_complete = true; }
 
-  bool has_reserved_objects() const { return !reserved_.empty(); }
+  bool has_uncommitted_objects() const { return !uncommitted_.empty(); }
 
   /// Everything that is ahead of `view`.
   std::vector<RollbackEvidence> evidence(const View& view) const;
@@ -95,7 +100,7 @@ class RollbackAudit {
     bool is_complete = false;
     std::set<std::pair<core::StreamId, core::Epoch>> unexplained{};
   };
-  struct Reserved {
+  struct Uncommitted {
     DataObject object;
     std::vector<ObjectRun> runs;
     std::set<core::ObjectId> missing;
@@ -103,14 +108,14 @@ class RollbackAudit {
   using Ranges = std::vector<std::pair<core::Offset, core::Offset>>;
 
   static std::string why_ahead(const View& view, core::Life life, const Wal& wal);
-  std::string why_ahead(const View& view, const Reserved& reserved) const;
+  std::string why_ahead(const View& view, const Uncommitted& uncommitted) const;
   bool is_missing_from_wals(const View& view, const ObjectRun& run) const;
 
   std::vector<RollbackEvidence> certain_;
   std::vector<DataObject> unexplained_;
-  std::vector<Reserved> reserved_;
+  std::vector<Uncommitted> uncommitted_;
   std::map<core::Life, Wal> wals_;
-  std::map<core::StreamId, Ranges> in_wals_;  // Only for the streams in `reserved_`.
+  std::map<core::StreamId, Ranges> in_wals_;  // Only for the streams in `uncommitted_`.
 };
 
 }  // namespace stream
