@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "ports/command_log.h"
 #include "ports/object_store.h"
 #include "ports/wal.h"
+#include "stream/object/data_object.h"
 
 namespace drivers {
 
@@ -36,9 +38,11 @@ core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, co
                               const core::WalPlace& place, const std::vector<FoundWal>& found);
 
 /// Whether the object store is this cluster's, and not ahead of the command log. Makes its marker,
-/// with `fresh` as its id, if `may_be_new`.
-ports::Task<core::Result<void>> check_objects(Proposer& proposer, ports::ObjectStore& store,
-                                              core::StoreId fresh, bool may_be_new);
+/// with `fresh` as its id, if `may_be_new`. Returns the objects that have no row any more.
+ports::Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
+                                                                         ports::ObjectStore& store,
+                                                                         core::StoreId fresh,
+                                                                         bool may_be_new);
 
 struct AdmissionOptions {
   core::NodeId node{};
@@ -48,6 +52,12 @@ struct AdmissionOptions {
   core::StoreId fresh_objects;
   core::StoreId fresh_wal;
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads.
+  /// Compares the command log with what all nodes have stored (RollbackGuard::check_start). Empty
+  /// for a single node, whose recovery does that.
+  std::function<ports::Task<core::Result<void>>(core::WalPlace own, bool has_store,
+                                                std::vector<stream::DataObject> orphans)>
+      check_rollback{};
+  std::function<void(const std::string&)> log_line = [](const std::string&) {};
 };
 
 /// What a start does before its node says anything in the log: founds the cluster if the log is
@@ -71,6 +81,7 @@ class Admission {
 
  private:
   ports::Task<core::Result<void>> found();
+  ports::Task<void> warn_of_other_clusters();
   ports::Task<core::Result<core::WalPlace>> claim_wals();
   ports::Task<core::Result<std::vector<FoundWal>>> find_wals();
   ports::Task<core::Result<std::optional<std::uint64_t>>> checksum_at(core::Index index);
