@@ -71,6 +71,19 @@ TEST_F(StreamUploadsTest, WhatWasMeantForAnObjectThatIsGoneGoesIntoAnotherWithou
   EXPECT_TRUE(lines.empty()) << lines.front();
 }
 
+TEST_F(StreamUploadsTest, AFailedDeletionOfAnObjectIsLoggedOnceAndRetried) {
+  ASSERT_TRUE(create("/a"));
+  ASSERT_TRUE(append("/a", "one"));
+  ASSERT_TRUE(world.run_until([this] { return is_all_stored(); }, seconds(5)));
+  store.faults().is_read_only = true;
+  ASSERT_TRUE(world.run(kClient, node.remove("/a")));
+  world.run_for(seconds(10));
+  ASSERT_EQ(lines.size(), 1u);
+  EXPECT_TRUE(lines.front().starts_with("deleting a data object failed")) << lines.front();
+  store.faults().is_read_only = false;
+  EXPECT_TRUE(world.run_until([this] { return view().objects.empty(); }, seconds(5)));
+}
+
 /// Of the same size as what is to be stored, and whole: of another cluster's stream, say.
 TEST_F(StreamUploadsTest, WhatSomebodyElseHasUnderItsNameIsNotTakenForItsOwn) {
   ASSERT_TRUE(create("/a"));

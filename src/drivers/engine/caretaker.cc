@@ -155,6 +155,18 @@ core::Index Caretaker::oldest_in_use(const stream::View& view) const {
   return oldest;
 }
 
+/// Logs at most one failure per minute.
+ports::Task<bool> Caretaker::remove_object(std::string name) {
+  const auto removed = co_await context_.ports.store.remove(std::move(name));
+  const core::Time now = context_.ports.timers.now();
+  if (!removed && now >= next_failure_line_) {
+    next_failure_line_ = now + std::chrono::minutes(1);
+    context_.log_line("deleting a data object failed and will be retried: " +
+                      removed.error().context);
+  }
+  co_return removed.has_value();
+}
+
 /// An object goes once every node has passed the entry that doomed it (rule P15).
 ports::Task<void> Caretaker::remove_doomed() {
   const stream::ViewPtr view = context_.view();
@@ -167,7 +179,7 @@ ports::Task<void> Caretaker::remove_doomed() {
     const auto [id, row] = *at;
     if (row.state != stream::ObjectState::doomed || row.doomed_at > oldest) continue;
     const stream::DataObject object{context_.cluster(), row.life, id};
-    if (co_await context_.ports.store.remove(name_of(object))) removed.push_back(id);
+    if (co_await remove_object(name_of(object))) removed.push_back(id);
     next_doomed_ = core::ObjectId{raw(id) + 1};
     ++tries;
   }
@@ -197,7 +209,7 @@ ports::Task<void> Caretaker::remove_orphans() {
     if (view->objects.contains(object->id)) continue;
     const bool may_delete = co_await deletions_.may_delete(*object);
     if (!may_delete) continue;
-    (void)co_await context_.ports.store.remove(info.name);
+    (void)co_await remove_object(info.name);
   }
 }
 

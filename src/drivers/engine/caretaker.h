@@ -47,6 +47,7 @@ class Caretaker {
   void settle_doubts();
   core::Index oldest_in_use(const stream::View& view) const;
   ports::Task<void> remove_doomed();
+  ports::Task<bool> remove_object(std::string name);
 
   EngineContext& context_;
   UseKeeper& uses_;
@@ -57,6 +58,7 @@ class Caretaker {
   core::StreamId next_unwatched_{1};  // Streams from here on are not watched for expiry yet.
   core::ObjectId next_doomed_{};      // They go round: what cannot be removed holds up no other.
   core::WallMs doubted_ = 0;          // A jump of the clock that was logged.
+  core::Time next_failure_line_{0};
   bool is_running_ = false;
   bool is_stopping_ = false;
   Slice slice_;
