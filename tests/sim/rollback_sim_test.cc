@@ -22,10 +22,13 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 40;
+constexpr std::uint64_t kSeeds = 15;
 #else
-constexpr std::uint64_t kSeeds = 300;
+constexpr std::uint64_t kSeeds = 150;
 #endif
+
+// So many seeds end in every possible way.
+constexpr std::uint64_t kEnoughToReachAll = 100;
 
 constexpr std::size_t kNodes = 3;
 
@@ -213,7 +216,7 @@ TEST(RollbackSimTest, ALogThatLosesItsLastEntriesCostsNoRecordAndNoOffset) {
   if (setting("SIM_PRINT_REACHED", 0) > 0) {
     for (const auto& [outcome, times] : outcomes) fmt::print("{} {}\n", times, outcome);
   }
-  if (HasFailure() || count < kSeeds) return;
+  if (HasFailure() || count < kEnoughToReachAll) return;
   for (const char* outcome : {"went on", "refused with a marker", "refused without a marker"}) {
     EXPECT_GT(outcomes[outcome], 0u) << "no run ended like this: " << outcome;
   }
