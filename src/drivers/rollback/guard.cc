@@ -59,7 +59,7 @@ Task<core::Result<void>> RollbackGuard::check_start(core::WalPlace own, bool has
 
 Task<core::Result<void>> RollbackGuard::check_takeover(core::NodeId dead,
                                                        std::set<core::NodeId> suspects) {
-  // A takeover with nothing to upload works without the object store, so only evidence counts.
+  // Only evidence counts here. The recovery fails by itself if the object store is unavailable.
   const auto marked =
       co_await (check_markers() || ports_.timers.sleep_until(ports_.timers.now() + timeout_));
   const core::Result<void>* result = std::get_if<0>(&marked);
