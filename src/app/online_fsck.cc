@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "app/client_loop.h"
 #include "app/fsck_places.h"
 
 namespace app {
@@ -110,16 +109,20 @@ OnlineFsck::Look OnlineFsck::look(const drivers::SeenDamage* before) {
     return {};
   };
   drivers::FindingSink sink(keep, [this] { return !is_given_up_; });
-  (void)run_client([&](auto) { return walk(sink, found.done); });
+  asio::io_context& loop = loops_.emplace_back(1);
+  asio::co_spawn(loop, walk(sink, found.done), [&loop](const std::exception_ptr& error) {
+    if (error) std::rethrow_exception(error);
+    loop.stop();
+  });
+  loop.run();
   found.counts = sink.counts();
   found.counts.damaged -= changed;
   return found;
 }
 
-ports::Task<int> OnlineFsck::walk(drivers::FindingSink& sink, core::Result<void>& done) {
+ports::Task<void> OnlineFsck::walk(drivers::FindingSink& sink, core::Result<void>& done) {
   LogOfLogicThread log(logic_, log_);
   done = co_await check_all(log, sink, options_, true);
-  co_return 0;
 }
 
 }  // namespace app

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -33,7 +35,7 @@ class OnlineFsck {
   struct Look;
   void run();
   Look look(const drivers::SeenDamage* before);
-  ports::Task<int> walk(drivers::FindingSink& sink, core::Result<void>& done);
+  ports::Task<void> walk(drivers::FindingSink& sink, core::Result<void>& done);
 
   const ports::asio::any_io_executor logic_;
   ports::CommandLog& log_;
@@ -41,7 +43,10 @@ class OnlineFsck {
   std::atomic<bool> is_given_up_ = false;
   mutable std::mutex mutex_;
   drivers::FsckFacts facts_;  // Guarded by mutex_.
-  std::thread thread_;        // Last: uses all of the above.
+  /// One for each pass. They outlive their pass, because the logic thread still uses a pass's
+  /// executor for a moment after it has delivered the last result.
+  std::list<ports::asio::io_context> loops_;
+  std::thread thread_;  // Last: uses all of the above.
 };
 
 }  // namespace app
