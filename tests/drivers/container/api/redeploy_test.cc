@@ -18,7 +18,10 @@ std::string web_with(const std::string& keys) {
 
 class RedeployTest : public ContainerApiTest {
  protected:
-  RedeployTest() { upgrade(); }
+  RedeployTest() {
+    upgrade();
+    service.digests["nginx"] = "sha256:1";
+  }
 
   /// Returns the warnings as JSON text.
   std::string deploy(const std::string& compose, ApiJson body = ApiJson::object()) {
