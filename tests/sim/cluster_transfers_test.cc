@@ -35,5 +35,17 @@ TEST_F(ClusterTransfersTest, ACancelledTransferOfABusyStreamDoesNotBlockLaterTra
   EXPECT_EQ(owner(kSecond, "/busy"), kFirst);
 }
 
+TEST_F(ClusterTransfersTest, UploadsThatFollowEachOtherWithoutAPauseDoNotBlockATransfer) {
+  node(kFirst).options().engine.upload_bytes = 1;
+  start(kFirst);
+  for (const char* name : {"/busy", "/quiet"}) ASSERT_TRUE(client(kFirst).create(name));
+  start(kSecond);
+  store.faults().least_latency = store.faults().most_latency = milliseconds(200);
+  world.spawn(kClient, append_for_ever(client(kFirst).request("/busy", "x")));
+  world.run_for(milliseconds(500));
+  ASSERT_TRUE(client(kFirst).append("/quiet", "not uploaded yet"));
+  transfer("/quiet", kFirst, kSecond);
+}
+
 }  // namespace
 }  // namespace sim

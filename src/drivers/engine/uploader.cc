@@ -56,6 +56,8 @@ ports::Task<void> Uploader::run() {
     if (uploaded) {
       pause = kFirstPause;
       was_dirty = std::exchange(is_rest_left_, false);  // It is due already.
+      // Lets a caller that waits in upload_now() go first. Under load it would never get a turn.
+      co_await slice_.pause();
       continue;
     }
     context_.log_line("upload failed, will be tried again: " + uploaded.error().context);
