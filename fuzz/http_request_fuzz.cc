@@ -15,6 +15,7 @@
 #include "durable/list.h"
 #include "durable/read.h"
 #include "durable/target.h"
+#include "http/target.h"
 #include "stream/record/record_batch.h"
 
 namespace {
@@ -87,7 +88,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!whole.done) return 0;
 
   const core::HttpRequest& request = whole.request;
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   (void)durable::parse_list(target.query);
   (void)durable::parse_read(target.query, request.fields);
   (void)durable::parse_trim(target.query, request);

@@ -3,6 +3,7 @@
 #include "cluster/heartbeat_clock.h"
 #include "sim/cluster_run.h"
 #include "sim/draw.h"
+#include "sim/draw_engine.h"
 
 namespace sim {
 

@@ -5,6 +5,7 @@
 #include "drivers/engine/block_reader.h"
 #include "sim/check_history.h"
 #include "sim/draw.h"
+#include "sim/draw_engine.h"
 #include "stream/state/check_view.h"
 
 namespace sim {

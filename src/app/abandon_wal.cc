@@ -17,6 +17,7 @@
 #include "app/client_loop.h"
 #include "app/command.h"
 #include "app/serve_options.h"
+#include "app/stream_commands.h"
 #include "drivers/proposer.h"
 
 namespace app {

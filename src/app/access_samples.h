@@ -4,7 +4,7 @@
 
 #include "adapters/tls/certificate_files.h"
 #include "drivers/access/token_book.h"
-#include "drivers/serve/admin_service.h"
+#include "drivers/metrics_text.h"
 
 namespace app {
 

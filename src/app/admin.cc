@@ -10,6 +10,7 @@
 #include "app/client_loop.h"
 #include "app/command.h"
 #include "app/stream_client.h"
+#include "app/stream_commands.h"
 
 namespace app {
 namespace {

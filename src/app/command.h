@@ -31,27 +31,8 @@ struct CommandSpec {
   std::function<int(const Invocation&)> run;
 };
 
-/// Groups such as "stream", with their one line of help.
-struct GroupSpec {
-  std::string name;
-  std::string summary;
-};
-
-const std::vector<GroupSpec>& groups();
-
-/// All commands, in the order in which help lists them.
-std::vector<CommandSpec> all_commands();
-
-CommandSpec serve_command();
-std::vector<CommandSpec> stream_commands();
-std::vector<CommandSpec> admin_commands();
-CommandSpec abandon_wal_command();
-CommandSpec fsck_command();
-CommandSpec guard_command();
-CommandSpec stack_check_command();
-CommandSpec bench_command();
-CommandSpec verify_command();
-CommandSpec completion_command();
+/// Drops trailing newlines and replaces the other line breaks with spaces.
+std::string one_line(std::string text);
 
 /// One line on stderr: what went wrong, in which command. Returns `status`.
 int complain(const std::string& command, const std::string& line, int status);

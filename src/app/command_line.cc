@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "app/client_flags.h"
-#include "app/tell.h"
+#include "app/version.h"
 
 namespace app {
 namespace {
@@ -109,14 +109,6 @@ std::string full_name(const CLI::App& app) {
   return parent == nullptr ? app.get_name() : full_name(*parent) + " " + app.get_name();
 }
 
-std::string one_line(std::string text) {
-  while (text.ends_with('\n')) text.pop_back();
-  for (char& c : text) {
-    if (c == '\n' || c == '\r') c = ' ';
-  }
-  return text;
-}
-
 Parsed wrong(const CLI::App& at, const std::string& what) {
   const std::string name = full_name(at);
   Parsed parsed;
@@ -185,15 +177,6 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
     }
   }
   return parsed;
-}
-
-int complain(const std::string& command, const std::string& line, int status) {
-  tell("clouduler {}: {}\n", command, one_line(line));
-  return status;
-}
-
-int complain(const std::string& command, const core::Error& error) {
-  return complain(command, error.context, error.code == core::Errc::invalid ? kUsage : kFailed);
 }
 
 int run_command_line(const std::vector<std::string>& words) {

@@ -7,7 +7,18 @@
 
 namespace app {
 
-constexpr const char* kVersion = "0.1.0";
+/// Groups such as "stream", with their one line of help.
+struct GroupSpec {
+  std::string name;
+  std::string summary;
+};
+
+const std::vector<GroupSpec>& groups();
+
+/// All commands, in the order in which help lists them.
+std::vector<CommandSpec> all_commands();
+
+CommandSpec completion_command();
 
 /// What a command line comes to, before anything is done.
 struct Parsed {

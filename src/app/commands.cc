@@ -1,7 +1,9 @@
 #include "app/container/commands.h"
 
 #include "app/command.h"
+#include "app/command_line.h"
 #include "app/kafka/kafka_commands.h"
+#include "app/stream_commands.h"
 #include "app/token_commands.h"
 
 namespace app {

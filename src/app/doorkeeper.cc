@@ -7,6 +7,7 @@
 #include "adapters/identity/keys.h"
 #include "app/endpoints.h"
 #include "drivers/access/http_needs.h"
+#include "durable/answer.h"
 
 namespace app {
 namespace {
@@ -60,8 +61,9 @@ ports::HttpHandler& Doorkeeper::before_streams(ports::HttpHandler& streams) {
   auto needs = [roots = durable::StreamRoots(options_.stream_prefixes)](const auto& request) {
     return drivers::stream_needs(request, roots);
   };
-  streams_ = std::make_unique<drivers::AccessHandler>(streams, *book_, std::move(needs), clock_,
-                                                      drivers::AccessHandler::Options{});
+  streams_ = std::make_unique<drivers::AccessHandler>(
+      streams, *book_, std::move(needs), clock_,
+      drivers::AccessHandler::Options{.rejection = durable::answer_text});
   return *streams_;
 }
 
@@ -76,7 +78,6 @@ ports::HttpHandler& Doorkeeper::with_tokens(ports::HttpHandler& admin, drivers::
 ports::HttpHandler& Doorkeeper::before_admin(ports::HttpHandler& admin) {
   drivers::AccessHandler::Options how;
   how.asks = options_.asks(options_.admin_listen);
-  how.is_admin = true;
   auto needs = [roots = durable::StreamRoots(options_.stream_prefixes)](const auto& request) {
     return drivers::admin_needs(request, roots);
   };

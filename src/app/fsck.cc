@@ -16,6 +16,7 @@
 #include "app/fsck_places.h"
 #include "app/log_copy.h"
 #include "app/serve_options.h"
+#include "app/stream_commands.h"
 
 namespace app {
 namespace {

@@ -7,7 +7,7 @@ namespace app {
 ports::Task<void> Gate::handle(ports::HttpExchange& exchange) {
   ports::HttpHandler* const handler = handler_.load(std::memory_order_acquire);
   if (drivers::is_event_source(exchange.request())) {
-    drivers::PatientExchange patient(exchange);
+    drivers::PatientExchange patient(exchange, common_headers_);
     if (handler == nullptr) co_return patient.respond(closed_());
     co_return co_await handler->handle(patient);
   }

@@ -12,7 +12,9 @@ namespace app {
 class Gate final : public ports::HttpHandler {
  public:
   /// `closed` makes the answer while there is no handler.
-  explicit Gate(core::HttpResponse (*closed)()) : closed_(closed) {}
+  /// `common_headers`: see PatientExchange.
+  explicit Gate(core::HttpResponse (*closed)(), std::string_view common_headers = {})
+      : closed_(closed), common_headers_(common_headers) {}
 
   /// From any thread. `handler` must outlive the server that calls this gate.
   void open(ports::HttpHandler& handler) { handler_.store(&handler, std::memory_order_release); }
@@ -22,6 +24,7 @@ class Gate final : public ports::HttpHandler {
 
  private:
   core::HttpResponse (*closed_)();
+  std::string_view common_headers_;
   std::atomic<ports::HttpHandler*> handler_{nullptr};
 };
 

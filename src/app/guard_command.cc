@@ -1,4 +1,5 @@
 #include "app/command.h"
+#include "app/container/commands.h"
 #include "guard/process.h"
 
 namespace app {

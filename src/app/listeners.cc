@@ -32,7 +32,9 @@ core::HttpResponse admin_closed() {
 
 Listeners::Listeners(const ServeOptions& options, std::size_t threads,
                      boost::asio::io_context& logic)
-    : options_(options), stream_gate_(streams_closed), admin_gate_(admin_closed) {
+    : options_(options),
+      stream_gate_(streams_closed, durable::common_headers()),
+      admin_gate_(admin_closed, durable::common_headers()) {
   http_ = threads == 0 ? std::make_unique<adapters::HttpServer>(logic)
                        : std::make_unique<adapters::HttpServer>(threads);
   if (options_.kafka_listen) {

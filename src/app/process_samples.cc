@@ -9,7 +9,7 @@
 #include <sstream>
 #include <string>
 
-#include "app/command_line.h"
+#include "app/version.h"
 
 namespace app {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "drivers/serve/admin_service.h"
+#include "drivers/metrics_text.h"
 
 namespace app {
 

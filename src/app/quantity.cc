@@ -7,7 +7,9 @@
 #include <limits>
 #include <optional>
 
+#include "core/ascii.h"
 #include "core/number.h"
+#include "core/size_unit.h"
 
 namespace app {
 namespace {
@@ -21,13 +23,6 @@ constexpr std::uint64_t kLongestSeconds = 366ULL * 24 * 3600;
 bool is_digits(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(),
                                       [](unsigned char c) { return std::isdigit(c) != 0; });
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
 }
 
 core::Result<std::uint16_t> parse_port(std::string_view text) {
@@ -87,23 +82,15 @@ core::Result<std::uint64_t> parse_bytes(std::string_view text) {
       text.begin();
   const auto value =
       core::parse_number<std::uint64_t>(text.substr(0, static_cast<std::size_t>(unit_at)));
-  const std::string unit = lower(text.substr(static_cast<std::size_t>(unit_at)));
-  if (!value) return fail(Errc::invalid, rule);
-  if (unit.empty() || unit == "b") return *value;
-  const auto power = std::string_view("kmgt").find(unit[0]);
-  const std::string tail = unit.substr(1);
-  if (power == std::string_view::npos || !(tail.empty() || tail == "b" || tail == "ib")) {
+  const auto shift = core::size_unit_shift(text.substr(static_cast<std::size_t>(unit_at)));
+  if (!value || !shift || *value > (std::numeric_limits<std::uint64_t>::max() >> *shift)) {
     return fail(Errc::invalid, rule);
   }
-  const auto shift = 10 * (power + 1);
-  if (*value > (std::numeric_limits<std::uint64_t>::max() >> shift)) {
-    return fail(Errc::invalid, rule);
-  }
-  return *value << shift;
+  return *value << *shift;
 }
 
 core::Result<bool> parse_switch(std::string_view text) {
-  const std::string word = lower(text);
+  const std::string word = core::lower_case(text);
   if (word == "1" || word == "true" || word == "yes" || word == "on") return true;
   if (word == "0" || word == "false" || word == "no" || word == "off") return false;
   return fail(Errc::invalid, "must be true or false");
@@ -142,7 +129,7 @@ std::string HttpUrl::text() const {
 
 core::Result<HttpUrl> parse_http_url(std::string_view text) {
   const auto rule = "must be a URL of the form http://HOST:PORT or https://HOST:PORT";
-  const std::string scheme = lower(text.substr(0, text.find("//")));
+  const std::string scheme = core::lower_case(text.substr(0, text.find("//")));
   if (scheme != "http:" && scheme != "https:") return fail(Errc::invalid, rule);
   text.remove_prefix(std::min(scheme.size() + 2, text.size()));
   const auto slash = text.find('/');

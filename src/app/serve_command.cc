@@ -1,5 +1,6 @@
 #include "app/command.h"
 #include "app/serve.h"
+#include "app/stream_commands.h"
 
 namespace app {
 namespace {

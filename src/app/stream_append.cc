@@ -7,12 +7,12 @@
 #include <cstring>
 
 #include "app/append_input.h"
-#include "app/backoff.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
 #include "app/stream_client.h"
 #include "app/stream_commands.h"
 #include "app/tell.h"
+#include "core/backoff.h"
 
 namespace app {
 namespace {
@@ -174,7 +174,7 @@ class Appender {
 
   AppendWish wish_;
   StreamClient client_;
-  Backoff backoff_{static_cast<std::uint64_t>(::getpid())};
+  core::ClientBackoff backoff_{static_cast<std::uint64_t>(::getpid())};
   std::uint64_t sequence_ = 0;
   std::uint64_t records_ = 0;
   std::uint64_t requests_ = 0;

@@ -2,26 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <cctype>
+#include "core/percent.h"
 
 namespace app {
 namespace {
 
 constexpr int kMostHops = 5;  // A stream that moves while we look for it settles within these.
 constexpr std::size_t kShownReason = 300;
-
-std::string escape(std::string_view text, std::string_view kept) {
-  std::string out;
-  for (const char letter : text) {
-    const auto c = static_cast<unsigned char>(letter);
-    if (std::isalnum(c) != 0 || kept.find(static_cast<char>(c)) != std::string_view::npos) {
-      out += static_cast<char>(c);
-    } else {
-      out += fmt::format("%{:02X}", c);
-    }
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -31,11 +18,11 @@ std::string stream_target(std::string_view name) {
 }
 
 std::string escaped_path(std::string_view text) {
-  return escape(text, "-._~/");
+  return core::percent_encode(text, "/");
 }
 
 std::string escaped(std::string_view text) {
-  return escape(text, "-._~");
+  return core::percent_encode(text);
 }
 
 std::string describe(const adapters::HttpAnswer& answer) {

@@ -4,6 +4,15 @@
 
 namespace app {
 
+// The top-level commands of the stream service.
+CommandSpec serve_command();
+std::vector<CommandSpec> stream_commands();
+std::vector<CommandSpec> admin_commands();
+CommandSpec abandon_wal_command();
+CommandSpec fsck_command();
+CommandSpec bench_command();
+CommandSpec verify_command();
+
 // `clouduler stream ...`, one function for each; stream_commands() lists them.
 CommandSpec stream_create_command();
 CommandSpec stream_append_command();

@@ -23,10 +23,10 @@
 #include "app/allocator.h"
 #include "app/chain_place.h"
 #include "app/command.h"
-#include "app/command_line.h"
 #include "app/format1_start.h"
 #include "app/object_stores.h"
 #include "app/phase_file.h"
+#include "app/version.h"
 #include "drivers/topic_appends.h"
 #include "durable/answer.h"
 

@@ -3,13 +3,13 @@
 #include <cctype>
 #include <chrono>
 
-#include "app/backoff.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
 #include "app/json_lines.h"
 #include "app/stream_commands.h"
 #include "app/stream_reader.h"
 #include "app/tell.h"
+#include "core/backoff.h"
 
 namespace app {
 namespace {
@@ -101,7 +101,7 @@ ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string com
       wish.offset == "now" ? field_of(*head, "Stream-Next-Offset") : wish.offset;
   StreamReader reader(client, wish.name, wish.mode, from);
   if (!json) reader.keep_line_ends();
-  Backoff backoff(std::hash<std::string>{}(wish.name));
+  core::ClientBackoff backoff(std::hash<std::string>{}(wish.name));
   bool lost = false;
   auto give_up_at = Clock::now() + kPatience;
   while (!printer.full()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace core {
@@ -8,7 +9,12 @@ namespace core {
 
 bool equal_without_case(std::string_view a, std::string_view b);
 
-/// Without the spaces and tabs around it.
-std::string_view trimmed(std::string_view text);
+/// Without the leading and trailing characters that are in `blanks`.
+std::string_view trimmed(std::string_view text, std::string_view blanks = " \t");
+
+std::string lower_case(std::string_view text);
+
+/// Whether the text has a byte below 0x20, or DEL.
+bool has_controls(std::string_view text);
 
 }  // namespace core

@@ -9,6 +9,7 @@
 #include "durable/answer.h"
 #include "durable/offset_text.h"
 #include "durable/target.h"
+#include "http/target.h"
 #include "stream/content_type.h"
 
 namespace durable {
@@ -196,7 +197,7 @@ core::HttpResponse answer_append(const AppendEcho& echo, const stream::AppendRep
 Parsed<std::optional<core::Offset>> parse_trim(std::string_view text,
                                                const core::HttpRequest& request) {
   if (text.empty()) return std::optional<core::Offset>();
-  const auto query = Query::parse(text);
+  const auto query = http::Query::parse(text);
   if (!query) return tl::unexpected<Refusal>(query.error());
   const auto before = query->single("trim_before");
   if (!before) return tl::unexpected<Refusal>(before.error());

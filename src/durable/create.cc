@@ -10,6 +10,7 @@
 #include "durable/offset_text.h"
 #include "durable/stored_name.h"
 #include "durable/target.h"
+#include "http/target.h"
 
 namespace durable {
 namespace {
@@ -17,7 +18,7 @@ namespace {
 constexpr std::string_view kDefaultType = "application/octet-stream";
 
 bool is_placed(std::string_view target) {
-  const auto query = Query::parse(split_target(target).query);
+  const auto query = http::Query::parse(http::split_target(target).query);
   return query && query->first("placed") == "true";
 }
 
@@ -79,7 +80,7 @@ Parsed<std::optional<stream::ForkRequest>> parse_fork(const core::HttpFields& fi
   } else if (fork.sub_offset > 0) {
     return refuse(400, "Stream-Fork-Sub-Offset needs Stream-Fork-Offset");
   }
-  auto name = roots.parse_stream_name(split_target(*source).path);
+  auto name = roots.parse_stream_name(http::split_target(*source).path);
   if (name) name = stored_name(std::move(*name));
   if (!name || is_reserved(*name)) {
     return refuse(400, fmt::format("Stream-Forked-From '{}' is not the path of a stream", *source));

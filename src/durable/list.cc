@@ -5,10 +5,12 @@
 #include <nlohmann/json.hpp>
 
 #include "core/number.h"
+#include "core/percent.h"
 #include "durable/answer.h"
 #include "durable/offset_text.h"
 #include "durable/stored_name.h"
 #include "durable/target.h"
+#include "http/target.h"
 
 namespace durable {
 namespace {
@@ -29,12 +31,12 @@ bool is_utf8(std::string_view name) {
 }
 
 std::string cursor_of(const std::string& name) {
-  return is_utf8(name) ? name : kEncodedCursor + percent_encode(name);
+  return is_utf8(name) ? name : kEncodedCursor + core::percent_encode(name, "/");
 }
 
 std::string name_of_cursor(std::string cursor) {
   if (!cursor.starts_with(kEncodedCursor)) return without_slashes(std::move(cursor));
-  return percent_decode(std::string_view(cursor).substr(1)).value_or(cursor);
+  return core::percent_decode(std::string_view(cursor).substr(1)).value_or(cursor);
 }
 
 Json json_of(const ListItem& item) {
@@ -54,7 +56,7 @@ Json json_of(const ListItem& item) {
 }  // namespace
 
 Parsed<ListQuery> parse_list(std::string_view text) {
-  const auto query = Query::parse(text);
+  const auto query = http::Query::parse(text);
   if (!query) return tl::unexpected<Refusal>(query.error());
   ListQuery list;
   list.prefix = without_slashes(query->first("prefix"));

@@ -8,6 +8,8 @@
 #include "durable/answer.h"
 #include "durable/offset_text.h"
 #include "durable/target.h"
+#include "http/target.h"
+#include "stream/content_type.h"
 
 namespace durable {
 namespace {
@@ -31,18 +33,18 @@ Parsed<void> parse_start(const std::optional<std::string>& offset, ReadQuery& re
 /// another one than the same records had when they were all there was: who was told then that
 /// nothing follows would be told so again. Each coding is a representation of its own. None: the
 /// answer is never kept.
-std::string etag_of(const ReadQuery& query, const stream::ReadReply& reply, Coding coding) {
+std::string etag_of(const ReadQuery& query, const stream::ReadReply& reply, http::Coding coding) {
   if (query.from == stream::ReadStart::now) return {};
   const std::string_view state = reply.at_end() ? ":c" : reply.up_to_date() ? "" : ":p";
-  const std::string_view suffix = coding == Coding::identity ? "" : name_of(coding);
+  const std::string_view suffix = coding == http::Coding::identity ? "" : name_of(coding);
   return fmt::format("\"{:x}:{:x}:{:x}{}{}{}\"", core::raw(reply.facts.id), reply.start, reply.next,
                      state, suffix.empty() ? "" : "-", suffix);
 }
 
 /// The coding that an ETag names is the one that the client is given whatever is long enough for
 /// it, so that it can be told without the body.
-Coding usual_coding(const ReadQuery& query, std::string_view content_type) {
-  return is_worth_coding(content_type) ? query.accepts : Coding::identity;
+http::Coding usual_coding(const ReadQuery& query, std::string_view content_type) {
+  return is_worth_coding(content_type) ? query.accepts : http::Coding::identity;
 }
 
 /// What is true of `offset=-1` ends with a deletion or a trim, and what is at the tail with the
@@ -68,7 +70,7 @@ std::string_view vary_of(std::string_view content_type, std::string_view cache_r
   return is_coded ? "Accept-Encoding, *" : "*";
 }
 
-Parsed<std::optional<std::uint64_t>> parse_max_bytes(const Query& query) {
+Parsed<std::optional<std::uint64_t>> parse_max_bytes(const http::Query& query) {
   const auto text = query.single("max_bytes");
   if (!text) return tl::unexpected<Refusal>(text.error());
   if (!*text) return std::optional<std::uint64_t>();
@@ -109,7 +111,7 @@ bool matches(std::string_view if_none_match, std::string_view etag) {
 }  // namespace
 
 Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fields) {
-  auto query = Query::parse(text);
+  auto query = http::Query::parse(text);
   if (!query) return tl::unexpected<Refusal>(query.error());
   ReadQuery read;
   const auto offset = query->single("offset");
@@ -142,8 +144,8 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   read.max_bytes = *max_bytes;
   const auto cursor = query->single("cursor");
   if (cursor) read.cursor = *cursor;
-  read.accepts = preferred_coding(fields);
-  read.takes_gzip = takes_gzip(fields);
+  read.accepts = http::preferred_coding(fields);
+  read.http::takes_gzip = http::takes_gzip(fields);
   read.is_personal = fields.has("Authorization") || fields.has("Cookie");
   read.if_none_match = std::string(fields.find("If-None-Match").value_or(""));
   return read;
@@ -152,7 +154,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
 namespace {
 
 core::HttpResponse head_of(const ReadQuery& query, const stream::ReadReply& reply,
-                           std::optional<std::uint64_t> cursor, Coding coding,
+                           std::optional<std::uint64_t> cursor, http::Coding coding,
                            const std::string& etag) {
   const bool unchanged = !etag.empty() && matches(query.if_none_match, etag);
   core::HttpResponse response = answer(unchanged ? 304 : 200);
@@ -162,7 +164,8 @@ core::HttpResponse head_of(const ReadQuery& query, const stream::ReadReply& repl
   const std::string_view rule = cache_rule(query, reply);
   const std::string_view vary = vary_of(type, rule);
   if (!vary.empty()) headers.add("Vary", vary);
-  if (coding != Coding::identity && !unchanged) headers.add("Content-Encoding", name_of(coding));
+  if (coding != http::Coding::identity && !unchanged)
+    headers.add("Content-Encoding", name_of(coding));
   headers.add(kNextOffset, offset_text(reply.next));
   if (reply.up_to_date()) headers.add(kUpToDate, "true");
   if (reply.at_end()) headers.add(kClosed, "true");
@@ -174,13 +177,13 @@ core::HttpResponse head_of(const ReadQuery& query, const stream::ReadReply& repl
 
 }  // namespace
 
-Coding coding_of(const ReadQuery& query, std::string_view content_type, std::uint64_t bytes) {
-  if (bytes < kLeastCoded || !is_worth_coding(content_type)) return Coding::identity;
+http::Coding coding_of(const ReadQuery& query, std::string_view content_type, std::uint64_t bytes) {
+  if (bytes < http::kLeastCoded || !is_worth_coding(content_type)) return http::Coding::identity;
   return query.accepts;
 }
 
 core::HttpResponse begin_read(const ReadQuery& query, const stream::ReadReply& reply,
-                              Coding coding) {
+                              http::Coding coding) {
   return head_of(query, reply, std::nullopt, coding, etag_of(query, reply, coding));
 }
 
@@ -189,14 +192,14 @@ core::HttpResponse answer_read(const ReadQuery& query, const stream::ReadReply& 
   std::uint64_t bytes = 0;
   for (const core::Bytes& part : body) bytes += part.size();
   const std::string& type = reply.facts.config.content_type;
-  const Coding coding = coding_of(query, type, bytes);
+  const http::Coding coding = coding_of(query, type, bytes);
   const std::string etag = etag_of(query, reply, usual_coding(query, type));
   core::HttpResponse response = head_of(query, reply, cursor, coding, etag);
   if (response.status == 304) return response;
-  if (coding == Coding::identity) {
+  if (coding == http::Coding::identity) {
     response.body = std::move(body);
   } else {
-    response.body = Encoder(coding, bytes).next(body, true);
+    response.body = http::Encoder(coding, bytes).next(body, true);
   }
   return response;
 }
@@ -262,6 +265,11 @@ core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFact
   if (!facts.config.expires_at.empty()) headers.add(kExpiresAt, facts.config.expires_at);
   if (facts.closed) headers.add(kClosed, "true");
   return response;
+}
+
+bool is_worth_coding(std::string_view content_type) {
+  const std::string type = stream::normalized_type(content_type);
+  return type.starts_with("text/") || type == "application/json" || type.ends_with("+json");
 }
 
 }  // namespace durable

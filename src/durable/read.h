@@ -7,11 +7,14 @@
 #include <vector>
 
 #include "core/http_message.h"
-#include "durable/coding.h"
 #include "durable/parsed.h"
+#include "http/coding.h"
 #include "stream/request.h"
 
 namespace durable {
+
+/// Whether bytes of this type are worth coding: text and JSON.
+bool is_worth_coding(std::string_view content_type);
 
 enum class Live : std::uint8_t { no, long_poll, sse };
 
@@ -22,9 +25,9 @@ struct ReadQuery {
   Live live = Live::no;
   std::optional<std::string> cursor;  // As the client sent it.
   std::string if_none_match;
-  std::optional<std::uint64_t> max_bytes;  // About so much at once, and no more.
-  Coding accepts = Coding::identity;       // Of what it is sent.
-  bool takes_gzip = false;
+  std::optional<std::uint64_t> max_bytes;         // About so much at once, and no more.
+  http::Coding accepts = http::Coding::identity;  // Of what it is sent.
+  bool http::takes_gzip = false;
   bool is_personal = false;  // The request says who asks: nobody else may get the answer.
   bool resumes = false;      // An event stream, from where the client lost another.
   bool in_base64 = false;    // An event stream whose text must come byte for byte.
@@ -44,10 +47,10 @@ core::HttpResponse answer_read(const ReadQuery& query, const stream::ReadReply& 
 /// The head of such an answer whose body is long and sent piece by piece, in `coding`. 304 if the
 /// client has it.
 core::HttpResponse begin_read(const ReadQuery& query, const stream::ReadReply& reply,
-                              Coding coding);
+                              http::Coding coding);
 
 /// The coding of an answer of so many bytes of that type.
-Coding coding_of(const ReadQuery& query, std::string_view content_type, std::uint64_t bytes);
+http::Coding coding_of(const ReadQuery& query, std::string_view content_type, std::uint64_t bytes);
 
 /// Takes away what the reply has from `until` on.
 void cut_reply(stream::ReadReply& reply, core::Offset until);

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "container/spec/engine_options.h"
 #include "core/result.h"
 #include "core/time.h"
-#include "ports/container_options.h"
 #include "ports/task.h"
 
 namespace ports {
@@ -69,11 +69,12 @@ struct ContainerConfig {
   bool is_privileged = false;
   std::uint64_t nano_cpus = 0;
   std::uint64_t memory_bytes = 0;
+  std::uint64_t memory_reservation_bytes = 0;  // Soft limit, applied under memory pressure.
   std::uint64_t pids = 0;
   std::string log_driver;
   std::map<std::string, std::string> log_options;
   std::string cgroup_parent;  // Empty: the engine's own.
-  ContainerOptions options;
+  container::EngineOptions options;
   bool operator==(const ContainerConfig&) const = default;
 };
 

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <vector>
 
+#include "core/ascii.h"
 #include "core/number.h"
 
 namespace stream {
@@ -63,18 +64,12 @@ constexpr std::array kKnown{
                  "false", 0, 0, "false,true"},
 };
 
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
-
 /// What stands between the commas, each once, in order of its first appearance.
 std::vector<std::string_view> items_in(std::string_view text) {
   std::vector<std::string_view> items;
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view item = trimmed(text.substr(0, comma));
+    const std::string_view item = core::trimmed(text.substr(0, comma));
     if (std::find(items.begin(), items.end(), item) == items.end()) items.push_back(item);
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
@@ -157,7 +152,7 @@ const KnownSetting* find_setting(std::string_view name) {
 core::Result<std::string> checked_setting(std::string_view name, std::string_view value) {
   const KnownSetting* known = find_setting(name);
   if (known == nullptr) return unknown(name);
-  value = trimmed(value);
+  value = core::trimmed(value);
   if (!known->why_fixed.empty() && value != known->fallback) {
     return core::fail(core::Errc::invalid, fmt::format("{}={}: it can only be {} here: {}", name,
                                                        value, known->fallback, known->why_fixed));

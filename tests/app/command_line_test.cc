@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "app/version.h"
+
 namespace app {
 namespace {
 

@@ -49,7 +49,7 @@ class AccessHandlerTest : public testing::Test {
   sim::SimTimers timers{world};
   FixedHandler served;
   TokenBook book{permit::make_token("a", {{Right::view}}, "secret", "salt")};
-  AccessHandler::Options options{.asks = true, .is_admin = true};
+  AccessHandler::Options options{.asks = true};
   tests::LoneExchange exchange;
 };
 

@@ -1,7 +1,7 @@
+#include "drivers/metrics_text.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-
-#include "drivers/serve/admin_handler.h"
 
 namespace drivers {
 namespace {

@@ -27,10 +27,11 @@ TEST(PatientExchangeTest, AnEventSourceIsKnownByWhatBrowsersSend) {
 // Else each restart of a node would lose all pages that follow a stream.
 TEST(PatientExchangeTest, WhereOthersTryAgainAnEventSourceComesAgain) {
   tests::LoneExchange exchange;
-  PatientExchange patient(exchange);
+  PatientExchange patient(exchange, durable::common_headers());
   patient.respond(durable::answer_unavailable("the node is starting"));
   EXPECT_EQ(exchange.answer.status, 200u);
   EXPECT_EQ(exchange.answer.headers.value_of("Content-Type"), "text/event-stream");
+  EXPECT_EQ(exchange.answer.headers.value_of("Access-Control-Allow-Origin"), "*");
   EXPECT_EQ(exchange.answer.body.at(0).view(), "retry: 1000\n\n");
   patient.respond(durable::answer_text(404, "there is no such stream"));
   EXPECT_EQ(exchange.answer.status, 404u);

@@ -1,4 +1,4 @@
-#include "durable/coding.h"
+#include "http/coding.h"
 
 #include <gtest/gtest.h>
 #include <isa-l/igzip_lib.h>
@@ -53,15 +53,15 @@ std::string some_text(std::size_t size) {
 }
 
 TEST(CodingTest, TheClientSaysWhatItLikes) {
-  EXPECT_EQ(preferred_coding({}), Coding::identity);
-  EXPECT_EQ(preferred_coding(accepting("gzip, deflate, br, zstd")), Coding::zstd);
-  EXPECT_EQ(preferred_coding(accepting("gzip, deflate")), Coding::gzip);
-  EXPECT_EQ(preferred_coding(accepting("GZIP;q=1.0, zstd ; q=0.5")), Coding::gzip);
-  EXPECT_EQ(preferred_coding(accepting("gzip;q=0, zstd;q=0")), Coding::identity);
-  EXPECT_EQ(preferred_coding(accepting("br, *;q=0.1, identity")), Coding::identity);
-  EXPECT_EQ(preferred_coding(accepting("gzip;q=nan,zstd;q=x,,;")), Coding::identity);
-  EXPECT_TRUE(takes_gzip(accepting("zstd, gzip;q=0.1")));
-  EXPECT_FALSE(takes_gzip(accepting("zstd")));
+  EXPECT_EQ(http::preferred_coding({}), http::Coding::identity);
+  EXPECT_EQ(http::preferred_coding(accepting("gzip, deflate, br, zstd")), http::Coding::zstd);
+  EXPECT_EQ(http::preferred_coding(accepting("gzip, deflate")), http::Coding::gzip);
+  EXPECT_EQ(http::preferred_coding(accepting("GZIP;q=1.0, zstd ; q=0.5")), http::Coding::gzip);
+  EXPECT_EQ(http::preferred_coding(accepting("gzip;q=0, zstd;q=0")), http::Coding::identity);
+  EXPECT_EQ(http::preferred_coding(accepting("br, *;q=0.1, identity")), http::Coding::identity);
+  EXPECT_EQ(http::preferred_coding(accepting("gzip;q=nan,zstd;q=x,,;")), http::Coding::identity);
+  EXPECT_TRUE(http::takes_gzip(accepting("zstd, gzip;q=0.1")));
+  EXPECT_FALSE(http::takes_gzip(accepting("zstd")));
 }
 
 TEST(CodingTest, TextAndJsonAreWorthIt) {
@@ -81,9 +81,9 @@ TEST(CodingTest, PiecesOfAnySizeComeBackAsTheyWere) {
     const std::vector<core::Bytes> halves{core::Bytes(text.substr(0, size / 2)), core::Bytes(),
                                           core::Bytes(text.substr(size / 2))};
     for (const bool in_two : {false, true}) {
-      Encoder gzip(Coding::gzip);
-      Encoder zstd(Coding::zstd);
-      const auto coded = [&](Encoder& encoder) {
+      http::Encoder gzip(http::Coding::gzip);
+      http::Encoder zstd(http::Coding::zstd);
+      const auto coded = [&](http::Encoder& encoder) {
         std::string all = joined(encoder.next(halves, !in_two));
         if (in_two) all += joined(encoder.next({}, true));
         return all;
@@ -96,20 +96,22 @@ TEST(CodingTest, PiecesOfAnySizeComeBackAsTheyWere) {
 
 TEST(CodingTest, WhatIsKnownBeforehandIsWholeToo) {
   const std::string text = some_text(5000);
-  EXPECT_EQ(unzstd(joined(Encoder(Coding::zstd, 5000).next({core::Bytes(text)}, true))), text);
-  EXPECT_LT(joined(Encoder(Coding::zstd, 5000).next({core::Bytes(text)}, true)).size(), 3000u);
+  EXPECT_EQ(unzstd(joined(http::Encoder(http::Coding::zstd, 5000).next({core::Bytes(text)}, true))),
+            text);
+  EXPECT_LT(joined(http::Encoder(http::Coding::zstd, 5000).next({core::Bytes(text)}, true)).size(),
+            3000u);
 }
 
 // Readers begin anywhere: what one of them gets is a body of its own, of pieces made for all.
 TEST(CodingTest, PackedPiecesDoNotDependOnWhatWasBefore) {
-  PiecePacker packer;
+  http::PiecePacker packer;
   const std::vector<std::string> texts{"event: data\n\n", std::string(200'000, 'x'), ":\n\n",
                                        some_text(100'000), ""};
   std::vector<std::string> packed;
   for (const std::string& text : texts) packed.emplace_back(packer.pack(text).view());
   for (std::size_t first = 0; first < texts.size(); ++first) {
-    PackedSum sum;
-    std::string body(PiecePacker::head().view());
+    http::PackedSum sum;
+    std::string body(http::PiecePacker::head().view());
     std::string expected;
     for (std::size_t i = first; i < texts.size(); ++i) {
       body += packed[i];
@@ -146,10 +148,10 @@ TEST(CodingTest, EachCodingIsARepresentationOfItsOwn) {
 
 TEST(CodingTest, LittleAndOtherTypesAreSentAsTheyAre) {
   ReadQuery query;
-  query.accepts = Coding::zstd;
-  EXPECT_EQ(coding_of(query, "text/plain", kLeastCoded - 1), Coding::identity);
-  EXPECT_EQ(coding_of(query, "text/plain", kLeastCoded), Coding::zstd);
-  EXPECT_EQ(coding_of(query, "image/png", 1'000'000), Coding::identity);
+  query.accepts = http::Coding::zstd;
+  EXPECT_EQ(coding_of(query, "text/plain", http::kLeastCoded - 1), http::Coding::identity);
+  EXPECT_EQ(coding_of(query, "text/plain", http::kLeastCoded), http::Coding::zstd);
+  EXPECT_EQ(coding_of(query, "image/png", 1'000'000), http::Coding::identity);
 }
 
 }  // namespace

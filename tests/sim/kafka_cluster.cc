@@ -4,6 +4,7 @@
 
 #include "kafka/client/question.h"
 #include "sim/draw.h"
+#include "sim/draw_engine.h"
 #include "tests/sim/chains.h"
 #include "tests/sim/setting.h"
 

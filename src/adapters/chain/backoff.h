@@ -1,7 +1,6 @@
 #pragma once
 
-#include <algorithm>
-
+#include "core/backoff.h"
 #include "core/random.h"
 #include "ports/timers.h"
 
@@ -17,24 +16,22 @@ struct BackoffOptions {
 class Backoff {
  public:
   Backoff(ports::Timers& timers, core::Random& random, const BackoffOptions& options)
-      : timers_(timers), random_(random), options_(options), began_(timers.now()) {}
+      : timers_(timers),
+        random_(random),
+        delays_(options.first, options.longest),
+        give_up_after_(options.give_up_after),
+        began_(timers.now()) {}
 
-  bool has_given_up() const { return timers_.now() - began_ >= options_.give_up_after; }
+  bool has_given_up() const { return timers_.now() - began_ >= give_up_after_; }
 
-  ports::Task<void> pause() {
-    const auto whole =
-        static_cast<std::uint64_t>(next_.count() == 0 ? options_.first.count() : next_.count());
-    next_ = std::min(core::Time(static_cast<std::int64_t>(whole * 2)), options_.longest);
-    const core::Time jittered(static_cast<std::int64_t>(whole / 2 + random_.below(whole / 2 + 1)));
-    return timers_.sleep_until(timers_.now() + jittered);
-  }
+  ports::Task<void> pause() { return timers_.sleep_until(timers_.now() + delays_.next(random_)); }
 
  private:
   ports::Timers& timers_;
   core::Random& random_;
-  BackoffOptions options_;
+  core::Backoff delays_;
+  core::Time give_up_after_;
   core::Time began_;
-  core::Time next_{0};
 };
 
 }  // namespace adapters

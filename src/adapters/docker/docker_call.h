@@ -1,23 +1,16 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <memory>
 #include <string>
 
-#include "adapters/http/parser.h"
+#include "adapters/http/client.h"
 #include "core/result.h"
 #include "core/time.h"
 #include "ports/task.h"
 
 namespace adapters {
 
-struct DockerAnswer {
-  unsigned status = 0;
-  std::string body;
-  core::HttpFields fields;
-};
+using DockerAnswer = HttpAnswer;
 
 /// One request to the engine, on a connection of its own: one that hangs holds up no other. Goes
 /// with this object.
@@ -27,9 +20,6 @@ struct DockerAnswer {
 class DockerCall {
  public:
   DockerCall(ports::asio::any_io_executor executor, std::string socket_path);
-  DockerCall(const DockerCall&) = delete;
-  DockerCall& operator=(const DockerCall&) = delete;
-  ~DockerCall();
 
   /// Sends the request and reads the answer's head. `target` is encoded; `body` is JSON or empty.
   /// The limit is for all that follows.
@@ -45,24 +35,8 @@ class DockerCall {
   ports::Task<core::Result<DockerAnswer>> finish();
 
  private:
-  using Socket = ports::asio::local::stream_protocol::socket;
-
-  /// Shared with the timer, whose last word may come after this object is gone.
-  struct Line {
-    explicit Line(const ports::asio::any_io_executor& executor) : socket(executor) {}
-    Socket socket;
-    bool is_late = false;
-  };
-
-  void set_limit(core::Time limit);
-  core::Error lost(std::string_view why) const;
-  ports::Task<core::Result<void>> receive();
-
-  const std::string path_;
-  std::shared_ptr<Line> line_;
-  ports::asio::steady_timer timer_;
-  ResponseParser parser_{false};
-  std::string pending_;  // Received, not yet parsed.
+  HttpClient client_;
+  DockerAnswer answer_;
 };
 
 }  // namespace adapters

@@ -14,7 +14,7 @@
 #include "adapters/docker/docker_json.h"
 #include "adapters/docker/docker_request.h"
 #include "adapters/docker/registry_login.h"
-#include "adapters/s3/signature.h"
+#include "core/percent.h"
 
 namespace adapters {
 
@@ -308,7 +308,7 @@ core::HttpHeaderText DockerEngine::login_for(const std::string& image) const {
 
 Task<Result<std::string>> DockerEngine::digest(std::string image) {
   CO_TRY(std::string target, co_await version());
-  target += "/distribution/" + s3::percent_encode(image, true) + "/json";
+  target += "/distribution/" + core::percent_encode(image, "/") + "/json";
   auto login = login_for(image);
   DockerCall call(executor_, path_);
   CO_TRY_VOID(co_await call.begin(HttpMethod::get, std::move(target), std::string(),

@@ -169,7 +169,7 @@ std::string create_body(const ContainerConfig& config) {
     const auto& [network, aliases] = *config.networks.begin();
     json["NetworkingConfig"]["EndpointsConfig"][network] = {{"Aliases", aliases}};
   }
-  add_options(config.options, json);
+  add_options(config, json);
   return json.dump();
 }
 

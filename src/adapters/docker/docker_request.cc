@@ -5,14 +5,14 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/docker/docker_json.h"
-#include "adapters/s3/signature.h"
+#include "core/percent.h"
 
 namespace adapters::docker {
 
 using core::Errc;
 
 std::string encoded(std::string_view text) {
-  return s3::percent_encode(text, false);
+  return core::percent_encode(text);
 }
 
 std::string filters(const std::string& label, const std::string& value) {

@@ -5,7 +5,7 @@
 namespace adapters {
 
 using Json = nlohmann::json;
-using ports::ContainerOptions;
+using container::EngineOptions;
 
 namespace {
 
@@ -14,8 +14,8 @@ void add(Json& json, const char* name, const Value& value) {
   if (value != Value()) json[name] = value;
 }
 
-void add_devices(const ContainerOptions& options, Json& host) {
-  for (const ContainerOptions::Device& device : options.devices) {
+void add_devices(const EngineOptions& options, Json& host) {
+  for (const container::Device& device : options.devices) {
     host["Devices"].push_back({{"PathOnHost", device.source},
                                {"PathInContainer", device.target},
                                {"CgroupPermissions", device.permissions}});
@@ -23,7 +23,7 @@ void add_devices(const ContainerOptions& options, Json& host) {
   add(host, "DeviceCgroupRules", options.device_rules);
 }
 
-void add_security(const ContainerOptions& options, Json& host) {
+void add_security(const EngineOptions& options, Json& host) {
   add(host, "SecurityOpt", options.security);
   add(host, "GroupAdd", options.groups);
   if (!options.has_open_system_paths) return;
@@ -33,7 +33,8 @@ void add_security(const ContainerOptions& options, Json& host) {
 
 }  // namespace
 
-void add_options(const ContainerOptions& options, Json& body) {
+void add_options(const ports::ContainerConfig& config, Json& body) {
+  const EngineOptions& options = config.options;
   add(body, "Domainname", options.domain_name);
   // Newer versions of the API have it at a network, too, and still take it here.
   add(body, "MacAddress", options.mac_address);
@@ -53,7 +54,7 @@ void add_options(const ContainerOptions& options, Json& body) {
   add(host, "UsernsMode", options.user_mode);
   add(host, "CgroupnsMode", options.cgroup_mode);
   add(host, "Runtime", options.runtime);
-  add(host, "MemoryReservation", options.memory_reservation_bytes);
+  add(host, "MemoryReservation", config.memory_reservation_bytes);
   add(host, "CpuShares", options.cpu_shares);
   add(host, "CpusetCpus", options.cpu_set);
   add(host, "OomScoreAdj", options.oom_score);

@@ -2,12 +2,12 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "ports/container_options.h"
+#include "ports/container_engine.h"
 
 namespace adapters {
 
 /// Adds them to the body of POST /containers/create. What is at its default is left out, so that
 /// Docker's own holds.
-void add_options(const ports::ContainerOptions& options, nlohmann::json& body);
+void add_options(const ports::ContainerConfig& config, nlohmann::json& body);
 
 }  // namespace adapters

@@ -5,8 +5,9 @@
 
 #include <array>
 #include <boost/asio/as_tuple.hpp>
-#include <boost/asio/connect.hpp>
+#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
@@ -21,6 +22,7 @@ namespace {
 
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
+using Socket = asio::generic::stream_protocol::socket;
 using Clock = std::chrono::steady_clock;
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
@@ -101,6 +103,8 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       : executor_(executor),
         socket_(executor),
         timer_(executor),
+        authority_(port.empty() ? host : host + ":" + port),
+        name_(options.server_name.empty() ? authority_ : options.server_name),
         host_(std::move(host)),
         port_(std::move(port)),
         options_(std::move(options)) {}
@@ -152,6 +156,8 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     co_return piece;
   }
 
+  void finish_within(core::Time limit) { finish_by_ = Clock::now() + limit; }
+
   /// By the user.
   void shut() {
     closed_by_us_ = true;
@@ -169,7 +175,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
 
   core::Error lost(const char* what) const {
     const char* why = expired_ ? "no answer in time" : what;
-    return {core::Errc::unknown, fmt::format("{}:{}: {}", host_, port_, why)};
+    return {core::Errc::unknown, fmt::format("{}: {}", name_, why)};
   }
 
   /// Open, and the server neither closed it nor said anything that nobody asked for.
@@ -183,7 +189,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
 
   /// One timer serves all waits: it looks at the deadline when it fires.
   void set_deadline(core::Time timeout) {
-    deadline_ = Clock::now() + timeout;
+    deadline_ = finish_by_ ? *finish_by_ : Clock::now() + timeout;
     expired_ = false;
     if (!timing_ || deadline_ < timer_.expiry()) arm();
   }
@@ -208,16 +214,24 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     closed_by_us_ = false;
     const auto fail = [this](const boost::system::error_code& error) {
       return core::fail(core::Errc::unavailable,
-                        fmt::format("cannot connect to {}:{}: {}", host_, port_,
+                        fmt::format("cannot connect to {}: {}", name_,
                                     expired_ ? "no answer in time" : error.message()));
     };
-    tcp::resolver resolver(executor_);
-    const auto [error, found] = co_await resolver.async_resolve(host_, port_, kAwait);
-    if (error) co_return fail(error);
+    std::vector<Socket::endpoint_type> endpoints;
+    const std::string& path = options_.socket_path;
+    if (path.empty()) {
+      tcp::resolver resolver(executor_);
+      const auto [error, found] = co_await resolver.async_resolve(host_, port_, kAwait);
+      if (error) co_return fail(error);
+      for (const auto& entry : found) endpoints.emplace_back(entry.endpoint());
+    } else if (path.size() < sizeof(sockaddr_un::sun_path)) {
+      endpoints.emplace_back(asio::local::stream_protocol::endpoint(path));
+    } else {
+      co_return core::fail(core::Errc::invalid, fmt::format("{} is too long for a socket", path));
+    }
     boost::system::error_code failed = asio::error::host_not_found;
-    for (const auto& entry : found) {
+    for (const Socket::endpoint_type& endpoint : endpoints) {
       close();
-      const tcp::endpoint endpoint = entry.endpoint();
       socket_.open(endpoint.protocol(), failed);
       if (failed) continue;
       busy_ = true;
@@ -226,7 +240,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       busy_ = false;
       failed = refused;
       if (failed) continue;
-      socket_.set_option(tcp::no_delay(true), failed);
+      if (path.empty()) socket_.set_option(tcp::no_delay(true), failed);
       socket_.non_blocking(true, failed);
       if (options_.tls) co_return co_await shake_hands();
       co_return core::Result<void>();
@@ -243,15 +257,15 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     TlsChannel::Step step = tls_->shake_hands();
     while (step == TlsChannel::Step::wants_read || step == TlsChannel::Step::wants_write) {
       const bool reads = step == TlsChannel::Step::wants_read;
-      const auto ready = co_await wait(reads ? tcp::socket::wait_read : tcp::socket::wait_write,
-                                       options_.connect_timeout);
+      const auto ready =
+          co_await wait(reads ? Socket::wait_read : Socket::wait_write, options_.connect_timeout);
       if (!ready) co_return core::fail(core::Errc::unavailable, ready.error().context);
       step = tls_->shake_hands();
     }
     if (step == TlsChannel::Step::done) co_return core::Result<void>();
     const std::string why = tls_->failure();
     close();
-    co_return core::fail(core::Errc::unavailable, fmt::format("{}:{}: {}", host_, port_, why));
+    co_return core::fail(core::Errc::unavailable, fmt::format("{}: {}", name_, why));
   }
 
   ports::Task<core::Result<HttpAnswer>> exchange(const HttpCall& call) {
@@ -275,8 +289,8 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   ports::Task<core::Result<void>> send(const HttpCall& call) {
-    std::string head = fmt::format("{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}", name_of(call.method),
-                                   call.target, host_, port_, call.headers.text());
+    std::string head = fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}", name_of(call.method),
+                                   call.target, authority_, call.headers.text());
     if (!call.body.empty() || call.method == core::HttpMethod::post ||
         call.method == core::HttpMethod::put) {
       head += fmt::format("Content-Length: {}\r\n", call.body.size());
@@ -303,17 +317,20 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       if (errno == EINTR) continue;
       // A server that refuses a body early answers before it has all of it: look for that answer.
       if (errno != EAGAIN && errno != EWOULDBLOCK) break;
-      CO_TRY_VOID(co_await wait(tcp::socket::wait_write, options_.silence_timeout));
+      CO_TRY_VOID(co_await wait(Socket::wait_write, options_.silence_timeout));
     }
     co_return core::Result<void>();
   }
 
-  ports::Task<core::Result<void>> wait(tcp::socket::wait_type what, core::Time at_most) {
+  ports::Task<core::Result<void>> wait(Socket::wait_type what, core::Time at_most) {
     busy_ = true;
     set_deadline(at_most);
     const auto [error] = co_await socket_.async_wait(what, kAwait);
     busy_ = false;
-    if (error || !socket_.is_open()) {
+    // A server that never pauses can win every race against the timer.
+    const bool is_late = finish_by_ && Clock::now() >= *finish_by_;
+    expired_ = expired_ || is_late;
+    if (error || is_late || !socket_.is_open()) {
       const core::Error why = lost("the connection was closed");
       close();
       co_return tl::unexpected<core::Error>(why);
@@ -323,7 +340,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
 
   ports::Task<core::Result<void>> receive() {
     if (!socket_.is_open()) co_return tl::unexpected<core::Error>(lost("the connection is closed"));
-    CO_TRY_VOID(co_await wait(tcp::socket::wait_read, options_.silence_timeout));
+    CO_TRY_VOID(co_await wait(Socket::wait_read, options_.silence_timeout));
     std::vector<char>& bytes = scratch();
     const ssize_t n =
         tls_ ? tls_->receive(bytes.data(), bytes.size())
@@ -353,8 +370,10 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   asio::any_io_executor executor_;
-  tcp::socket socket_;
+  Socket socket_;
   asio::steady_timer timer_;
+  std::string authority_;  // The Host header.
+  std::string name_;
   std::string host_;
   std::string port_;
   HttpClientOptions options_;
@@ -362,6 +381,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
   std::optional<ResponseParser> parser_;
   std::string pending_;  // Received, not yet parsed.
   Clock::time_point deadline_{};
+  std::optional<Clock::time_point> finish_by_;
   bool timing_ = false;  // The timer is armed.
   bool busy_ = false;    // Somebody waits for the socket.
   bool expired_ = false;
@@ -388,6 +408,10 @@ ports::Task<core::Result<HttpAnswer>> HttpClient::begin(HttpCall call) {
 
 ports::Task<core::Result<std::string>> HttpClient::read_some() {
   return connection_->read_some();
+}
+
+void HttpClient::finish_within(core::Time limit) {
+  connection_->finish_within(limit);
 }
 
 void HttpClient::close() {

@@ -33,6 +33,9 @@ struct HttpClientOptions {
   /// hears of: not for who must know that the first one may have arrived.
   bool repeats = true;
   std::shared_ptr<TlsTrust> tls{};  // By whom the server is to be vouched for; null: no TLS.
+  /// If not empty, the client connects to this Unix socket; the host is only the Host header.
+  std::string socket_path{};
+  std::string server_name{};  // Names the server in errors. Empty: HOST:PORT.
 };
 
 struct HttpCall {
@@ -71,6 +74,10 @@ class HttpClient {
   /// The next piece of the body that begin() left; empty at its end. A piece of a chunked body is
   /// whatever arrived, not a chunk.
   ports::Task<core::Result<std::string>> read_some();
+
+  /// Everything from now on must finish within `limit`. Replaces the timeouts of the options, and
+  /// any earlier limit.
+  void finish_within(core::Time limit);
 
   /// Drops the connection; a call in progress fails with unknown.
   void close();

@@ -8,21 +8,9 @@
 
 #include "adapters/identity/openssl.h"
 #include "core/check.h"
+#include "core/hex.h"
 
 namespace adapters {
-namespace {
-
-std::string hex_of(const std::array<unsigned char, SHA256_DIGEST_LENGTH>& bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) {
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
-}
-
-}  // namespace
 
 std::string make_private_key() {
   const OpensslPtr<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"));
@@ -48,13 +36,13 @@ core::Result<std::string> public_key_of(std::string_view private_key) {
 std::string fingerprint_of(std::string_view bytes) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.data());
-  return hex_of(digest);
+  return core::to_hex(digest);
 }
 
 std::string make_secret() {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> bytes{};
   CHECK(RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) == 1);
-  return hex_of(bytes);
+  return core::to_hex(bytes);
 }
 
 }  // namespace adapters

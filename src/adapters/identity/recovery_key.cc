@@ -8,6 +8,7 @@
 
 #include "core/check.h"
 #include "core/crc32c.h"
+#include "core/hex.h"
 
 namespace adapters {
 
@@ -30,13 +31,6 @@ const unsigned char* bytes_of(std::string_view text) {
 
 unsigned char* bytes_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
-}
-
-std::string to_hex(std::string_view bytes) {
-  std::string text(2 * bytes.size() + 1, '\0');
-  sodium_bin2hex(text.data(), text.size(), bytes_of(bytes), bytes.size());
-  text.pop_back();
-  return text;
 }
 
 /// Empty: these are no hexadecimal digits.
@@ -68,7 +62,7 @@ std::string make_recovery_secret() {
 std::string recovery_word(std::string_view secret) {
   std::string bytes(secret);
   core::append_crc32c(bytes);
-  return std::string(kPrefix) + to_hex(bytes);
+  return std::string(kPrefix) + core::to_hex({bytes_of(bytes), bytes.size()});
 }
 
 core::Result<std::string> parse_recovery_word(std::string_view word) {
@@ -94,7 +88,7 @@ core::Result<std::string> parse_recovery_word(std::string_view word) {
 
 std::string recovery_public_key(std::string_view secret) {
   const Half half = public_half(secret);
-  return to_hex({reinterpret_cast<const char*>(half.data()), half.size()});
+  return core::to_hex(half);
 }
 
 core::Result<std::string> seal_to_recovery_key(std::string_view public_key, std::string_view text) {

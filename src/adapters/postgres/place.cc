@@ -8,6 +8,8 @@
 #include <memory>
 #include <string_view>
 
+#include "core/percent.h"
+
 namespace adapters {
 namespace {
 
@@ -44,18 +46,10 @@ constexpr std::array kPublicOptions{
     "channel_binding", "requirepeer", "require_auth", "gssencmode", "krbsrvname", "gsslib",
     "gssdelegation"};
 
-/// As a part of a URL.
+/// The command log stores these URLs and compares them as text, so `~` must stay encoded.
 std::string escaped(std::string_view text) {
   std::string result;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.' || c == ',';
-    if (is_plain) {
-      result.push_back(c);
-    } else {
-      result += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
+  for (const char c : core::percent_encode(text, ",")) result += c == '~' ? "%7E" : std::string{c};
   return result;
 }
 

@@ -7,18 +7,13 @@
 #include <fstream>
 #include <sstream>
 
+#include "core/ascii.h"
+
 namespace adapters::s3 {
 namespace {
 
 using core::Errc;
 using core::fail;
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r";
-  const std::size_t begin = text.find_first_not_of(kSpace);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kSpace) - begin + 1);
-}
 
 /// The files of the profile in use.
 struct Profile {
@@ -92,17 +87,18 @@ std::optional<std::string> find_in_ini(std::string_view text, std::string_view s
   while (!text.empty()) {
     const std::size_t end = text.find('\n');
     const std::string_view whole = text.substr(0, end);
-    const std::string_view line = trimmed(whole);
+    const std::string_view line = core::trimmed(whole, " \t\r");
     text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
     if (line.empty() || line.front() == '#' || line.front() == ';') continue;
     if (line.front() == '[') {
-      is_here = trimmed(line.substr(1, line.find(']') - 1)) == section;
+      is_here = core::trimmed(line.substr(1, line.find(']') - 1)) == section;
       continue;
     }
     const bool is_nested = whole.front() == ' ' || whole.front() == '\t';  // Of the key above.
     const std::size_t equals = line.find('=');
     if (!is_here || is_nested || equals == std::string_view::npos) continue;
-    if (trimmed(line.substr(0, equals)) == key) found = trimmed(line.substr(equals + 1));
+    if (core::trimmed(line.substr(0, equals)) == key)
+      found = core::trimmed(line.substr(equals + 1));
   }
   return found;
 }

@@ -9,6 +9,8 @@
 
 #include "adapters/s3/digest.h"
 #include "adapters/s3/signature.h"
+#include "core/hex.h"
+#include "core/percent.h"
 
 namespace adapters::s3 {
 namespace {
@@ -93,7 +95,7 @@ std::string without_userinfo(const std::string& endpoint) {
 void sign(Call& call, Signable signable, const Credentials& credentials, const std::string& region,
           core::WallMs now) {
   const std::string date = amz_date(now);
-  signable.sha256 = hex(sha256(call.body));
+  signable.sha256 = core::to_hex(sha256(call.body));
   signable.headers.emplace_back("x-amz-content-sha256", signable.sha256);
   signable.headers.emplace_back("x-amz-date", date);
   if (!credentials.session_token.empty()) {
@@ -133,7 +135,7 @@ Call Client::call_of(const Request& request) const {
   } else {
     host = place_.bucket + "." + host;
   }
-  signable.path += percent_encode(request.key, true);
+  signable.path += core::percent_encode(request.key, "/");
   signable.query = request.query;
   signable.headers = request.headers;
   signable.headers.emplace_back("host", host);

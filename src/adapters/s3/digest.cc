@@ -41,16 +41,6 @@ Sha256 hmac_sha256(std::string_view key, std::string_view text) {
   return digest;
 }
 
-std::string hex(const Sha256& digest) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : digest) {
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
-}
-
 std::string crc32c_base64(const std::vector<core::Bytes>& parts) {
   std::uint32_t crc = 0;
   for (const core::Bytes& part : parts) crc = core::extend_crc32c(crc, part.view());

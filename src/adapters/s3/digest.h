@@ -17,7 +17,6 @@ Sha256 sha256(std::string_view text);
 Sha256 sha256(const std::vector<core::Bytes>& parts);  // Of their concatenation.
 Sha256 hmac_sha256(std::string_view key, std::string_view text);
 
-std::string hex(const Sha256& digest);
 inline std::string_view view_of(const Sha256& digest) {
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};
 }

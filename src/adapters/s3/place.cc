@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "core/percent.h"
 #include "ports/object_name.h"
 
 namespace adapters::s3 {
@@ -23,30 +24,6 @@ bool is_bucket_name(std::string_view name) {
     if (!is_plain) return false;
   }
   return name.front() != '.' && name.front() != '-' && name.back() != '.' && name.back() != '-';
-}
-
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return {};
-    const int high = digit_of(text[i + 1]);
-    const int low = digit_of(text[i + 2]);
-    if (high < 0 || low < 0) return {};
-    decoded += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return decoded;
 }
 
 bool is_endpoint(std::string_view url) {
@@ -91,7 +68,7 @@ core::Result<void> set_options(Place& place, std::string_view query) {
     if (equals == std::string_view::npos) {
       return fail(Errc::invalid, "each option is name=value");
     }
-    const auto value = percent_decode(option.substr(equals + 1));
+    const auto value = core::percent_decode(option.substr(equals + 1));
     if (!value) return fail(Errc::invalid, "a % must be followed by two hexadecimal digits");
     TRY_VOID(set_option(place, option.substr(0, equals), *value));
   }

@@ -7,19 +7,16 @@
 #include <ctime>
 
 #include "adapters/s3/digest.h"
+#include "core/hex.h"
+#include "core/percent.h"
 
 namespace adapters::s3 {
 namespace {
 
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
 
-bool is_unreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_' || c == '~';
-}
-
 /// Without space around, and only one within.
-std::string trimmed(std::string_view value) {
+std::string canonical_value(std::string_view value) {
   std::string text;
   for (const char c : value) {
     const bool is_space = c == ' ' || c == '\t';
@@ -32,22 +29,10 @@ std::string trimmed(std::string_view value) {
 
 }  // namespace
 
-std::string percent_encode(std::string_view text, bool keep_slash) {
-  std::string encoded;
-  for (const char c : text) {
-    if (is_unreserved(c) || (keep_slash && c == '/')) {
-      encoded += c;
-    } else {
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return encoded;
-}
-
 std::string canonical_query(Fields query) {
   for (auto& [name, value] : query) {
-    name = percent_encode(name, false);
-    value = percent_encode(value, false);
+    name = core::percent_encode(name);
+    value = core::percent_encode(value);
   }
   std::sort(query.begin(), query.end());
   std::string text;
@@ -69,7 +54,7 @@ std::string authorization(const Signable& request, const Credentials& credential
   std::string lines;
   for (const auto& [name, value] : headers) {
     names += (names.empty() ? "" : ";") + name;
-    lines += name + ":" + trimmed(value) + "\n";
+    lines += name + ":" + canonical_value(value) + "\n";
   }
   const std::string canonical =
       fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path,
@@ -77,14 +62,15 @@ std::string authorization(const Signable& request, const Credentials& credential
   const std::string_view day = date.substr(0, 8);
   const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
   const std::string to_sign =
-      fmt::format("{}\n{}\n{}\n{}", kAlgorithm, date, scope, hex(sha256(canonical)));
+      fmt::format("{}\n{}\n{}\n{}", kAlgorithm, date, scope, core::to_hex(sha256(canonical)));
   Sha256 key = hmac_sha256("AWS4" + credentials.secret_key, day);
   for (const std::string_view step :
        {region, std::string_view("s3"), std::string_view("aws4_request")}) {
     key = hmac_sha256(view_of(key), step);
   }
   return fmt::format("{} Credential={}/{},SignedHeaders={},Signature={}", kAlgorithm,
-                     credentials.access_key, scope, names, hex(hmac_sha256(view_of(key), to_sign)));
+                     credentials.access_key, scope, names,
+                     core::to_hex(hmac_sha256(view_of(key), to_sign)));
 }
 
 }  // namespace adapters::s3

@@ -28,9 +28,6 @@ struct Signable {
   std::string sha256;  // Of the body, in hexadecimal digits.
 };
 
-/// `%XX` for all but unreserved characters, and `/` if it is to be kept.
-std::string percent_encode(std::string_view text, bool keep_slash);
-
 /// `name=value&...`, sorted and encoded as the signature wants it; also what goes into the URL.
 std::string canonical_query(Fields query);
 

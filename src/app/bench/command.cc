@@ -9,6 +9,7 @@
 #include "app/bench/run.h"
 #include "app/client_flags.h"
 #include "app/client_loop.h"
+#include "app/stream_commands.h"
 
 namespace app {
 namespace {

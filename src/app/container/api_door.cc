@@ -31,7 +31,7 @@ bool is_every_address(const std::string& host) {
 
 ApiDoor::Way::Way(ports::HttpHandler& api, const drivers::TokenBook& book,
                   const ports::Timers& clock, bool asks, bool is_local)
-    : access(api, book, drivers::api_needs, clock, {.asks = asks, .is_admin = true}),
+    : access(api, book, drivers::api_needs, clock, {.asks = asks}),
       strangers(access, is_local),
       page(strangers) {}
 

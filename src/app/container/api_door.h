@@ -16,7 +16,7 @@
 #include "drivers/container/access_tokens.h"
 #include "drivers/container/node.h"
 #include "drivers/http/stranger_handler.h"
-#include "drivers/serve/admin_service.h"
+#include "drivers/metrics_text.h"
 #include "ports/timers.h"
 
 namespace app {

@@ -23,6 +23,8 @@ std::vector<CommandSpec> file_commands();  // config and secret
 std::vector<CommandSpec> backup_commands();
 CommandSpec restore_command();
 CommandSpec git_worker_command();
+CommandSpec guard_command();
+CommandSpec stack_check_command();
 
 /// What the daemon starts as a process of its own: git_worker_command().
 constexpr const char* kGitWorker = "git-worker";

@@ -6,6 +6,7 @@
 
 #include "app/client_flags.h"
 #include "app/command.h"
+#include "app/container/commands.h"
 #include "app/container/compose_folder.h"
 #include "app/container/compose_search.h"
 

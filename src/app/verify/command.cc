@@ -11,6 +11,7 @@
 
 #include "app/client_flags.h"
 #include "app/client_loop.h"
+#include "app/stream_commands.h"
 #include "app/verify/journal.h"
 #include "app/verify/report.h"
 #include "app/verify/run.h"

@@ -213,7 +213,7 @@ ports::Task<Reply> Keeper::carry_out(StreamClient& client, Call call) {
   run_.note(did_line(life_, text_of(number, call)));
   const auto began = Clock::now();
   const bool repeats = call.is_write() && (call.verb != Verb::append || !call.producer.empty());
-  Backoff backoff(number, kLongestPause);
+  core::ClientBackoff backoff(number, kLongestPause);
   Reply reply;
   for (bool again = false;;) {
     const auto answer = co_await send(client, call);

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "app/backoff.h"
 #include "app/stream_client.h"
 #include "app/verify/run.h"
+#include "core/backoff.h"
 #include "core/random.h"
 
 namespace app::verify {

@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "app/backoff.h"
 #include "app/stream_reader.h"
 #include "app/verify/run.h"
+#include "core/backoff.h"
 
 namespace app::verify {
 
@@ -38,7 +38,7 @@ class Reader {
   StreamClient client_;
   StreamReader reader_;
   RecordDecoder decoder_;
-  Backoff backoff_;
+  core::ClientBackoff backoff_;
   Reading reading_;
   std::string goal_;
   bool idle_ = false;        // It has all that there was.

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "app/backoff.h"
 #include "app/stream_client.h"
 #include "app/verify/run.h"
+#include "core/backoff.h"
 
 namespace app::verify {
 
@@ -34,7 +34,7 @@ class Writer {
   std::uint32_t number_;
   StreamClient client_;
   core::Random random_;
-  Backoff backoff_;
+  core::ClientBackoff backoff_;
   std::map<std::uint32_t, Sequence> sequences_;  // By stream.
 };
 

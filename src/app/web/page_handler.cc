@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/crc64.h"
-#include "durable/coding.h"
-#include "durable/target.h"
+#include "http/coding.h"
+#include "http/target.h"
 
 namespace app {
 namespace {
@@ -21,9 +21,9 @@ constexpr std::string_view kPolicy =
 }  // namespace
 
 core::HttpResponse page_answer(const PageFile& file, const core::HttpFields& fields) {
-  const durable::Coding coding = durable::preferred_coding(fields);
+  const http::Coding coding = http::preferred_coding(fields);
   const std::string tag =
-      fmt::format("\"{:016x}-{}\"", core::extend_crc64(0, file.content), durable::name_of(coding));
+      fmt::format("\"{:016x}-{}\"", core::extend_crc64(0, file.content), http::name_of(coding));
   core::HttpResponse response;
   response.headers.add("ETag", tag);
   response.headers.add("Cache-Control", "no-cache");
@@ -38,9 +38,9 @@ core::HttpResponse page_answer(const PageFile& file, const core::HttpFields& fie
   }
   response.headers.add("Content-Type", file.type);
   response.body.emplace_back(std::string(file.content));
-  if (coding != durable::Coding::identity) {
-    response.headers.add("Content-Encoding", durable::name_of(coding));
-    response.body = durable::Encoder(coding, file.content.size()).next(response.body, true);
+  if (coding != http::Coding::identity) {
+    response.headers.add("Content-Encoding", http::name_of(coding));
+    response.body = http::Encoder(coding, file.content.size()).next(response.body, true);
   }
   return response;
 }
@@ -50,7 +50,7 @@ ports::Task<void> PageHandler::handle(ports::HttpExchange& exchange) {
   const bool is_read =
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
   const PageFile* file =
-      is_read ? find_page_file(durable::split_target(request.target).path) : nullptr;
+      is_read ? find_page_file(http::split_target(request.target).path) : nullptr;
   if (file == nullptr) co_return co_await api_.handle(exchange);
   exchange.respond(page_answer(*file, request.fields));
 }

@@ -7,6 +7,7 @@
 
 #include "container/compose/limits.h"
 #include "container/compose/plain_text.h"
+#include "core/ascii.h"
 
 namespace container::compose {
 namespace {
@@ -16,12 +17,6 @@ using core::fail;
 
 bool is_blank(char c) {
   return c == ' ' || c == '\t';
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && (is_blank(text.back()) || text.back() == '\n')) text.remove_suffix(1);
-  return text;
 }
 
 /// `\n` and the like, as they stand in double quotes. A dollar sign that is escaped is none of a
@@ -53,7 +48,7 @@ class EnvReader {
 
   core::Result<std::size_t> read() {
     while (!rest_.empty()) {
-      const std::string_view line = trimmed(rest_.substr(0, rest_.find('\n')));
+      const std::string_view line = core::trimmed(rest_.substr(0, rest_.find('\n')));
       if (line.empty() || line.front() == '#') {
         next_line();
       } else {
@@ -79,7 +74,7 @@ class EnvReader {
     if (rest_.starts_with("export ") || rest_.starts_with("export\t")) rest_.remove_prefix(7);
     const std::string_view line = rest_.substr(0, rest_.find('\n'));
     const std::size_t end = line.find_first_of("=:");
-    const std::string name(trimmed(line.substr(0, end)));
+    const std::string name(core::trimmed(line.substr(0, end)));
     const auto is_odd = [](char c) { return is_blank(c) || c == '"' || c == '\'' || c == '$'; };
     if (name.empty() || std::any_of(name.begin(), name.end(), is_odd)) {
       return refuse(fmt::format("`{}` is no variable's name", name));
@@ -109,7 +104,7 @@ class EnvReader {
   core::Result<std::string> take_plain() {
     std::string_view value = rest_.substr(0, rest_.find('\n'));
     value = value.substr(0, value.find(" #"));
-    TRY(auto expanded, expand(trimmed(value)));
+    TRY(auto expanded, expand(core::trimmed(value)));
     next_line();
     return expanded;
   }
@@ -132,7 +127,7 @@ class EnvReader {
     }
     line_ += std::count(inside.begin(), inside.end(), '\n');
     rest_.remove_prefix(end + 1);
-    const std::string_view left = trimmed(rest_.substr(0, rest_.find('\n')));
+    const std::string_view left = core::trimmed(rest_.substr(0, rest_.find('\n')));
     if (!left.empty() && left.front() != '#') return refuse("text follows the closing quote");
     next_line();
     return value;

@@ -5,6 +5,8 @@
 #include <string>
 #include <system_error>
 
+#include "core/size_unit.h"
+
 namespace container::compose {
 namespace {
 
@@ -22,26 +24,16 @@ double take_number(std::string_view& text) {
   return value;
 }
 
-/// None, b, k, kb, kib and so on; 0: no unit.
-double unit_of(std::string_view text) {
-  std::string unit;
-  for (const char c : text) unit += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  if (unit.empty() || unit == "b") return 1;
-  const auto power = std::string_view("kmgtp").find(unit.front());
-  const std::string_view rest = std::string_view(unit).substr(1);
-  if (power == std::string_view::npos || (!rest.empty() && rest != "b" && rest != "ib")) return 0;
-  return std::pow(1024, static_cast<double>(power + 1));
-}
-
 }  // namespace
 
 core::Result<std::uint64_t> parse_size(std::string_view text) {
   const double number = take_number(text);
   if (text.starts_with(' ')) text.remove_prefix(1);
-  const double unit = unit_of(text);
-  if (number < 0 || unit == 0) return fail(Errc::invalid, "must be a size such as 512m or 1gb");
-  if (number * unit > kMost) return fail(Errc::invalid, "is too large");
-  return static_cast<std::uint64_t>(number * unit);
+  const auto shift = core::size_unit_shift(text);
+  if (number < 0 || !shift) return fail(Errc::invalid, "must be a size such as 512m or 1gb");
+  const double bytes = std::ldexp(number, static_cast<int>(*shift));
+  if (bytes > kMost) return fail(Errc::invalid, "is too large");
+  return static_cast<std::uint64_t>(bytes);
 }
 
 core::Result<std::uint64_t> parse_cpus(std::string_view text) {

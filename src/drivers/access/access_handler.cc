@@ -8,7 +8,6 @@
 
 #include "core/ascii.h"
 #include "drivers/http/json_answer.h"
-#include "durable/answer.h"
 #include "permit/token.h"
 
 namespace drivers {
@@ -50,8 +49,9 @@ void write_down(const core::HttpRequest& request, const std::vector<Need>& needs
 
 core::HttpResponse AccessHandler::refusal(unsigned status, const std::string& why) const {
   core::HttpResponse response =
-      options_.is_admin ? error_answer(status, status == 401 ? "unauthorized" : "forbidden", why)
-                        : durable::answer_text(status, why);
+      options_.rejection == nullptr
+          ? error_answer(status, status == 401 ? "unauthorized" : "forbidden", why)
+          : options_.rejection(status, why);
   if (status == 401) response.headers.add("WWW-Authenticate", "Bearer");
   return response;
 }

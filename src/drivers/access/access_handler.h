@@ -20,8 +20,9 @@ class AccessHandler final : public ports::HttpHandler {
   using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;
 
   struct Options {
-    bool asks = true;       // False: everybody may do everything; changes are still written down.
-    bool is_admin = false;  // Answers are JSON.
+    bool asks = true;  // False: everybody may do everything; changes are still written down.
+    /// Builds a 401 or 403 response from its status and reason. Null: the response is JSON.
+    core::HttpResponse (*rejection)(unsigned status, std::string_view why) = nullptr;
   };
 
   /// `clock`: only its now() is used, from any thread.

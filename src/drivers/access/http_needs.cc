@@ -6,6 +6,7 @@
 #include "durable/answer.h"
 #include "durable/append.h"
 #include "durable/list.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -22,7 +23,7 @@ std::vector<Need> creation_needs(std::string name, const core::HttpRequest& requ
                                  const durable::StreamRoots& roots) {
   std::vector<Need> needs{{Right::manage, std::move(name)}};
   if (const auto from = request.fields.find(durable::kForkedFrom)) {
-    auto source = roots.parse_stream_name(durable::split_target(*from).path);
+    auto source = roots.parse_stream_name(http::split_target(*from).path);
     needs.push_back(source ? Need{Right::read, std::move(*source)} : kEverything);
   }
   return needs;
@@ -38,7 +39,7 @@ bool is_trim(const core::HttpRequest& request, std::string_view query) {
 std::vector<Need> stream_needs(const core::HttpRequest& request,
                                const durable::StreamRoots& roots) {
   if (request.method == HttpMethod::options) return {};
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   if (target.path == GroupHandler::kPath) return {{Right::view}};
   if (roots.is_root(target.path)) {
     const auto wanted = durable::parse_list(target.query);
@@ -57,7 +58,7 @@ std::vector<Need> stream_needs(const core::HttpRequest& request,
 }
 
 std::vector<Need> admin_needs(const core::HttpRequest& request, const durable::StreamRoots& roots) {
-  const std::string_view path = durable::split_target(request.target).path;
+  const std::string_view path = http::split_target(request.target).path;
   if (path.starts_with(durable::kStreamRoot)) return stream_needs(request, roots);
   // For supervisors and load balancers, which have no tokens.
   if (path == "/health" || path == "/ready" || request.method == HttpMethod::options) return {};

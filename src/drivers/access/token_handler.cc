@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "drivers/http/json_answer.h"
-#include "durable/target.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -46,7 +46,7 @@ core::Result<permit::Token> token_in(const std::string& body) {
 
 ports::Task<void> TokenHandler::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
-  const std::string path(durable::split_target(request.target).path);
+  const std::string path(http::split_target(request.target).path);
   const bool is_list = path == path_;
   const bool is_one = path.starts_with(path_ + "/");
   if (!is_list && !is_one) co_return co_await next_.handle(exchange);

@@ -6,7 +6,6 @@
 
 #include "container/spec/memory_reservation.h"
 #include "container/spec/parts.h"
-#include "drivers/container/container_options.h"
 
 namespace drivers {
 
@@ -124,8 +123,8 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   config.is_privileged = service.is_privileged;
   add_limits(service, config);
   config.cgroup_parent = place.cgroup_parent;
-  config.options = container_options(service.engine);
-  config.options.memory_reservation_bytes = docker_memory_reservation(service);
+  config.options = service.engine;
+  config.memory_reservation_bytes = docker_memory_reservation(service);
   return config;
 }
 

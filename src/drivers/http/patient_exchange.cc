@@ -3,8 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "durable/answer.h"
-
 namespace drivers {
 
 /// Other clients of event streams go on after a 503 by themselves, and do not say `no-cache`.
@@ -16,7 +14,9 @@ bool is_event_source(const core::HttpRequest& request) {
 
 void PatientExchange::respond(ports::HttpResponse response) {
   if (response.status != 503) return PassingExchange::respond(std::move(response));
-  core::HttpResponse empty = durable::answer(200);
+  core::HttpResponse empty;
+  empty.status = 200;
+  empty.headers.add_lines(common_headers_);
   empty.headers.add("Content-Type", "text/event-stream");
   empty.headers.add("Cache-Control", "no-store");
   empty.body.emplace_back(std::string("retry: 1000\n\n"));

@@ -12,8 +12,14 @@ bool is_event_source(const core::HttpRequest& request);
 /// at once, after which it does.
 class PatientExchange final : public PassingExchange {
  public:
-  using PassingExchange::PassingExchange;
+  /// `common_headers`: whole header lines for that empty response. They must outlive this.
+  PatientExchange(ports::HttpExchange& exchange, std::string_view common_headers)
+      : PassingExchange(exchange), common_headers_(common_headers) {}
+
   void respond(ports::HttpResponse response) override;
+
+ private:
+  std::string_view common_headers_;
 };
 
 }  // namespace drivers

@@ -11,6 +11,7 @@
 #include "drivers/http/json_reply.h"
 #include "durable/answer.h"
 #include "durable/target.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -39,7 +40,7 @@ Json json_of(const GroupStanding& group) {
 
 ports::Task<void> GroupHandler::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   if (target.path != kPath) co_return co_await next_.handle(exchange);
   const bool is_read =
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
@@ -52,7 +53,7 @@ ports::Task<void> GroupHandler::handle(ports::HttpExchange& exchange) {
 
 /// On the logic thread.
 ports::Task<core::HttpResponse> GroupHandler::answer(std::string query) {
-  const auto parsed = durable::Query::parse(query);
+  const auto parsed = http::Query::parse(query);
   const std::string asked = parsed ? parsed->first("node") : "?";
   const auto node = core::parse_number<std::uint32_t>(asked);
   if (!asked.empty() && !node) {

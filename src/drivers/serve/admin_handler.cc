@@ -7,9 +7,11 @@
 #include <nlohmann/json.hpp>
 
 #include "core/number.h"
+#include "core/percent.h"
 #include "durable/answer.h"
 #include "durable/offset_text.h"
 #include "durable/target.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -175,7 +177,7 @@ std::string_view methods_of(std::string_view path) {
 
 ports::Task<void> AdminHandler::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
-  const std::string path(durable::split_target(request.target).path);
+  const std::string path(http::split_target(request.target).path);
   const std::string_view allowed = methods_of(path);
   const bool is_post = request.method == core::HttpMethod::post;
   const bool is_get =
@@ -191,7 +193,7 @@ ports::Task<void> AdminHandler::handle(ports::HttpExchange& exchange) {
   if (path == "/health") {  // Not on the logic thread: the process is up, whatever keeps that busy.
     co_return exchange.respond(json_answer(200, Json{{"status", "up"}}));
   }
-  std::string query(durable::split_target(request.target).query);
+  std::string query(http::split_target(request.target).query);
   auto answering = is_post ? change(path, request.body) : answer(path, std::move(query));
   auto response = co_await asio::co_spawn(logic_, std::move(answering), asio::use_awaitable);
   exchange.respond(std::move(response));
@@ -268,7 +270,7 @@ ports::Task<core::HttpResponse> AdminHandler::answer(std::string path, std::stri
     co_return text_answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(samples));
   }
   if (path.starts_with(kStreams) && path.size() > kStreams.size()) {
-    auto name = durable::percent_decode(std::string_view(path).substr(kStreams.size()));
+    auto name = core::percent_decode(std::string_view(path).substr(kStreams.size()));
     if (!name) co_return error_answer(400, "invalid", fmt::format("'{}' is badly encoded", path));
     name->erase(0, std::min(name->find_first_not_of('/'), name->size()));
     co_return stream_answer(service_.stream(*name), *name);

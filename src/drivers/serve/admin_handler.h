@@ -26,13 +26,4 @@ class AdminHandler : public ports::HttpHandler {
   const HttpMetrics& metrics_;
 };
 
-/// What HttpMetrics counted, for /metrics.
-std::vector<Sample> samples_of(const HttpMetrics& metrics);
-
-/// A histogram in seconds, for AdminService::samples().
-Sample sample_of(std::string name, std::string help, const Histogram& histogram);
-
-/// The text format of Prometheus.
-std::string metrics_text(const std::vector<Sample>& samples);
-
 }  // namespace drivers

@@ -10,6 +10,7 @@
 #include "core/ids.h"
 #include "core/result.h"
 #include "drivers/fsck/findings.h"
+#include "drivers/metrics_text.h"
 #include "durable/list.h"
 #include "ports/task.h"
 #include "stream/state/view.h"
@@ -88,20 +89,6 @@ struct FailoverFacts {
   std::uint64_t streams = 0;  // That were open.
   std::uint64_t placed = 0;
   std::string failure;
-};
-
-/// One number for /metrics. Samples of one name follow each other and agree in help and kind.
-struct Sample {
-  enum class Kind : std::uint8_t { counter, gauge, histogram };
-  std::string name;
-  std::string help;
-  Kind kind = Kind::counter;
-  std::vector<std::pair<std::string, std::string>> labels;
-  double value = 0;
-  // Of a histogram, which has no value:
-  std::vector<std::pair<double, std::uint64_t>> buckets;  // Upper bound, how many up to it.
-  std::uint64_t count = 0;
-  double sum = 0;
 };
 
 /// Of `clouduler fsck --online`: the check that is under way, or the last one.

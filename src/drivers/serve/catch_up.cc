@@ -27,7 +27,7 @@ struct Reading {
   core::StreamId id{};
   core::Offset position = 0;
   core::Offset until = 0;
-  std::optional<durable::Encoder> encoder{};
+  std::optional<http::Encoder> encoder{};
 };
 
 /// What is read on behalf of an answer that has begun.
@@ -136,11 +136,11 @@ ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchang
       whole.start = reply->start;
       whole.next = reading.until;
       const ServeThread::EncoderSeat seat(thread);
-      const durable::Coding coding =
+      const http::Coding coding =
           seat.is_taken() ? durable::coding_of(query, whole.facts.config.content_type,
                                                std::numeric_limits<std::uint64_t>::max())
-                          : durable::Coding::identity;
-      if (coding != durable::Coding::identity) reading.encoder.emplace(coding);
+                          : http::Coding::identity;
+      if (coding != http::Coding::identity) reading.encoder.emplace(coding);
       core::HttpResponse head = durable::begin_read(query, whole, coding);
       const unsigned status = head.status;
       if (status != 200) co_return respond(exchange, std::move(head));

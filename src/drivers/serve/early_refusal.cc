@@ -7,6 +7,7 @@
 #include "durable/append.h"
 #include "durable/create.h"
 #include "durable/stored_name.h"
+#include "http/target.h"
 
 namespace drivers {
 
@@ -16,7 +17,7 @@ namespace drivers {
 ports::Task<bool> StreamHandler::refuse(ports::HttpExchange& exchange) {
   ServeThread& thread = *threads_[exchange.thread()];
   const core::HttpRequest& request = exchange.request();
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   auto name = name_in(request.method, target);
   std::optional<Response> refusal;
   if (!name) {

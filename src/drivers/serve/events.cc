@@ -5,9 +5,9 @@
 #include "drivers/serve/live_reads.h"
 #include "drivers/serve/live_use.h"
 #include "durable/answer.h"
-#include "durable/coding.h"
 #include "durable/cursor.h"
 #include "durable/sse.h"
+#include "http/coding.h"
 #include "stream/content_type.h"
 
 namespace drivers {
@@ -29,7 +29,7 @@ struct Session {
   bool ended = false;  // The stream's end was sent.
   bool has_begun = false;
   bool is_packed = false;  // In gzip: pieces that all readers share, and what is ours of it.
-  durable::PackedSum sum{};
+  http::PackedSum sum{};
 };
 
 enum class Step : std::uint8_t { sent, stop, wait };
@@ -76,7 +76,7 @@ ports::Task<bool> send_reply(ServeThread& thread, ports::HttpExchange& exchange,
   session.position = reply.next;
   session.ended = control.closed;
   pack(thread, session, parts);
-  if (is_first && session.is_packed) parts.insert(parts.begin(), durable::PiecePacker::head());
+  if (is_first && session.is_packed) parts.insert(parts.begin(), http::PiecePacker::head());
   thread.charge(parts);
   co_return co_await exchange.write(std::move(parts));
 }
@@ -102,7 +102,7 @@ core::Result<std::vector<core::Bytes>> take_events(ServeThread& thread, Session&
   std::vector<core::Bytes> parts;
   const std::uint64_t cursor = cursor_of(thread, session);
   for (std::size_t i = 0; i < kEventsAtOnce && feed.tail() > session.position; ++i) {
-    durable::PiecePacker* const packer = session.is_packed ? &thread.packer : nullptr;
+    http::PiecePacker* const packer = session.is_packed ? &thread.packer : nullptr;
     TRY(auto event, feed.event_at(session.position, session.content_type, cursor, packer));
     if (!event) break;
     session.position = event->next;

@@ -95,7 +95,7 @@ void Feed::make_room() {
 core::Result<std::optional<Feed::Event>> Feed::event_at(core::Offset position,
                                                         std::string_view content_type,
                                                         std::uint64_t cursor,
-                                                        durable::PiecePacker* packer) {
+                                                        http::PiecePacker* packer) {
   const auto found =
       std::lower_bound(chunks_.begin(), chunks_.end(), position,
                        [](const Chunk& chunk, core::Offset wanted) { return chunk.base < wanted; });

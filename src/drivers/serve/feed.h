@@ -16,8 +16,8 @@
 #include "core/result.h"
 #include "core/time.h"
 #include "drivers/stream_service.h"
-#include "durable/coding.h"
 #include "durable/sse.h"
+#include "http/coding.h"
 #include "ports/http.h"
 
 namespace drivers {
@@ -77,7 +77,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   /// corrupt: what was stored cannot be shown. Only if tail() > position. `packer`: none if gzip is
   /// not wanted.
   core::Result<std::optional<Event>> event_at(core::Offset position, std::string_view content_type,
-                                              std::uint64_t cursor, durable::PiecePacker* packer);
+                                              std::uint64_t cursor, http::PiecePacker* packer);
 
   /// The control event alone that says that the stream has ended.
   core::Bytes end_event() const;

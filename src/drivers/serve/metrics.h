@@ -6,6 +6,7 @@
 
 #include "core/http_message.h"
 #include "drivers/meters.h"
+#include "drivers/metrics_text.h"
 
 namespace drivers {
 
@@ -32,5 +33,8 @@ class HttpMetrics {
  private:
   std::array<std::array<Counter, kStatuses.size()>, kMethods> requests_;
 };
+
+/// What HttpMetrics counted, for /metrics.
+std::vector<Sample> samples_of(const HttpMetrics& metrics);
 
 }  // namespace drivers

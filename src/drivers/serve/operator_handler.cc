@@ -7,12 +7,13 @@
 #include "drivers/http/stranger.h"
 #include "durable/answer.h"
 #include "durable/target.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
 
 std::string_view path_of(const core::HttpRequest& request) {
-  return durable::split_target(request.target).path;
+  return http::split_target(request.target).path;
 }
 
 bool is_for_streams(const core::HttpRequest& request) {

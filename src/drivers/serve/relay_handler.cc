@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "drivers/http/passing_exchange.h"
-#include "durable/target.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -30,7 +30,7 @@ class WatchedExchange final : public PassingExchange {
 /// Whether the answer may wait for news of the stream.
 bool is_live(const core::HttpRequest& request) {
   if (request.method != core::HttpMethod::get) return false;
-  const auto query = durable::Query::parse(durable::split_target(request.target).query);
+  const auto query = http::Query::parse(http::split_target(request.target).query);
   return query && !query->first("live").empty();
 }
 

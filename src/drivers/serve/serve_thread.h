@@ -17,9 +17,9 @@
 #include "drivers/serve/metrics.h"
 #include "drivers/stream_service.h"
 #include "durable/body.h"
-#include "durable/coding.h"
 #include "durable/parsed.h"
 #include "durable/target.h"
+#include "http/coding.h"
 #include "ports/timers.h"
 
 namespace drivers {
@@ -80,9 +80,9 @@ class ServeThread {
 
   /// How much is read for one answer, or for its first part: what is to be coded keeps the thread
   /// busy, so that is less.
-  std::size_t read_size(durable::Coding coding) const {
+  std::size_t read_size(http::Coding coding) const {
     constexpr std::size_t kMostCoded = 1024 * 1024;
-    const bool is_coded = coding != durable::Coding::identity;
+    const bool is_coded = coding != http::Coding::identity;
     return is_coded ? std::min(kMostCoded, options.read_chunk) : options.read_chunk;
   }
 
@@ -116,7 +116,7 @@ class ServeThread {
   };
 
   durable::BodyFramer framer;
-  durable::PiecePacker packer;
+  http::PiecePacker packer;
   FeedTable feeds;
   FeedTable base64_feeds;  // Of texts, for who wants their very bytes.
   core::Random random;

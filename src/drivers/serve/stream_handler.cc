@@ -14,6 +14,7 @@
 #include "durable/list.h"
 #include "durable/read.h"
 #include "durable/stored_name.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -73,8 +74,8 @@ void StreamHandler::finish(ports::HttpExchange& exchange, HttpMethod method, Res
   exchange.respond(std::move(response));
 }
 
-tl::expected<std::string, core::HttpResponse> StreamHandler::name_in(
-    HttpMethod method, const durable::Target& target) {
+tl::expected<std::string, core::HttpResponse> StreamHandler::name_in(HttpMethod method,
+                                                                     const http::Target& target) {
   if (method == HttpMethod::options) return {};
   if (options_.roots.is_root(target.path)) {
     if (method == HttpMethod::get) return {};
@@ -94,7 +95,7 @@ ports::Task<void> StreamHandler::handle(ports::HttpExchange& exchange) {
   ServeThread& thread = *threads_[exchange.thread()];
   const core::HttpRequest& request = exchange.request();
   const HttpMethod method = request.method;
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   metrics_.body_bytes_in.add(request.body.size());
   if (method == HttpMethod::options) {
     const auto wanted = request.fields.find("Access-Control-Request-Headers").value_or("");
@@ -135,7 +136,7 @@ ports::Task<void> StreamHandler::handle(ports::HttpExchange& exchange) {
 }
 
 ports::Task<void> StreamHandler::get(ServeThread& thread, ports::HttpExchange& exchange,
-                                     std::string name, durable::Target target) {
+                                     std::string name, http::Target target) {
   auto query = durable::parse_read(target.query, exchange.request().fields);
   if (!query) {
     finish(exchange, HttpMethod::get, durable::answer_refusal(query.error()));
@@ -172,7 +173,7 @@ ports::Task<core::HttpResponse> StreamHandler::append(ServeThread& thread,
   const auto reply = co_await thread.on_logic(service_.append(std::move(*append)));
   if (!reply) co_return durable::answer_error(reply.error(), request.target);
   if (reply->status == stream::AppendStatus::invalid_body && echo.invalid_body.empty()) {
-    auto same = options_.roots.parse_stream_name(durable::split_target(request.target).path);
+    auto same = options_.roots.parse_stream_name(http::split_target(request.target).path);
     co_return co_await refuse_for_topic(thread, std::move(*same), bytes);
   }
   co_return durable::answer_append(echo, *reply);
@@ -236,8 +237,7 @@ ports::Task<core::HttpResponse> StreamHandler::trim(ServeThread& thread, std::st
 ports::Task<core::HttpResponse> StreamHandler::head(ServeThread& thread,
                                                     const core::HttpRequest& request,
                                                     std::string name) {
-  const auto query =
-      durable::parse_read(durable::split_target(request.target).query, request.fields);
+  const auto query = durable::parse_read(http::split_target(request.target).query, request.fields);
   if (!query) co_return durable::answer_refusal(query.error());
   const auto facts = co_await thread.on_logic(service_.facts(std::move(name)));
   if (!facts) co_return durable::answer_error(facts.error(), request.target);

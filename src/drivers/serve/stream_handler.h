@@ -9,7 +9,7 @@
 #include "drivers/serve/serve_thread.h"
 #include "drivers/stream_service.h"
 #include "durable/read.h"
-#include "durable/target.h"
+#include "http/target.h"
 #include "ports/http.h"
 #include "ports/timers.h"
 
@@ -36,13 +36,12 @@ class StreamHandler : public ports::HttpHandler {
 
   /// The stream that is meant, empty if they are to be listed; or the answer, whatever else the
   /// request holds.
-  tl::expected<std::string, Response> name_in(core::HttpMethod method,
-                                              const durable::Target& target);
+  tl::expected<std::string, Response> name_in(core::HttpMethod method, const http::Target& target);
   ports::Task<std::optional<Response>> judge_append(ServeThread& thread,
                                                     const core::HttpRequest& request,
                                                     std::string name);
   ports::Task<void> get(ServeThread& thread, ports::HttpExchange& exchange, std::string name,
-                        durable::Target target);
+                        http::Target target);
   ports::Task<Response> append(ServeThread& thread, const core::HttpRequest& request,
                                std::string name, std::string_view query);
   ports::Task<Response> create(ServeThread& thread, const core::HttpRequest& request,

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/percent.h"
+
 namespace adapters::s3 {
 namespace {
 
@@ -29,7 +31,7 @@ TEST(SignatureTest, AReadOfARangeIsSignedAsPublished) {
 TEST(SignatureTest, AWriteIsSignedAsPublished) {
   const Signable request{
       "PUT",
-      "/" + percent_encode("test$file.text", true),
+      "/" + core::percent_encode("test$file.text", "/"),
       {},
       {{"x-amz-storage-class", "REDUCED_REDUNDANCY"}, {"date", "Fri, 24 May 2013 00:00:00 GMT"}},
       "44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072"};
@@ -64,8 +66,8 @@ TEST(SignatureTest, SpaceAroundAndWithinAValueDoesNotMatter) {
 }
 
 TEST(SignatureTest, AllButUnreservedCharactersAreEncoded) {
-  EXPECT_EQ(percent_encode("aZ09-._~/ +=\xc3\xa4", true), "aZ09-._~/%20%2B%3D%C3%A4");
-  EXPECT_EQ(percent_encode("a/b", false), "a%2Fb");
+  EXPECT_EQ(core::percent_encode("aZ09-._~/ +=\xc3\xa4", "/"), "aZ09-._~/%20%2B%3D%C3%A4");
+  EXPECT_EQ(core::percent_encode("a/b"), "a%2Fb");
   EXPECT_EQ(canonical_query({{"uploads", ""}, {"prefix", "a b/"}, {"list-type", "2"}}),
             "list-type=2&prefix=a%20b%2F&uploads=");
 }

@@ -15,8 +15,8 @@
 #include "drivers/container/api/metrics.h"
 #include "drivers/container/api/rehearsal_json.h"
 #include "drivers/http/json_answer.h"
-#include "drivers/serve/admin_handler.h"
-#include "durable/target.h"
+#include "drivers/metrics_text.h"
+#include "http/target.h"
 
 namespace drivers {
 namespace {
@@ -92,7 +92,7 @@ core::Result<std::optional<core::Time>> pull_wait_in(const ApiJson& asked) {
 /// A number in a query; none if it is not there. invalid: it is something else, or above `most`.
 core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
                                                      std::uint64_t most) {
-  const auto parsed = durable::Query::parse(query);
+  const auto parsed = http::Query::parse(query);
   const std::string text = parsed ? parsed->first(name) : "?";
   if (text.empty()) return std::nullopt;
   const auto value = core::parse_number<std::uint64_t>(text);
@@ -115,7 +115,7 @@ ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
 
 ports::Task<void> ContainerApi::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
-  const durable::Target target = durable::split_target(request.target);
+  const http::Target target = http::split_target(request.target);
   auto path = parse_api_path(request.target);
   if (!path) co_return exchange.respond(error_answer(400, "invalid", "a badly encoded path"));
   if (path->size() == 1 && path->front() == "health") {
@@ -196,7 +196,7 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
     if (kind == "nodes") co_return json_answer(200, nodes_json(now));
     if (kind == "stacks") co_return json_answer(200, stacks_json(now));
     if (kind == "instances") {
-      const auto asked = durable::Query::parse(query);
+      const auto asked = http::Query::parse(query);
       co_return json_answer(200, instances_json(now, asked ? asked->first("stack") : ""));
     }
     if (kind == "settings") co_return json_answer(200, settings_json(*now.view));

@@ -9,7 +9,7 @@
 #include "drivers/container/api/api_path.h"
 #include "drivers/container/api/backup_changes.h"
 #include "drivers/container/api/changes.h"
-#include "drivers/serve/admin_service.h"
+#include "drivers/metrics_text.h"
 #include "ports/http.h"
 
 namespace drivers {

@@ -3,17 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "durable/target.h"
+#include "core/percent.h"
+#include "http/target.h"
 
 namespace drivers {
 
 std::optional<ApiPath> parse_api_path(std::string_view target) {
   ApiPath parts;
-  std::string_view path = durable::split_target(target).path;
+  std::string_view path = http::split_target(target).path;
   while (!path.empty()) {
     path.remove_prefix(1);
     const std::size_t end = std::min(path.find('/'), path.size());
-    auto part = durable::percent_decode(path.substr(0, end));
+    auto part = core::percent_decode(path.substr(0, end));
     if (!part) return std::nullopt;
     if (end > 0) parts.push_back(std::move(*part));
     path.remove_prefix(end);

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "drivers/container/api/moment.h"
-#include "drivers/serve/admin_service.h"
+#include "drivers/metrics_text.h"
 
 namespace drivers {
 

@@ -1,4 +1,4 @@
-#include "durable/coding.h"
+#include "http/coding.h"
 
 #include <isa-l/crc.h>
 #include <isa-l/igzip_lib.h>
@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/ascii.h"
 #include "core/check.h"
-#include "stream/content_type.h"
 
-namespace durable {
+namespace http {
 namespace {
 
 constexpr std::size_t kOutput = 64 * 1024;
@@ -77,11 +77,6 @@ Coding preferred_coding(const core::HttpFields& fields) {
 
 bool takes_gzip(const core::HttpFields& fields) {
   return weights_of(fields).gzip > 0;
-}
-
-bool is_worth_coding(std::string_view content_type) {
-  const std::string type = stream::normalized_type(content_type);
-  return type.starts_with("text/") || type == "application/json" || type.ends_with("+json");
 }
 
 struct Encoder::Gzip {
@@ -217,4 +212,4 @@ core::Bytes PackedSum::end() const {
   return core::Bytes(std::move(end));
 }
 
-}  // namespace durable
+}  // namespace http

@@ -10,7 +10,7 @@
 #include "core/bytes.h"
 #include "core/http_message.h"
 
-namespace durable {
+namespace http {
 
 /// How the bytes of an answer are coded on their way. Offsets count what is stored, whatever this
 /// is.
@@ -24,9 +24,6 @@ Coding preferred_coding(const core::HttpFields& fields);
 
 /// Whether gzip is welcome at all: of event streams we have nothing else.
 bool takes_gzip(const core::HttpFields& fields);
-
-/// Whether bytes of this type are worth coding: text and JSON.
-bool is_worth_coding(std::string_view content_type);
 
 /// A body that is smaller is sent as it is.
 inline constexpr std::size_t kLeastCoded = 1024;
@@ -78,4 +75,4 @@ class PackedSum {
   std::uint32_t size_ = 0;
 };
 
-}  // namespace durable
+}  // namespace http
