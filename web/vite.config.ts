@@ -4,7 +4,7 @@ import { defineConfig } from "vite"
 export default defineConfig({
   base: "./",
   build: {
-    outDir: "../src/app/web/page",
+    outDir: "../src/base/web/page",
     emptyOutDir: true,
     target: "es2022",
     modulePreload: false,

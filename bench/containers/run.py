@@ -2,7 +2,7 @@
 
     ./dev bench containers [ROUNDS]                # three rounds unless told, some three minutes; needs root
 
-Real daemons and a dockerd for each, on hosts that are namespaces of this machine (tests/support/docker_host.sh). A power-off is timed
+Real daemons and a dockerd for each, on hosts that are namespaces of this machine (tests/containers/support/docker_host.sh). A power-off is timed
 from outside: until another machine has reported the container as running, and until a writer on a replicated drive writes there.
 The leader's is a case of its own: an election comes first, and the next leader waits a whole node timeout (C05).
 """
@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/scenario"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests"))
 
 from conftest import wait_for  # noqa: E402
 from container_cluster import ContainerCluster  # noqa: E402

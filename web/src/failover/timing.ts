@@ -20,7 +20,7 @@ export interface Timing {
   endAt: number
 }
 
-// As container/quorum/timing.h has them.
+// As containers/model/quorum/timing.h has them.
 const RECENT_MS = 1500
 const WATCH_MS = 250
 const GUARD_KILL_MS = 1000

@@ -1,4 +1,4 @@
-// Durations as the node reads and writes them (core/duration.h): `250ms`, `30s`, `1h30m`.
+// Durations as the node reads and writes them (base/core/encoding/duration.h): `250ms`, `30s`, `1h30m`.
 
 const UNITS: Record<string, number> =
   { ms: 1, us: 1e-3, ns: 1e-6, w: 604_800_000, d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 }

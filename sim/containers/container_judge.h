@@ -1,0 +1,22 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/core/time.h"
+#include "sim/containers/container_host.h"
+
+namespace sim {
+
+using ContainerHosts = std::vector<std::unique_ptr<ContainerHost>>;
+
+/// Two containers that could write to the same path of a replicated drive at the same time, on one
+/// machine or on two, as the machines saw it; empty: there never were. Asks neither log nor
+/// daemons.
+std::string find_two_writers(const ContainerHosts& hosts, core::Time now);
+
+/// Where the simulated machines have their replicated drives.
+inline constexpr const char* kReplicatedPath = "/replicated/";
+
+}  // namespace sim

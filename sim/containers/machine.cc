@@ -1,0 +1,247 @@
+#include "sim/containers/machine.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "sim/containers/engine.h"
+
+namespace sim {
+
+using core::Errc;
+using core::fail;
+using State = ports::ContainerSeen::State;
+using Health = ports::ContainerSeen::Health;
+
+namespace {
+
+constexpr std::int64_t kKilled = 137;  // As Docker tells it: 128 and the signal's number.
+constexpr std::int64_t kTerminated = 143;
+
+}  // namespace
+
+// ---- the engine's process ----------------------------------------------------------------------
+
+void SimMachine::hang() {
+  is_hung_ = true;
+}
+
+void SimMachine::resume() {
+  is_hung_ = false;
+  std::vector<std::function<void()>> held = std::exchange(held_, {});
+  for (const auto& job : held) job();
+  tell();
+}
+
+void SimMachine::stop_engine() {
+  is_gone_ = true;
+  held_.clear();
+  endings_.clear();
+  tell();
+}
+
+void SimMachine::start_engine() {
+  is_gone_ = is_hung_ = false;
+  if (!keeps_containers) {
+    for (auto& [id, container] : containers_) end(id, kKilled, ports::EndedBy::engine);
+  }
+  tell();
+}
+
+void SimMachine::power_off() {
+  for (auto& [id, container] : containers_) end(id, kKilled);
+  endings_.clear();
+  held_.clear();
+  dead_groups_.clear();
+  is_gone_ = is_hung_ = false;
+}
+
+void SimMachine::submit(core::Time when, std::function<void()> job) {
+  world_.at(when, [this, job = std::move(job)] {
+    if (is_gone_) return;
+    if (is_hung_) return held_.push_back(job);
+    job();
+    tell();
+  });
+}
+
+void SimMachine::tell() {
+  for (SimEngine* link : links_) link->changed_.notify_all();
+}
+
+// ---- containers --------------------------------------------------------------------------------
+
+SimProgram SimMachine::program_of(const Container& container) const {
+  const auto known = programs.find(container.config.image);
+  return known == programs.end() ? SimProgram{} : known->second;
+}
+
+bool SimMachine::is_running(const std::string& id) const {
+  const auto found = containers_.find(id);
+  return found != containers_.end() && found->second.span.has_value();
+}
+
+core::Result<std::string> SimMachine::create(const ports::ContainerConfig& config) {
+  if (!images.contains(config.image)) {
+    return fail(Errc::not_found, "No such image: " + config.image);
+  }
+  for (const auto& [id, other] : containers_) {
+    if (!config.name.empty() && other.config.name == config.name) {
+      return fail(Errc::conflict, fmt::format("the name {} is in use by {}", config.name, id));
+    }
+  }
+  for (const auto& mount : config.mounts) {
+    const auto volume = volumes.find(mount.source);
+    if (volume != volumes.end() && !volume->second.directory.empty() && !copy_error.empty()) {
+      return fail(Errc::invalid, copy_error);
+    }
+    if (mount.kind == ports::ContainerConfig::Mount::Kind::bind &&
+        missing_paths.contains(mount.source)) {
+      return fail(Errc::invalid, "bind source path does not exist: " + mount.source);
+    }
+  }
+  const std::string id = fmt::format("{:064x}", ++last_id_);
+  Container& made = containers_[id];
+  made.config = config;
+  if (ignores_parents) made.config.cgroup_parent.clear();
+  made.seen.id = id;
+  made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
+  made.seen.labels = config.labels;
+  mount_volumes(made);
+  return id;
+}
+
+/// As in Docker, a path without a named volume gets an anonymous one.
+void SimMachine::mount_volumes(Container& container) {
+  std::map<std::string, std::string>& mounted = container.seen.volumes;
+  const SimProgram program = program_of(container);
+  for (const std::string& target : program.volumes) {
+    mounted[target.substr(0, target.find_last_not_of('/') + 1)];
+  }
+  for (const auto& mount : container.config.mounts) {
+    mounted.erase(mount.target);
+    if (mount.kind == ports::ContainerConfig::Mount::Kind::volume) {
+      mounted[mount.target] = mount.source;
+    }
+  }
+  for (auto& [target, name] : mounted) {
+    if (name.empty()) name = fmt::format("{:064x}", ++last_id_);
+    volumes[name].name = name;
+  }
+}
+
+core::Result<void> SimMachine::remove_view(const std::string& name) {
+  const auto found = volumes.find(name);
+  if (found == volumes.end()) return {};
+  if (found->second.directory.empty()) return fail(Errc::invalid, name + " may hold data");
+  for (const auto& [id, container] : containers_) {
+    for (const auto& [target, volume] : container.seen.volumes) {
+      if (volume == name) return fail(Errc::conflict, name + " is in use");
+    }
+  }
+  volumes.erase(found);
+  return {};
+}
+
+core::Result<void> SimMachine::start(const std::string& id) {
+  const auto found = containers_.find(id);
+  if (found == containers_.end()) return fail(Errc::not_found, "No such container: " + id);
+  Container& container = found->second;
+  if (container.span) return {};
+  for (const auto& [network, aliases] : container.config.networks) {
+    if (!networks_.contains(network))
+      return fail(Errc::not_found, "network " + network + " not found");
+  }
+  const SimProgram program = program_of(container);
+  if (program.cannot_start) return fail(Errc::invalid, "executable file not found in $PATH");
+  if (dead_groups_.contains(container.config.cgroup_parent)) {
+    return fail(Errc::invalid, "killed while it started: its cgroup is frozen");
+  }
+  container.span = spans_.size();
+  spans_.push_back({.id = id, .config = container.config, .began = world_.now(), .ended = {}});
+  container.seen.state = State::running;
+  container.seen.exit_code = 0;
+  if (program.ends_after) {
+    later(id, *program.ends_after, [this, id, program](Container&) { end(id, program.exit_code); });
+  }
+  if (container.config.health) {
+    container.seen.health = Health::starting;
+    later(id, program.healthy_after, [this](Container& well) {
+      well.seen.health = Health::healthy;
+      tell();
+    });
+  }
+  return {};
+}
+
+void SimMachine::later(const std::string& id, core::Time after,
+                       std::function<void(Container&)> event) {
+  const std::size_t span = *containers_.at(id).span;
+  world_.at(world_.now() + after, [this, id, span, event = std::move(event)] {
+    const auto found = containers_.find(id);
+    if (found != containers_.end() && found->second.span == span) event(found->second);
+  });
+}
+
+void SimMachine::end(const std::string& id, std::int64_t exit_code, ports::EndedBy by) {
+  if (is_stuck) return;
+  const auto found = containers_.find(id);
+  if (found == containers_.end() || !found->second.span) return;
+  Container& container = found->second;
+  spans_[*container.span].ended = world_.now();
+  container.seen.ran_for = world_.now() - spans_[*container.span].began;
+  // What ends while the engine is away is found by its next process, if that finds anything.
+  if (!is_gone_ || keeps_containers) endings_[id] = by;
+  container.span.reset();
+  container.seen.state = State::exited;
+  container.seen.health = Health::none;
+  container.seen.exit_code = exit_code;
+  tell();
+}
+
+core::Result<void> SimMachine::signal(const std::string& id) {
+  if (!is_running(id)) return {};
+  const SimProgram program = program_of(containers_.at(id));
+  if (program.ignores_signals) return {};
+  later(id, program.stops_after,
+        [this, id](Container&) { end(id, kTerminated, ports::EndedBy::engine); });
+  return {};
+}
+
+core::Result<void> SimMachine::remove(const std::string& id) {
+  end(id, kKilled);
+  containers_.erase(id);
+  endings_.erase(id);
+  return {};
+}
+
+std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
+                                                   const std::string& value) const {
+  std::vector<ports::ContainerSeen> found;
+  for (const auto& [id, container] : containers_) {
+    const auto held = container.seen.labels.find(label);
+    if (held != container.seen.labels.end() && (value.empty() || held->second == value)) {
+      found.push_back(container.seen);
+      if (container.span) found.back().ran_for = world_.now() - spans_[*container.span].began;
+    }
+  }
+  return found;
+}
+
+// ---- groups ------------------------------------------------------------------------------------
+
+void SimMachine::kill_group(const std::string& parent) {
+  dead_groups_.insert(parent);
+  for (auto& [id, container] : containers_) {
+    if (container.config.cgroup_parent == parent) end(id, kKilled);
+  }
+}
+
+bool SimMachine::is_populated(const std::string& parent) const {
+  for (const auto& [id, container] : containers_) {
+    if (container.span && container.config.cgroup_parent == parent) return true;
+  }
+  return false;
+}
+
+}  // namespace sim

@@ -1,0 +1,123 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "containers/ports/container_engine.h"
+#include "sim/base/world.h"
+
+namespace sim {
+
+/// How containers of an image behave. One that nothing is said of runs until it is told to stop.
+struct SimProgram {
+  core::Time stops_after = std::chrono::milliseconds(10);  // Once it was told to.
+  bool ignores_signals = false;                            // Only a kill ends it.
+  bool cannot_start = false;
+  std::optional<core::Time> ends_after;                       // By itself.
+  std::int64_t exit_code = 0;                                 // Then.
+  core::Time healthy_after = std::chrono::milliseconds(100);  // If it has a health check.
+  std::vector<std::string> volumes = {};                      // The image's VOLUME paths.
+};
+
+class SimEngine;
+
+/// One machine with containers, and the engine's own process. Kept by the world: it survives the
+/// daemon, and a daemon's engine (sim/containers/engine.h) is one way to it.
+class SimMachine {
+ public:
+  explicit SimMachine(SimWorld& world) : world_(world) {}
+  SimMachine(const SimMachine&) = delete;
+  SimMachine& operator=(const SimMachine&) = delete;
+
+  std::map<std::string, SimProgram> programs;  // By image.
+  std::set<std::string> images;                // That are here.
+  std::set<std::string> registry;              // That can be fetched.
+  std::map<std::string, std::string> digests;  // What it says of some names.
+  std::map<std::string, ports::VolumeConfig> volumes;
+  std::string copy_error;  // If set, copying an image's files into a view fails with this text.
+  std::set<std::string> missing_paths;  // Binds of them are refused.
+  core::Time pull_takes = std::chrono::milliseconds(500);
+  bool keeps_containers =
+      true;  // They go on when the engine starts again (live-restore, rule Q37).
+
+  bool ignores_parents = false;  // Its containers do not lie where a guard looks.
+  bool is_stuck = false;         // No container ends, as one that waits for its storage does not.
+
+  /// The engine's process hangs: what it is asked waits, and happens once it goes on. Containers
+  /// run.
+  void hang();
+  void resume();
+  /// It is not there: nothing that it was asked and has not done will happen.
+  void stop_engine();
+  void start_engine();
+
+  /// Power is cut: nothing runs any more, and the engine starts with the machine.
+  void power_off();
+
+  /// One stretch of a container's running. For checkers: who wrote when.
+  struct Span {
+    std::string id;
+    ports::ContainerConfig config;
+    core::Time began;
+    std::optional<core::Time> ended;
+  };
+  const std::vector<Span>& spans() const { return spans_; }
+
+  /// What a guard does: ends all that was created under this parent, at once and for good.
+  void kill_group(const std::string& parent);
+  bool is_populated(const std::string& parent) const;
+
+  /// Ends a container as if by itself.
+  void end(const std::string& id, std::int64_t exit_code) {
+    end(id, exit_code, ports::EndedBy::itself);
+  }
+
+  const std::map<std::string, ports::NetworkConfig>& networks() const { return networks_; }
+
+ private:
+  friend class SimEngine;
+
+  struct Container {
+    ports::ContainerConfig config;
+    ports::ContainerSeen seen;
+    std::optional<std::size_t> span;  // While it runs.
+  };
+
+  void end(const std::string& id, std::int64_t exit_code, ports::EndedBy by);
+  bool is_running(const std::string& id) const;
+  SimProgram program_of(const Container& container) const;
+
+  core::Result<std::string> create(const ports::ContainerConfig& config);
+  void mount_volumes(Container& container);
+  core::Result<void> remove_view(const std::string& name);
+  core::Result<void> start(const std::string& id);
+  core::Result<void> signal(const std::string& id);
+  core::Result<void> remove(const std::string& id);
+  std::vector<ports::ContainerSeen> list(const std::string& label, const std::string& value) const;
+
+  /// Does `job` at `when`, if the engine does anything then.
+  void submit(core::Time when, std::function<void()> job);
+  void tell();
+  /// Runs `event` after a while if the container is still in the same stretch of running.
+  void later(const std::string& id, core::Time after, std::function<void(Container&)> event);
+
+  SimWorld& world_;
+  std::map<std::string, Container> containers_;
+  std::map<std::string, ports::NetworkConfig> networks_;
+  std::map<std::string, ports::EndedBy> endings_;  // That the engine's present process has seen.
+  std::set<std::string> dead_groups_;
+  std::vector<Span> spans_;
+  std::vector<std::function<void()>> held_;  // Asked of an engine that hangs.
+  std::vector<SimEngine*>
+      links_;  // In the order in which they came: what is told in it is no chance.
+  std::uint64_t last_id_ = 0;
+  bool is_hung_ = false;
+  bool is_gone_ = false;
+};
+
+}  // namespace sim

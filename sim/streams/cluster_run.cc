@@ -1,0 +1,332 @@
+#include "sim/streams/cluster_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/cluster/heartbeat_clock.h"
+#include "sim/base/draw.h"
+#include "sim/streams/check_history.h"
+#include "streams/model/object/data_object.h"
+#include "streams/model/record/record_reader.h"
+#include "streams/model/state/check_view.h"
+
+namespace sim {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+namespace {
+
+constexpr std::size_t kLinesKept = 60;
+// With all well again: until every process is up, and until every client has its answers.
+constexpr core::Time kAllUp = seconds(30);
+constexpr core::Time kAllAnswered = seconds(40);
+// With all well and every process up, each stream takes an append within this.
+constexpr core::Time kLive = seconds(3);
+// Merges come one in each sweep, and there may be many to do.
+constexpr core::Time kAtRest = seconds(900);
+constexpr std::size_t kReadTries = 50;
+constexpr core::Time kReadAgain = milliseconds(10);
+
+}  // namespace
+
+ClusterRun::ClusterRun(std::uint64_t seed, const ClusterOptions& options, WalMaker make_wals)
+    : world_(seed),
+      options_(options),
+      chance_(seed + 1),
+      cluster_(ClusterWorld{world_, log_, store_, lease_, std::move(make_wals)}, options.nodes,
+               options.node),
+      clients_(world_, cluster_, timers_, history_, options.clients) {
+  history_.now = [this] { return fmt::format("at {} us: ", world_.now().count()); };
+  history_.on_note = [this](const std::string& line) {
+    lines_.push_back(fmt::format("{} us: {}", world_.now().count(), line));
+    if (options_.prints) fmt::print(stderr, "{}\n", lines_.back());
+    if (lines_.size() > kLinesKept) lines_.pop_front();
+  };
+  log_.on_entry = [this](const ports::LogEntry& entry) { judge_.read(entry); };
+  cluster_.on_appended = [this](const stream::AppendRequest& request, core::Life by) {
+    note_appended(request, by);
+  };
+  for (std::size_t i = 0; i < cluster_.size(); ++i) wire(cluster_.node(i).process());
+}
+
+std::string ClusterRun::name_of(const StreamNode& node) const {
+  return fmt::format("node {}", raw(node.id()));
+}
+
+void ClusterRun::wire(StreamNode& node) {
+  node.log_line = [this, &node](const std::string& line) {
+    history_.note(name_of(node) + ": " + line);
+  };
+  node.on_view = [this, &node](const stream::ViewPtr& view) { judge_.saw(node.id(), *view); };
+  node.on_give_up = [this](const core::Error& error) { note_end(error); };
+  node.patience = options_.patience;
+  node.restart_pause = draw_time(chance_, milliseconds(50), options_.most_restart_pause);
+}
+
+void ClusterRun::note_end(const core::Error& error) {
+  const std::string& why = error.context;
+  // The command log never goes back in these runs.
+  if (why.find("Restore the newest command log") != std::string::npos) {
+    history_.fail("a rollback is reported, and there was none: " + why);
+  }
+  if (error.code != core::Errc::fenced) judge_.reached()["end: " + why.substr(0, 40)] += 1;
+  if (why.find("took this log over") != std::string::npos) judge_.reached()["WAL seal"] += 1;
+  if (why.find("gives up its streams") != std::string::npos) judge_.reached()["give up"] += 1;
+}
+
+/// Every record says which append it is of.
+void ClusterRun::note_appended(const stream::AppendRequest& request, core::Life by) {
+  auto reader = stream::RecordReader::open(request.batch.bytes);
+  stream::Record first;
+  if (!reader || !reader->next(first)) return;
+  if (const auto origin = history_.origin(first.value.value_or(""))) {
+    history_.append(origin->append).by = by;
+  }
+}
+
+std::string ClusterRun::log_tail() const {
+  std::string all;
+  for (const std::string& line : lines_) all += line + "\n";
+  return all;
+}
+
+std::string ClusterRun::run() {
+  store_.faults() = options_.store;
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    StreamNode& node = cluster_.node(i).process();
+    node.set_log_faults(options_.log);
+    node.set_lease_faults(options_.lease);
+    node.lost_answers = options_.lost_answers;
+    node.start();
+  }
+  if (options_.lease.is_given_to_all) judge_.reached()["many lease holders"] += 1;
+  clients_.start();
+  world_.spawn(StreamClients::kHome, run_transfers());
+  schedule_mishap();
+  world_.run_until([this] { return !history_.broken().empty(); }, options_.length);
+  settle();
+  judge_.reached()["redirect"] += cluster_.redirects();
+  return history_.broken();
+}
+
+// ---- what must hold in the end ---------------------------------------------------------------
+
+bool ClusterRun::wait(const std::function<bool()>& done, core::Time limit,
+                      const std::string& what) {
+  const auto over = [&] { return done() || !history_.broken().empty(); };
+  if (!world_.run_until(over, limit)) history_.fail("does not end: " + what);
+  return history_.broken().empty();
+}
+
+bool ClusterRun::all_up() {
+  bool all = true;
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    StreamNode& node = cluster_.node(i).process();
+    all = all && node.is_up() && judge_.view()->nodes.is_live(node.life());
+  }
+  return all;
+}
+
+bool ClusterRun::wait_until_all_up(const std::string& what) {
+  const auto up = [this] {
+    for (std::size_t i = 0; i < cluster_.size(); ++i) restart(cluster_.node(i));
+    return all_up();
+  };
+  return wait(up, kAllUp, what);
+}
+
+void ClusterRun::settle() {
+  if (!history_.broken().empty()) return;
+  heal();
+  clients_.finish();
+  if (!wait_until_all_up("starting")) return;
+  if (!wait([this] { return clients_.are_done(); }, kAllAnswered, "the clients' last requests")) {
+    return;
+  }
+  world_.run_for(seconds(3));  // What is late has come by then.
+  if (!wait_until_all_up("starting again")) return;
+  if (!check_liveness(kLive, "appending to every stream once all is well")) return;
+  if (!wait_for_rest()) return;
+  check_views();
+  read_everything();
+  check_followers();
+  check_everything(history_, *judge_.view());
+  if (!history_.broken().empty()) return;
+
+  if (cluster_.size() > 1) settle_without(most_loaded());
+  if (!history_.broken().empty() || !stop_and_start_all()) return;
+  read_everything();
+  (void)world_.run(StreamClients::kHome, clients_.repeat_last());
+  check_everything(history_, *judge_.view());
+}
+
+/// A node dies and stays dead: others have its streams within the bound, and all of their records.
+void ClusterRun::settle_without(ClusterNode& lost) {
+  const core::NodeId id = lost.process().id();
+  history_.note(fmt::format("node {} is killed for good", raw(id)));
+  lost.process().crash();
+  const auto taken_over = [this, id] {
+    const auto& owned = judge_.view()->owned;
+    const auto first = owned.lower_bound(core::Life{id, core::Epoch{}});
+    return first == owned.end() || first->first.node != id;
+  };
+  if (!wait(taken_over, options_.takeover_bound(), "the takeover of a node that died")) return;
+  if (!check_liveness(kLive, "appending to every stream after the takeover")) return;
+  read_everything();
+  check_everything(history_, *judge_.view());
+  (void)wait_until_all_up("the start of the node that was taken over");
+}
+
+ClusterNode& ClusterRun::most_loaded() {
+  std::uint64_t most = 0;
+  ClusterNode* found = &cluster_.node(0);
+  for (const auto& [life, owned] : judge_.view()->owned) {
+    ClusterNode* node = cluster_.find(life.node);
+    if (owned.streams <= most || node == nullptr) continue;
+    most = owned.streams;
+    found = node;
+  }
+  return *found;
+}
+
+bool ClusterRun::check_liveness(core::Time limit, const std::string& what) {
+  auto done = std::make_shared<bool>(false);
+  world_.spawn(StreamClients::kHome, append_to_all(done));
+  return wait([done] { return *done; }, limit, what);
+}
+
+ports::Task<void> ClusterRun::append_to_all(std::shared_ptr<bool> done) {
+  (void)co_await clients_.append_to_all();
+  *done = true;
+}
+
+bool ClusterRun::stop_and_start_all() {
+  for (std::size_t i = 0; i < cluster_.size(); ++i) cluster_.node(i).process().stop();
+  const auto all_down = [this] {
+    bool all = true;
+    for (std::size_t i = 0; i < cluster_.size(); ++i) {
+      all = all && cluster_.node(i).process().state() == StreamNode::State::down;
+    }
+    return all;
+  };
+  if (!wait(all_down, seconds(30), "a clean stop of all nodes")) return false;
+  if (!wait_until_all_up("the start after a clean stop")) return false;
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    StreamNode& node = cluster_.node(i).process();
+    if (node.engine()->context().stats.replayed_records == 0) continue;
+    history_.fail(name_of(node) + " had something to replay after a clean stop");
+  }
+  return history_.broken().empty();
+}
+
+/// Nothing is left to do, and nothing is written any more.
+bool ClusterRun::wait_for_rest() {
+  const core::Time end = world_.now() + kAtRest;
+  std::uint64_t puts = 0;
+  core::Time since = world_.now();
+  while (world_.now() < end && history_.broken().empty()) {
+    world_.run_for(milliseconds(100));
+    if (store_.counters().puts != puts) since = world_.now();
+    puts = store_.counters().puts;
+    if (world_.now() - since >= seconds(3) && unrest().empty()) return true;
+  }
+  const std::string why = unrest();
+  history_.fail("background work does not end: " + (why.empty() ? "objects are written" : why));
+  return false;
+}
+
+/// Why it is not at rest.
+std::string ClusterRun::unrest() {
+  if (!all_up()) return "a node is down";
+  const stream::ViewPtr view = judge_.view();
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    StreamNode& node = cluster_.node(i).process();
+    const auto& dirty = node.engine()->context().active.dirty();
+    if (dirty.empty()) continue;
+    return fmt::format("stream {} is not uploaded by {}", raw(*dirty.begin()), name_of(node));
+  }
+  for (const auto& [id, nothing] : view->transfers) {
+    return fmt::format("the transfer of stream {} is pending", raw(id));
+  }
+  for (const cluster::LifeRow& row : view->nodes.lives) {
+    if (view->nodes.is_live(row.life)) continue;
+    return fmt::format("life {}/{} is not recovered", raw(row.life.node), raw(row.life.epoch));
+  }
+  std::set<std::string> wanted;
+  for (const auto& [id, row] : view->objects) {
+    if (row.state != stream::ObjectState::committed) {
+      return fmt::format("object {} is in state {}", raw(id), static_cast<int>(row.state));
+    }
+    wanted.insert(stream::name_of(stream::DataObject{view->nodes.cluster.identity, row.life, id}));
+  }
+  const std::string prefix = stream::data_prefix(view->nodes.cluster.identity);
+  for (const std::string& name : store_.names()) {
+    if (!name.starts_with(prefix)) continue;
+    if (!wanted.contains(name)) return "nothing refers to object " + name;
+    wanted.erase(name);
+  }
+  if (!wanted.empty()) return "the store lacks " + *wanted.begin();
+  for (const auto& [id, row] : view->streams) {
+    if (row.config.ttl_s) return fmt::format("{} is not expired", row.name);
+    if (!view->nodes.is_live(row.owner)) return row.name + " has no live owner";
+  }
+  return {};
+}
+
+void ClusterRun::check_views() {
+  const std::string broken = stream::broken_invariant(*judge_.view());
+  if (!broken.empty()) history_.fail("the view: " + broken);
+}
+
+ports::Task<core::Result<bool>> ClusterRun::read_all(std::string name) {
+  stream::ReadRequest request;
+  request.name = name;
+  request.from = stream::ReadStart::beginning;
+  request.max_bytes = 50'000;
+  for (std::size_t refusals = 0;;) {
+    request.at_ms = timers_.wall_now();
+    const History::Moment moment = history_.begin(name);
+    const auto answer = co_await cluster_.read(request);
+    history_.end_read(moment, request, answer);
+    // By the node that is dead, say, or a client's patience was too short for a cold cache.
+    const bool may_repeat = !answer && (answer.error().code == core::Errc::unavailable ||
+                                        answer.error().code == core::Errc::unknown);
+    if (may_repeat && ++refusals <= kReadTries) {
+      co_await world_.pass(kReadAgain);
+      continue;
+    }
+    if (!answer) {
+      history_.fail("reading " + name + " at last: " + answer.error().context);
+      co_return false;
+    }
+    if (answer->status != stream::ReadStatus::ok || answer->up_to_date()) co_return true;
+    request.from = stream::ReadStart::offset;
+    request.offset = answer->next;
+  }
+}
+
+void ClusterRun::read_everything() {
+  const stream::ViewPtr view = judge_.view();
+  for (const auto& [name, id] : view->names) {
+    if (!history_.broken().empty()) return;
+    (void)world_.run(StreamClients::kHome, read_all(name));
+  }
+}
+
+/// Who follows the tail has heard of all of it, or that it is to look elsewhere.
+void ClusterRun::check_followers() {
+  const stream::ViewPtr view = judge_.view();
+  for (const std::shared_ptr<TailSpy>& spy : clients_.spies()) {
+    const stream::StreamRow* row = view->find(spy->id);
+    if (spy->life != cluster_.lives() || spy->is_gone || row == nullptr) continue;
+    if (spy->tail != row->end || spy->is_closed != row->ended.has_value()) {
+      history_.fail(fmt::format("a follower of {} heard of {}, the tail is {}", row->name,
+                                spy->tail, row->end));
+    }
+  }
+}
+
+}  // namespace sim

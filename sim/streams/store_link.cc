@@ -1,0 +1,71 @@
+#include "sim/streams/store_link.h"
+
+#include <utility>
+
+namespace sim {
+
+using core::Errc;
+
+namespace {
+
+// How often a request that hangs looks whether it still does.
+constexpr core::Time kLookAgain = std::chrono::milliseconds(20);
+
+}  // namespace
+
+ports::Task<core::Result<void>> StoreLink::reach(std::string name) {
+  co_await world_.pass(faults_.delay);
+  while (faults_.is_hung && !faults_.is_cut) co_await world_.pass(kLookAgain);
+  const std::string& hidden = faults_.out_of_reach;
+  const bool is_hidden = !hidden.empty() && name.find(hidden) != std::string::npos;
+  if (faults_.is_cut || is_hidden) {
+    co_return core::fail(Errc::unavailable, "the link to the store is cut");
+  }
+  co_return core::Result<void>();
+}
+
+ports::Task<core::Result<void>> StoreLink::come_back(Errc lost) {
+  co_await world_.pass(faults_.delay);
+  if (faults_.is_cut) co_return core::fail(lost, "the link to the store was cut");
+  co_return core::Result<void>();
+}
+
+ports::Task<core::Result<void>> StoreLink::put_if_absent(std::string name,
+                                                         std::vector<core::Bytes> parts) {
+  CO_TRY_VOID(co_await reach(name));
+  const auto done = co_await store_.put_if_absent(std::move(name), std::move(parts));
+  CO_TRY_VOID(co_await come_back(Errc::unknown));
+  co_return done;
+}
+
+ports::Task<core::Result<core::Bytes>> StoreLink::get_range(std::string name,
+                                                            std::uint64_t position,
+                                                            std::uint64_t length) {
+  CO_TRY_VOID(co_await reach(name));
+  auto read = co_await store_.get_range(std::move(name), position, length);
+  CO_TRY_VOID(co_await come_back(Errc::unavailable));
+  co_return read;
+}
+
+ports::Task<core::Result<ports::ObjectInfo>> StoreLink::head(std::string name) {
+  CO_TRY_VOID(co_await reach(name));
+  auto found = co_await store_.head(std::move(name));
+  CO_TRY_VOID(co_await come_back(Errc::unavailable));
+  co_return found;
+}
+
+ports::Task<core::Result<std::vector<ports::ObjectInfo>>> StoreLink::list(std::string prefix) {
+  CO_TRY_VOID(co_await reach(prefix));
+  auto found = co_await store_.list(std::move(prefix));
+  CO_TRY_VOID(co_await come_back(Errc::unavailable));
+  co_return found;
+}
+
+ports::Task<core::Result<void>> StoreLink::remove(std::string name) {
+  CO_TRY_VOID(co_await reach(name));
+  const auto done = co_await store_.remove(std::move(name));
+  CO_TRY_VOID(co_await come_back(Errc::unknown));
+  co_return done;
+}
+
+}  // namespace sim

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/base/world.h"
+#include "streams/ports/object_store.h"
+
+namespace sim {
+
+/// What goes wrong between one node and a store.
+struct LinkFaults {
+  bool is_cut = false;         // Requests are refused; answers that were on their way are lost.
+  bool is_hung = false;        // Requests wait until it is not.
+  core::Time delay{0};         // Each way.
+  std::string out_of_reach{};  // Names with this in them are refused; empty: none.
+};
+
+/// One node's way to a store that others reach by theirs.
+class StoreLink final : public ports::ObjectStore {
+ public:
+  StoreLink(SimWorld& world, ports::ObjectStore& store) : world_(world), store_(store) {}
+
+  LinkFaults& faults() { return faults_; }
+
+  ports::Task<core::Result<void>> put_if_absent(std::string name,
+                                                std::vector<core::Bytes> parts) override;
+  ports::Task<core::Result<core::Bytes>> get_range(std::string name, std::uint64_t position,
+                                                   std::uint64_t length) override;
+  ports::Task<core::Result<ports::ObjectInfo>> head(std::string name) override;
+  ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
+  ports::Task<core::Result<void>> remove(std::string name) override;
+
+ private:
+  ports::Task<core::Result<void>> reach(std::string name);
+  /// `lost` is what a caller makes of an answer that did not come.
+  ports::Task<core::Result<void>> come_back(core::Errc lost);
+
+  SimWorld& world_;
+  ports::ObjectStore& store_;
+  LinkFaults faults_;
+};
+
+}  // namespace sim

@@ -1,0 +1,61 @@
+#include <sys/socket.h>
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "base/adapters/http/connection.h"
+#include "base/adapters/tls/certificate_files.h"
+
+namespace adapters {
+namespace {
+
+namespace asio = boost::asio;
+constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
+constexpr char kHandshake = 22;  // The first byte that a client of TLS sends.
+
+}  // namespace
+
+/// False: the client does not speak TLS, or is gone.
+ports::Task<bool> Connection::shake_hands() {
+  thread_.deadlines.set(*this, Deadlines::Clock::now() + listener_.limits.head_timeout);
+  co_await socket_.async_wait(Socket::wait_read, kAwait);
+  char first = 0;
+  const bool spoke = ::recv(socket_.native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1;
+  if (spoke && first != kHandshake) co_await turn_plain_away();
+  if (!spoke || first != kHandshake) co_return false;
+
+  boost::system::error_code ignored;
+  socket_.native_non_blocking(true, ignored);
+  tls_ = std::make_unique<TlsChannel>(*listener_.certificate->context(), socket_.native_handle());
+  while (!broken_ && !expired_ && !close_) {
+    const TlsChannel::Step step = tls_->shake_hands();
+    if (step == TlsChannel::Step::done) {
+      thread_.deadlines.clear(*this);
+      co_return true;
+    }
+    if (step == TlsChannel::Step::failed) break;
+    const bool reads = step == TlsChannel::Step::wants_read;
+    co_await socket_.async_wait(reads ? Socket::wait_read : Socket::wait_write, kAwait);
+  }
+  co_return false;
+}
+
+/// Somebody asked for http:// where https:// is spoken, and should hear more than that it broke.
+ports::Task<void> Connection::turn_plain_away() {
+  refuse(400, "this port speaks TLS: ask for https://");
+  co_await send_answer();
+}
+
+ssize_t Connection::take(char* into, std::size_t size) {
+  if (tls_) return tls_->receive(into, size);
+  return ::recv(socket_.native_handle(), into, size, MSG_DONTWAIT);
+}
+
+/// Whether something has come: as recv says it, which takes nothing.
+ssize_t Connection::peek() {
+  if (tls_) return tls_->peek();
+  char byte = 0;
+  return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+}
+
+}  // namespace adapters

@@ -1,0 +1,44 @@
+#include "base/cli/client/admin_client.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace app {
+
+using Json = nlohmann::ordered_json;
+
+std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
+  std::vector<FlagSpec> flags{
+      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "The node's admin listener"},
+      {"json", "", "", "The answer as it came"}};
+  flags.insert(flags.end(), own.begin(), own.end());
+  return with_connection(std::move(flags));
+}
+
+ports::Task<core::Result<Json>> ask_admin(StreamClient& client, AdminQuestion question) {
+  core::HttpMethod method = question.removes ? core::HttpMethod::remove : core::HttpMethod::get;
+  HeaderList headers;
+  std::string text;
+  if (!question.body.is_null()) {
+    method = core::HttpMethod::post;
+    headers.emplace_back("Content-Type", "application/json");
+    text = question.body.dump();
+  }
+  CO_TRY(const auto answer, co_await client.call(method, std::move(question.target),
+                                                 std::move(headers), std::move(text)));
+  Json body = Json::parse(answer.body, nullptr, false);
+  if (answer.status != 200) {
+    const std::string why = body.is_object() ? body.value("message", std::string()) : "";
+    const std::string status =
+        fmt::format("{} {}", answer.status, core::http_reason(answer.status));
+    co_return core::fail(core::Errc::unavailable, why.empty() ? status : status + ": " + why);
+  }
+  if (body.is_discarded()) {
+    co_return core::fail(core::Errc::unavailable,
+                         "the answer is not JSON: is this the admin listener?");
+  }
+  co_return body;
+}
+
+}  // namespace app

@@ -1,0 +1,43 @@
+#include "base/cli/client/endpoints.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/cli/client/connection.h"
+#include "base/cli/terminal.h"
+
+namespace app {
+
+std::vector<FlagSpec> with_connection(std::vector<FlagSpec> flags) {
+  flags.push_back({"tls-ca", "FILE", "",
+                   "Who signed the certificate of an https:// node, as PEM (default: whom this "
+                   "system trusts)"});
+  flags.push_back({"token-file", "FILE", "", "The token by which the node knows you; - is stdin"});
+  return flags;
+}
+
+core::Result<Endpoints> endpoints_of(const Flags& flags, const std::string& name) {
+  TRY(HttpUrls urls, flags.http_urls(name));
+  TRY(Connection connection, connection_of(flags));
+  return Endpoints{std::move(urls), std::move(connection.trust), std::move(connection.token)};
+}
+
+core::Result<std::string> read_token(const std::string& path) {
+  auto read = read_text(path);
+  if (!read) return core::fail(core::Errc::invalid, "cannot be read");
+  std::string token = std::move(*read);
+  while (token.ends_with('\n') || token.ends_with('\r')) token.pop_back();
+  const bool is_one_word =
+      std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });
+  if (token.empty() || !is_one_word) {
+    return core::fail(core::Errc::invalid, "must hold one token and nothing else");
+  }
+  return token;
+}
+
+core::Result<void> keep_stdin(const Flags& flags) {
+  if (flags.text("token-file") != "-") return {};
+  return flags.refuse("token-file", "stdin has what is to be sent: name a file");
+}
+
+}  // namespace app

@@ -1,0 +1,157 @@
+#include "base/cli/client/stream_client.h"
+
+#include <fmt/format.h>
+
+#include "base/core/encoding/percent.h"
+
+namespace app {
+namespace {
+
+constexpr int kMostHops = 5;  // A stream that moves while we look for it settles within these.
+constexpr std::size_t kShownReason = 300;
+
+}  // namespace
+
+std::string stream_target(std::string_view name) {
+  while (name.starts_with('/')) name.remove_prefix(1);
+  return "/v1/stream/" + escaped_path(name);
+}
+
+std::string escaped_path(std::string_view text) {
+  return core::percent_encode(text, "/");
+}
+
+std::string escaped(std::string_view text) {
+  return core::percent_encode(text);
+}
+
+std::string describe(const adapters::HttpAnswer& answer) {
+  std::string text = fmt::format("{} {}", answer.status, core::http_reason(answer.status));
+  const auto reason = std::string_view(answer.body).substr(0, answer.body.find_first_of("\r\n"));
+  if (!reason.empty()) text += fmt::format(": {}", reason.substr(0, kShownReason));
+  return text;
+}
+
+core::Error error_of(const adapters::HttpAnswer& answer) {
+  core::Errc code = core::Errc::invalid;
+  if (answer.status == 404 || answer.status == 410) code = core::Errc::not_found;
+  if (answer.status == 409) code = core::Errc::conflict;
+  if (answer.status == 429 || answer.status == 503)
+    code = core::Errc::unavailable;
+  else if (answer.status == 507)
+    code = core::Errc::full;
+  else if (answer.status >= 500)
+    code = core::Errc::unknown;
+  return core::Error{code, describe(answer)};
+}
+
+std::string field_of(const adapters::HttpAnswer& answer, std::string_view name) {
+  return std::string(answer.fields.find(name).value_or(""));
+}
+
+StreamClient::StreamClient(ports::asio::any_io_executor executor, Endpoints endpoints,
+                           adapters::HttpClientOptions options, std::size_t first)
+    : executor_(std::move(executor)),
+      endpoints_(std::move(endpoints)),
+      entry_(first % endpoints_.urls.size()),
+      options_(std::move(options)) {}
+
+core::Result<adapters::HttpClient*> StreamClient::connection(const std::string& host,
+                                                             const std::string& port,
+                                                             bool is_secure) {
+  if (!endpoints_.token.empty() && !is_secure && !HostPort{host}.is_loopback()) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("http://{}:{}: the token would be there for all on the way to "
+                                  "read; it is sent to https:// alone",
+                                  host, port));
+  }
+  auto& slot = connections_[host + (is_secure ? " tls " : " ") + port];
+  if (slot) return slot.get();
+  adapters::HttpClientOptions options = options_;
+  if (is_secure) options.tls = endpoints_.trust;
+  slot = std::make_unique<adapters::HttpClient>(executor_, host, port, std::move(options));
+  return slot.get();
+}
+
+bool is_undone(const adapters::HttpAnswer& answer) {
+  if (answer.status == 429) return true;
+  // Streams tell it by a header, administration and the API of containers in their JSON.
+  const bool is_unknown = core::equal_without_case(field_of(answer, "Stream-Outcome"), "unknown") ||
+                          answer.body.find(R"("error":"unknown")") != std::string::npos;
+  return answer.status == 503 && !is_unknown;
+}
+
+/// Asks one endpoint after the other while nothing can have been acted on.
+ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::enter(Part part,
+                                                                    adapters::HttpCall call) {
+  for (std::size_t left = endpoints_.urls.size();; --left) {
+    adapters::HttpCall copy = call;
+    auto answer = co_await follow(part, std::move(copy));
+    if (answer && answer->status != 503) co_return answer;
+    entry_ = (entry_ + 1) % endpoints_.urls.size();
+    const bool is_down = !answer && answer.error().code == core::Errc::unavailable;
+    const bool may_go_on = is_down || (answer && endpoints_.passes_over_503 && is_undone(*answer));
+    if (!may_go_on || left == 1) co_return answer;
+  }
+}
+
+ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
+                                                                     adapters::HttpCall call) {
+  const HttpUrl& entry = endpoints_.urls[entry_];
+  CO_TRY(adapters::HttpClient * at,
+         connection(entry.host, std::to_string(entry.port), entry.is_secure));
+  call.target = entry.path + call.target;
+  if (!endpoints_.token.empty()) {
+    call.headers.add("Authorization", "Bearer " + endpoints_.token);
+  }
+  for (int hop = 0;; ++hop) {
+    adapters::HttpCall copy = call;
+    begun_ = at;
+    // Not with ?: around the awaits: g++ 12 destroys one of the answers twice.
+    core::Result<adapters::HttpAnswer> tried = core::fail(core::Errc::unavailable, "not asked yet");
+    if (part == Part::whole) {
+      tried = co_await at->request(std::move(copy));
+    } else {
+      tried = co_await at->begin(std::move(copy));
+    }
+    CO_TRY(auto answer, std::move(tried));
+    if (answer.status != 307 && answer.status != 308) co_return answer;
+    const std::string location = field_of(answer, "Location");
+    if (hop == kMostHops) {
+      co_return core::fail(core::Errc::unavailable,
+                           fmt::format("sent on {} times, last to {}", hop, location));
+    }
+    CO_TRY(const auto url, adapters::parse_http_url(location));
+    call.target = url.target;
+    at->close();
+    CO_TRY(at, connection(url.host, url.port, url.is_secure));
+  }
+}
+
+ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::call(core::HttpMethod method,
+                                                                   std::string target,
+                                                                   HeaderList headers,
+                                                                   std::string body) {
+  adapters::HttpCall call;
+  call.method = method;
+  call.target = std::move(target);
+  for (const auto& [name, value] : headers) call.headers.add(name, value);
+  call.body = std::move(body);
+  co_return co_await enter(Part::whole, std::move(call));
+}
+
+ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::begin(std::string target) {
+  adapters::HttpCall call;
+  call.target = std::move(target);
+  co_return co_await enter(Part::head, std::move(call));
+}
+
+ports::Task<core::Result<std::string>> StreamClient::read_some() {
+  return begun_->read_some();
+}
+
+void StreamClient::close() {
+  for (auto& [key, connection] : connections_) connection->close();
+}
+
+}  // namespace app

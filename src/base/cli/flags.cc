@@ -1,0 +1,140 @@
+#include "base/cli/flags.h"
+
+#include <algorithm>
+#include <cctype>
+#include <string_view>
+
+#include "base/cli/argument_secrets.h"
+#include "base/core/check.h"
+
+namespace app {
+
+namespace {
+
+/// A URL without the password in it: it may end up in anybody's log.
+std::string without_password(std::string text) {
+  const std::vector<TextRange> found = passwords_in(text);
+  for (auto it = found.rbegin(); it != found.rend(); ++it) text.replace(it->at, it->size, "***");
+  return text;
+}
+
+}  // namespace
+
+std::string env_name(const std::string& flag) {
+  std::string name = "CLOUDULER_";
+  for (const char c : flag) {
+    name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  }
+  return name;
+}
+
+Flags::Flags(const std::vector<FlagSpec>& specs, const std::map<std::string, std::string>& given,
+             const Environment& environment) {
+  for (const FlagSpec& spec : specs) {
+    Value value{spec.fallback, "--" + spec.name + " " + spec.fallback};
+    const auto flag = given.find(spec.name);
+    if (flag != given.end()) {
+      value = {flag->second, "--" + spec.name + " " + flag->second, true, true};
+      if (spec.value.empty()) value.shown = "--" + spec.name;
+    } else if (const auto variable = environment(env_name(spec.name))) {
+      value = {*variable, env_name(spec.name) + "=" + *variable, true};
+    }
+    values_[spec.name] = value;
+  }
+}
+
+const Flags::Value& Flags::value(const std::string& name) const {
+  const auto it = values_.find(name);
+  CHECK(it != values_.end());
+  return it->second;
+}
+
+bool Flags::is_set(const std::string& name) const {
+  return value(name).set;
+}
+
+core::Result<std::string> Flags::either(const std::string& one, const std::string& other) const {
+  const Value& left = value(one);
+  const Value& right = value(other);
+  if (left.set && right.set && left.typed == right.typed) {
+    return refuse(
+        one, "give it or " + right.shown.substr(0, right.shown.find_first_of(" =")) + ", not both");
+  }
+  if (left.typed || (left.set && !right.typed)) return one;
+  return right.set ? other : std::string();
+}
+
+const std::string& Flags::text(const std::string& name) const {
+  return value(name).text;
+}
+
+tl::unexpected<core::Error> Flags::refuse(const std::string& name, const std::string& rule) const {
+  return core::fail(core::Errc::invalid, without_password(value(name).shown) + ": " + rule);
+}
+
+core::Result<bool> Flags::on(const std::string& name) const {
+  if (!is_set(name)) return false;
+  const auto parsed = parse_switch(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  return *parsed;
+}
+
+core::Result<std::uint64_t> Flags::count(const std::string& name, std::uint64_t least,
+                                         std::uint64_t most) const {
+  const auto parsed = parse_count(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  if (*parsed < least) return refuse(name, "must be at least " + std::to_string(least));
+  if (*parsed > most) return refuse(name, "must be at most " + std::to_string(most));
+  return *parsed;
+}
+
+core::Result<std::uint64_t> Flags::bytes(const std::string& name, std::uint64_t least,
+                                         std::uint64_t most) const {
+  const auto parsed = parse_bytes(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  if (*parsed < least) return refuse(name, "must be at least " + std::to_string(least) + " bytes");
+  if (*parsed > most) return refuse(name, "must be at most " + std::to_string(most) + " bytes");
+  return *parsed;
+}
+
+core::Result<core::Time> Flags::seconds(const std::string& name, core::Time least) const {
+  const auto parsed = parse_seconds(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  if (*parsed < least) {
+    return refuse(name, least == core::Time(1)
+                            ? "must be greater than 0"
+                            : "must be at least " + std::to_string(least.count() / 1000) + " ms");
+  }
+  return *parsed;
+}
+
+core::Result<HostPort> Flags::listener(const std::string& name) const {
+  auto parsed = parse_listener(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  return *parsed;
+}
+
+core::Result<HttpUrl> Flags::http_url(const std::string& name) const {
+  auto parsed = parse_http_url(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  return *parsed;
+}
+
+std::vector<std::string> Flags::list(const std::string& name) const {
+  std::vector<std::string> all;
+  std::string_view rest = text(name);
+  while (!rest.empty()) {
+    const std::size_t comma = std::min(rest.find(','), rest.size());
+    all.emplace_back(rest.substr(0, comma));
+    rest.remove_prefix(std::min(comma + 1, rest.size()));
+  }
+  return all;
+}
+
+core::Result<HttpUrls> Flags::http_urls(const std::string& name) const {
+  auto parsed = parse_http_urls(text(name));
+  if (!parsed) return refuse(name, parsed.error().context);
+  return *parsed;
+}
+
+}  // namespace app

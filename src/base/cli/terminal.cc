@@ -1,0 +1,57 @@
+#include "base/cli/terminal.h"
+
+#include <fmt/format.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <iostream>
+#include <iterator>
+#include <utility>
+
+#include "base/adapters/files/whole_file.h"
+#include "base/cli/tell.h"
+
+namespace app {
+namespace {
+
+core::Result<std::string> ask(const std::string& question) {
+  if (::isatty(STDIN_FILENO) == 0) {
+    return core::fail(core::Errc::invalid, "there is no terminal to ask at: " + question);
+  }
+  tell("{}", question);
+  std::string line;
+  std::getline(std::cin, line);
+  return line;
+}
+
+}  // namespace
+
+core::Result<std::string> read_text(const std::string& path) {
+  if (path == "-") {
+    return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
+  }
+  TRY(auto text, adapters::read_file(path));
+  if (!text) return core::fail(core::Errc::invalid, path + ": there is no such file");
+  return std::move(*text);
+}
+
+core::Result<std::string> ask_secret(const std::string& question) {
+  termios shown{};
+  const bool is_terminal = ::tcgetattr(STDIN_FILENO, &shown) == 0;
+  termios hidden = shown;
+  hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+  if (is_terminal) ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+  auto answer = ask(question);
+  if (is_terminal) {
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
+    tell("\n");
+  }
+  return answer;
+}
+
+core::Result<bool> ask_consent(const std::string& question) {
+  TRY(const std::string answer, ask(question + " [y/N] "));
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+}  // namespace app

@@ -1,0 +1,93 @@
+#include "base/core/encoding/duration.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cmath>
+
+namespace core {
+namespace {
+
+struct Unit {
+  std::string_view name;
+  double ms;
+};
+
+/// Longer names first where one begins with another.
+constexpr std::array<Unit, 8> kUnits{{{"ms", 1},
+                                      {"us", 1e-3},
+                                      {"ns", 1e-6},
+                                      {"w", 604'800'000},
+                                      {"d", 86'400'000},
+                                      {"h", 3'600'000},
+                                      {"m", 60'000},
+                                      {"s", 1'000}}};
+constexpr std::string_view kRule = "must be a duration such as 250ms, 30s, 10m or 1h30m";
+constexpr double kLongestMs = 1e14;  // Three thousand years: what a double counts exactly.
+
+bool is_digit(char c) {
+  return c >= '0' && c <= '9';
+}
+
+/// Takes a number with an optional fraction off the front of `text`; below 0: there is none.
+double take_number(std::string_view& text) {
+  double value = 0;
+  double place = 0;  // Of the next digit behind the point; 0: still before it.
+  std::size_t digits = 0;
+  while (!text.empty() && (is_digit(text.front()) || (text.front() == '.' && place == 0))) {
+    if (text.front() == '.') {
+      place = 0.1;
+    } else if (place == 0) {
+      value = value * 10 + (text.front() - '0');
+      ++digits;
+    } else {
+      value += place * (text.front() - '0');
+      place /= 10;
+      ++digits;
+    }
+    text.remove_prefix(1);
+  }
+  return digits == 0 ? -1 : value;
+}
+
+const Unit* take_unit(std::string_view& text) {
+  for (const Unit& unit : kUnits) {
+    if (!text.starts_with(unit.name)) continue;
+    text.remove_prefix(unit.name.size());
+    return &unit;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+std::string duration_text(std::uint64_t ms) {
+  if (ms == 0) return "0s";
+  std::string text;
+  const auto add = [&](std::uint64_t unit_ms, const char* name) {
+    if (ms >= unit_ms) text += fmt::format("{}{}", ms / unit_ms, name);
+    ms %= unit_ms;
+  };
+  add(3'600'000, "h");
+  add(60'000, "m");
+  add(1'000, "s");
+  add(1, "ms");
+  return text;
+}
+
+Result<std::uint64_t> parse_duration_ms(std::string_view text) {
+  if (text == "0") return 0;
+  if (text.empty()) return fail(Errc::invalid, std::string(kRule));
+  double sum = 0;
+  while (!text.empty()) {
+    const double number = take_number(text);
+    const Unit* unit = take_unit(text);
+    if (number < 0 || unit == nullptr) return fail(Errc::invalid, std::string(kRule));
+    sum += number * unit->ms;
+    if (sum > kLongestMs) return fail(Errc::invalid, "is too long");
+  }
+  // What a fraction such as 0.1s loses in binary must not round up.
+  return static_cast<std::uint64_t>(std::ceil(sum - 1e-6));
+}
+
+}  // namespace core

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/drivers/access/token_book.h"
+#include "base/permit/grant.h"
+#include "base/ports/http.h"
+#include "base/ports/timers.h"
+
+namespace drivers {
+
+/// What stands before a listener that others reach: who shows no token that grants what a request
+/// needs is told so, and `next` never hears of it (docs/operations.md, "Who may do what").
+class AccessHandler final : public ports::HttpHandler {
+ public:
+  using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;
+
+  struct Options {
+    bool asks = true;  // False: everybody may do everything; changes are still written down.
+    /// Builds a 401 or 403 response from its status and reason. Null: the response is JSON.
+    core::HttpResponse (*rejection)(unsigned status, std::string_view why) = nullptr;
+  };
+
+  /// `clock`: only its now() is used, from any thread.
+  AccessHandler(ports::HttpHandler& next, const TokenBook& book, Needs needs,
+                const ports::Timers& clock, Options options)
+      : next_(next), book_(book), needs_(std::move(needs)), clock_(clock), options_(options) {}
+
+  ports::Task<void> handle(ports::HttpExchange& exchange) override;
+  ports::Task<bool> refuse(ports::HttpExchange& exchange) override;
+
+ private:
+  /// None: it may pass. `writes`: changes are written down now.
+  ports::Task<std::optional<core::HttpResponse>> judge(ports::HttpExchange& exchange, bool writes);
+  ports::Task<core::HttpResponse> turn_away(ports::HttpExchange& exchange, std::string name);
+  core::HttpResponse refusal(unsigned status, const std::string& why) const;
+
+  ports::HttpHandler& next_;
+  const TokenBook& book_;
+  const Needs needs_;
+  const ports::Timers& clock_;
+  const Options options_;
+  std::atomic<core::Time::rep> quiet_until_{0};  // No line of the log about wrong tokens before.
+};
+
+}  // namespace drivers

@@ -1,0 +1,359 @@
+#include "containers/adapters/docker/docker_engine.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <charconv>
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <sstream>
+#include <utility>
+
+#include "base/core/encoding/percent.h"
+#include "containers/adapters/docker/docker_events.h"
+#include "containers/adapters/docker/docker_json.h"
+#include "containers/adapters/docker/docker_request.h"
+#include "containers/adapters/docker/registry_login.h"
+
+namespace adapters {
+
+using core::Errc;
+using core::fail;
+using core::HttpMethod;
+using core::Result;
+using docker::encoded;
+using docker::error_of;
+using docker::filters;
+using ports::Task;
+
+namespace {
+
+// What is used here means the same from the one to the other. An engine refuses versions that it
+// finds too old, and those that it does not know yet.
+constexpr int kOldestMinor = 41;
+constexpr int kNewestMinor = 44;
+
+// A list of events that says nothing for so long may be one that hangs: whoever waits looks again.
+constexpr core::Time kEventPatience = std::chrono::minutes(5);
+
+// Events come in bursts. One list after this pause covers a burst.
+constexpr core::Time kEventLead = std::chrono::milliseconds(50);
+
+// One wait for Docker to clean up an exited container. After it other events get their turn.
+constexpr core::Time kExitWait = std::chrono::seconds(1);
+// An exit that is still not listed after this time is left to the caller's periodic list.
+constexpr std::uint64_t kMaxExitAgeMs = 10'000;
+
+bool is_done(unsigned status) {
+  return (status >= 200 && status < 300) || status == 304;
+}
+
+std::uint64_t whole_seconds(core::Time time) {
+  return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::seconds>(time).count());
+}
+
+}  // namespace
+
+DockerEngine::DockerEngine(ports::asio::any_io_executor executor, std::string socket_path,
+                           std::string config_path)
+    : executor_(std::move(executor)),
+      path_(std::move(socket_path)),
+      config_path_(std::move(config_path)),
+      events_since_ns_(static_cast<std::uint64_t>(clock_.wall_now()) * 1'000'000) {}
+
+// ---- requests ----------------------------------------------------------------------------------
+
+Task<Result<std::string>> DockerEngine::version() {
+  if (!version_.empty()) co_return version_;
+  DockerCall call(executor_, path_);
+  CO_TRY_VOID(co_await call.begin(HttpMethod::get, "/_ping", std::string(), ports::kLookLimit));
+  CO_TRY(const DockerAnswer answer, co_await call.finish());
+  const std::string_view newest = answer.fields.find("Api-Version").value_or("");
+  int minor = kOldestMinor;
+  if (newest.starts_with("1.")) {
+    std::from_chars(newest.data() + 2, newest.data() + newest.size(), minor);
+  }
+  if (minor < kOldestMinor) {
+    co_return fail(Errc::invalid, fmt::format("Docker at {} speaks API {}; 1.{} is the least",
+                                              path_, newest, kOldestMinor));
+  }
+  version_ = fmt::format("/v1.{}", std::min(minor, kNewestMinor));
+  co_return version_;
+}
+
+Task<Result<DockerAnswer>> DockerEngine::ask(HttpMethod method, std::string target,
+                                             std::string body, core::Time limit) {
+  CO_TRY(const std::string prefix, co_await version());
+  DockerCall call(executor_, path_);
+  const auto begun = co_await call.begin(method, prefix + target, std::move(body), limit);
+  if (!begun) {
+    if (begun.error().code == Errc::unavailable) version_.clear();  // The next one may be another.
+    co_return tl::unexpected(begun.error());
+  }
+  co_return co_await call.finish();
+}
+
+Task<Result<void>> DockerEngine::tell(HttpMethod method, std::string target, std::string body,
+                                      unsigned also_fine, core::Time limit) {
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(method, std::move(target), std::move(body), limit));
+  if (is_done(answer.status) || answer.status == also_fine) co_return Result<void>();
+  co_return tl::unexpected(error_of(answer));
+}
+
+Task<Result<std::string>> DockerEngine::get(std::string target) {
+  CO_TRY(DockerAnswer answer,
+         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return std::move(answer.body);
+}
+
+Task<Result<bool>> DockerEngine::exists(std::string target) {
+  const auto body = co_await get(std::move(target));
+  if (body || body.error().code == Errc::not_found) co_return body.has_value();
+  co_return tl::unexpected(body.error());
+}
+
+// ---- looking -----------------------------------------------------------------------------------
+
+Task<Result<ports::EngineFacts>> DockerEngine::facts() {
+  CO_TRY(const std::string body, co_await get("/info"));
+  co_return facts_of(body);
+}
+
+Task<Result<std::vector<ports::ContainerSeen>>> DockerEngine::list(std::string label,
+                                                                   std::string value) {
+  std::string target = "/containers/json?all=1&filters=" + filters(label, value);
+  CO_TRY(const std::string body, co_await get(std::move(target)));
+  co_return containers_of(body, clock_.wall_now());
+}
+
+Task<Result<std::string>> DockerEngine::past_events(std::string filters) {
+  // With an end that is over, Docker tells what it knows and waits for nothing.
+  const core::WallMs now = clock_.wall_now();
+  std::string target = fmt::format("/events?since=0&until={}.{:03}000000", now / 1000, now % 1000);
+  if (!filters.empty()) target += "&filters=" + filters;
+  co_return co_await get(std::move(target));
+}
+
+Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
+    std::vector<std::string> ids) {
+  std::map<std::string, ports::EndedBy> endings;
+  if (ids.empty()) co_return endings;
+  const nlohmann::json which{
+      {"type", {"container"}}, {"container", ids}, {"event", {"start", "kill", "die"}}};
+  CO_TRY(const std::string events, co_await past_events(encoded(which.dump())));
+  endings = endings_in(events, ids);
+  if (endings.size() == ids.size()) co_return endings;
+  CO_TRY(const std::string all, co_await past_events(std::string()));
+  const auto otherwise = is_whole_past(all) ? ports::EndedBy::engine : ports::EndedBy::unknown;
+  for (const std::string& id : ids) endings.emplace(id, otherwise);
+  co_return endings;
+}
+
+Task<Result<void>> DockerEngine::wait(std::string label, std::string value) {
+  CO_TRY(std::string target, co_await version());
+  const nlohmann::json which{
+      {"type", {"container"}},
+      {"label", {label + "=" + value}},
+      {"event", {"create", "start", "die", "destroy", "pause", "unpause", "health_status"}}};
+  // Without a beginning, what happens between two calls would be missed.
+  target += fmt::format("/events?filters={}&since={}.{:09}", encoded(which.dump()),
+                        events_since_ns_ / 1'000'000'000, events_since_ns_ % 1'000'000'000);
+  DockerCall call(executor_, path_);
+  CO_TRY(const unsigned status,
+         co_await call.begin(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (status != 200) {
+    CO_TRY(const DockerAnswer answer, co_await call.finish());
+    co_return tl::unexpected(error_of(answer));
+  }
+  std::string lines;
+  // An event with many labels can be longer than one piece.
+  while (lines.find('\n') == std::string::npos) {
+    CO_TRY(const std::string piece, co_await call.read_some(kEventPatience));
+    if (piece.empty()) break;
+    lines += piece;
+  }
+  co_await clock_.sleep_until(clock_.now() + kEventLead);
+  // The position advances only past handled events, so a cancelled call loses none.
+  const std::vector<ContainerEvent> events = events_in(lines);
+  for (const ContainerEvent& event : events) {
+    const auto now_ms = static_cast<std::uint64_t>(clock_.wall_now());
+    if (event.is_exit && event.at_ns / 1'000'000 + kMaxExitAgeMs > now_ms) {
+      const bool is_listed = co_await await_exit_listed(event.container);
+      if (!is_listed) break;
+    }
+    events_since_ns_ = event.at_ns + 1;
+  }
+  co_return Result<void>();
+}
+
+/// Docker 20.10 sends `die` before it tears down the container's network, and updates the list only
+/// afterwards. It holds the container's lock throughout, and an inspect waits for that lock.
+Task<bool> DockerEngine::await_exit_listed(std::string id) {
+  std::string target = "/containers/" + encoded(id) + "/json";
+  const auto answer = co_await ask(HttpMethod::get, std::move(target), std::string(), kExitWait);
+  co_return answer.has_value();
+}
+
+Task<Result<std::string>> DockerEngine::logs(std::string id, std::uint32_t lines) {
+  std::string target =
+      fmt::format("/containers/{}/logs?stdout=1&stderr=1&tail={}", encoded(id), lines);
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  co_return text_of_log(answer.body);
+}
+
+// ---- containers --------------------------------------------------------------------------------
+
+Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
+  std::string target = "/containers/create";
+  if (!config.name.empty()) target += "?name=" + encoded(config.name);
+  std::string body = create_body(config);
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::post, std::move(target), std::move(body), ports::kChangeLimit));
+  if (answer.status != 201) co_return tl::unexpected(error_of(answer));
+  std::string id = text_in(answer.body, "Id");
+  for (const std::string& warning : create_warnings(answer.body)) {
+    spdlog::warn("Docker created container {} with a warning: {}", config.name, warning);
+  }
+  if (!config.network_mode.empty()) co_return id;
+  for (auto network = config.networks.begin(); network != config.networks.end(); ++network) {
+    if (network == config.networks.begin()) continue;  // That one it was created in.
+    std::string where = "/networks/" + encoded(network->first) + "/connect";
+    std::string how = connect_body(id, network->second);
+    const auto joined =
+        co_await tell(HttpMethod::post, std::move(where), std::move(how), 200, ports::kChangeLimit);
+    if (joined) continue;
+    const auto removed = co_await remove(id);
+    if (!removed) co_return fail(Errc::unknown, joined.error().context);
+    co_return tl::unexpected(joined.error());
+  }
+  co_return id;
+}
+
+Task<Result<void>> DockerEngine::start(std::string id) {
+  CO_TRY(const DockerAnswer answer,
+         co_await ask(HttpMethod::post, "/containers/" + encoded(id) + "/start", std::string(),
+                      ports::kChangeLimit));
+  if (is_done(answer.status)) co_return Result<void>();
+  core::Error error = error_of(answer);
+  // A program that is not there is a 400 or a 500, a port that is taken a 500: it does not run.
+  if (answer.status != 404 && answer.status != 503) error.code = Errc::invalid;
+  co_return tl::unexpected(std::move(error));
+}
+
+/// Docker knows graces of whole seconds only, so that the time is kept here (rule Q25): its own
+/// kill comes later, in case that nobody is here any more.
+Task<Result<void>> DockerEngine::stop(std::string id, std::string signal, core::Time grace) {
+  constexpr unsigned kGone = 404;
+  const std::string container = "/containers/" + encoded(id);
+  std::string ask_it =
+      container + fmt::format("/stop?t={}", whole_seconds(grace + ports::kKillLimit));
+  const core::Time kill_at = clock_.now() + grace;
+  if (!signal.empty()) {
+    std::string send = container + "/kill?signal=" + encoded(signal);
+    const auto sent =
+        co_await tell(HttpMethod::post, std::move(send), std::string(), kGone, ports::kLookLimit);
+    if (!sent && sent.error().code == Errc::unavailable) co_return sent;
+    ask_it = container + "/wait?condition=not-running";
+  }
+  if (clock_.now() < kill_at) {
+    const auto stopped = co_await tell(HttpMethod::post, std::move(ask_it), std::string(), kGone,
+                                       kill_at - clock_.now());
+    if (stopped || stopped.error().code == Errc::unavailable) co_return stopped;
+  }
+  const core::Time give_up = clock_.now() + ports::kKillLimit;
+  constexpr unsigned kNotRunning = 409;
+  std::string kill = container + "/kill?signal=SIGKILL";
+  const auto killed = co_await tell(HttpMethod::post, std::move(kill), std::string(), kNotRunning,
+                                    ports::kKillLimit);
+  if (!killed && killed.error().code == Errc::not_found) co_return Result<void>();
+  if (!killed) co_return killed;
+  std::string wait = container + "/wait?condition=not-running";
+  co_return co_await tell(HttpMethod::post, std::move(wait), std::string(), kGone,
+                          std::max(give_up - clock_.now(), core::Time(1)));
+}
+
+Task<Result<void>> DockerEngine::remove(std::string id) {
+  co_return co_await tell(HttpMethod::remove, "/containers/" + encoded(id) + "?force=1",
+                          std::string(), 404, ports::kChangeLimit);
+}
+
+// ---- images ------------------------------------------------------------------------------------
+
+Task<Result<bool>> DockerEngine::has_image(std::string image) {
+  return exists("/images/" + encoded(image) + "/json");
+}
+
+Task<Result<void>> DockerEngine::pull(std::string image, bool always) {
+  if (!always) {
+    CO_TRY(const bool is_here, co_await has_image(image));
+    if (is_here) co_return Result<void>();
+  }
+  co_return co_await fetch(std::move(image));
+}
+
+core::HttpHeaderText DockerEngine::login_for(const std::string& image) const {
+  std::stringstream config;
+  config << std::ifstream(config_path_).rdbuf();
+  core::HttpHeaderText headers;
+  if (const std::string login = registry_login(config.str(), image); !login.empty()) {
+    headers.add("X-Registry-Auth", login);
+  }
+  return headers;
+}
+
+Task<Result<std::string>> DockerEngine::digest(std::string image) {
+  CO_TRY(std::string target, co_await version());
+  target += "/distribution/" + core::percent_encode(image, "/") + "/json";
+  auto login = login_for(image);
+  DockerCall call(executor_, path_);
+  CO_TRY_VOID(co_await call.begin(HttpMethod::get, std::move(target), std::string(),
+                                  ports::kLookLimit, std::move(login)));
+  CO_TRY(const DockerAnswer answer, co_await call.finish());
+  if (answer.status == 401 || answer.status == 403) {
+    co_return fail(Errc::not_found, error_of(answer).context);
+  }
+  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  std::string digest = digest_in(answer.body);
+  if (digest.empty()) co_return fail(Errc::unknown, "Docker tells no digest of " + image);
+  co_return digest;
+}
+
+Task<Result<void>> DockerEngine::fetch(std::string image) {
+  CO_TRY(std::string target, co_await version());
+  const ImageName name = split_image(image);
+  target += "/images/create?fromImage=" + encoded(name.repository) + "&tag=" + encoded(name.tag);
+  auto login = login_for(image);
+  DockerCall call(executor_, path_);
+  CO_TRY(const unsigned status,
+         co_await call.begin(HttpMethod::post, std::move(target), std::string(),
+                             ports::kPullSilence, std::move(login)));
+  if (status != 200) {
+    CO_TRY(const DockerAnswer answer, co_await call.finish());
+    const core::Error error = error_of(answer);
+    co_return fail(error.code, fmt::format("cannot fetch {}: {}", image, error.context));
+  }
+  std::string line;  // Of progress; an error comes as one, too.
+  std::string error;
+  for (;;) {
+    CO_TRY(const std::string piece, co_await call.read_some(ports::kPullSilence));
+    for (const char c : piece) {
+      if (c != '\n') {
+        line += c;
+        continue;
+      }
+      if (std::string why = error_in_progress(line); !why.empty()) error = std::move(why);
+      line.clear();
+    }
+    if (piece.empty()) break;
+  }
+  if (std::string why = error_in_progress(line); !why.empty()) error = std::move(why);
+  if (error.empty()) co_return Result<void>();
+  co_return fail(Errc::unavailable, fmt::format("cannot fetch {}: Docker: {}", image, error));
+}
+
+}  // namespace adapters

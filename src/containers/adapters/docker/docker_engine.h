@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/adapters/clock/asio_timers.h"
+#include "containers/adapters/docker/docker_call.h"
+#include "containers/ports/container_engine.h"
+
+namespace adapters {
+
+/// The containers of this machine's Docker, by the Engine API at its socket. docs/docker.md says
+/// what is asked of it and why.
+class DockerEngine final : public ports::ContainerEngine {
+ public:
+  /// `config_path` is where `docker login` keeps its logins, for images; it need not be there.
+  DockerEngine(ports::asio::any_io_executor executor, std::string socket_path,
+               std::string config_path = "/root/.docker/config.json");
+
+  ports::Task<core::Result<ports::EngineFacts>> facts() override;
+  ports::Task<core::Result<std::vector<ports::ContainerSeen>>> list(std::string label,
+                                                                    std::string value) override;
+  ports::Task<core::Result<std::map<std::string, ports::EndedBy>>> endings(
+      std::vector<std::string> ids) override;
+  ports::Task<core::Result<std::string>> create(ports::ContainerConfig config) override;
+  ports::Task<core::Result<void>> start(std::string id) override;
+  ports::Task<core::Result<void>> stop(std::string id, std::string signal,
+                                       core::Time grace) override;
+  ports::Task<core::Result<void>> remove(std::string id) override;
+  ports::Task<core::Result<void>> pull(std::string image, bool always) override;
+  ports::Task<core::Result<bool>> has_image(std::string image) override;
+  ports::Task<core::Result<std::string>> digest(std::string image) override;
+  ports::Task<core::Result<ports::NetworkConfig>> ensure_network(
+      ports::NetworkConfig config) override;
+  ports::Task<core::Result<void>> remove_network(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
+      std::string label, std::string value) override;
+  ports::Task<core::Result<bool>> has_volume(std::string name) override;
+  ports::Task<core::Result<void>> ensure_volume(ports::VolumeConfig config) override;
+  ports::Task<core::Result<void>> remove_view(std::string name) override;
+  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
+      std::string label, std::string value) override;
+  ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
+  ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
+  ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
+
+ private:
+  /// Sends a request and reads the whole answer, whatever its status. `target` begins after the
+  /// version.
+  ports::Task<core::Result<DockerAnswer>> ask(core::HttpMethod method, std::string target,
+                                              std::string body, core::Time limit);
+  /// The same, for who takes nothing but success and the one status that says the same.
+  ports::Task<core::Result<void>> tell(core::HttpMethod method, std::string target,
+                                       std::string body, unsigned also_fine, core::Time limit);
+  /// Sends a GET request and returns the body of a 200 response.
+  ports::Task<core::Result<std::string>> get(std::string target);
+  /// Sends a GET request and returns false for a 404 response.
+  ports::Task<core::Result<bool>> exists(std::string target);
+  /// `/v1.41`, say: the newest version that both sides know.
+  ports::Task<core::Result<std::string>> version();
+  ports::Task<core::Result<void>> fetch(std::string image);
+  /// Waits until the container list shows that the container has exited. False: it timed out.
+  ports::Task<bool> await_exit_listed(std::string id);
+  /// All that its present process remembers, one a line.
+  ports::Task<core::Result<std::string>> past_events(std::string filters);
+  /// With the login for the image's registry, as it is at this moment: logins come and go.
+  core::HttpHeaderText login_for(const std::string& image) const;
+
+  ports::asio::any_io_executor executor_;
+  const std::string path_;
+  const std::string config_path_;
+  AsioTimers clock_;
+  std::weak_ptr<bool> network_turn_;  // Held by the frame that makes a network.
+  std::string version_;               // Empty: not asked yet, or the engine went away since.
+  std::uint64_t events_since_ns_;     // Later ones were not told yet. Docker keeps the last 256.
+};
+
+}  // namespace adapters

@@ -1,0 +1,74 @@
+#include "containers/adapters/docker/docker_events.h"
+
+#include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string_view>
+
+namespace adapters {
+namespace {
+
+using Json = nlohmann::json;
+using ports::EndedBy;
+
+/// Signals by which programs are told something else than to end: HUP, USR1, USR2, WINCH.
+bool is_news(const std::string& signal) {
+  constexpr std::array<std::string_view, 5> kNews{"0", "1", "10", "12", "28"};
+  return std::find(kNews.begin(), kNews.end(), signal) != kNews.end();
+}
+
+/// The complete events among the lines.
+std::vector<Json> parse_events(const std::string& lines) {
+  std::vector<Json> events;
+  for (std::size_t at = 0; at < lines.size();) {
+    const std::size_t end = std::min(lines.find('\n', at), lines.size());
+    Json event = Json::parse(lines.begin() + static_cast<std::ptrdiff_t>(at),
+                             lines.begin() + static_cast<std::ptrdiff_t>(end), nullptr, false);
+    at = end + 1;
+    if (event.is_object() && event.contains("Actor")) events.push_back(std::move(event));
+  }
+  return events;
+}
+
+}  // namespace
+
+std::vector<ContainerEvent> events_in(const std::string& lines) {
+  std::vector<ContainerEvent> events;
+  for (const Json& event : parse_events(lines)) {
+    if (!event.contains("timeNano") || !event["timeNano"].is_number_unsigned()) continue;
+    events.push_back({.container = event["Actor"].value("ID", ""),
+                      .at_ns = event["timeNano"].get<std::uint64_t>(),
+                      .is_exit = event.value("Action", "") == "die"});
+  }
+  return events;
+}
+
+std::map<std::string, EndedBy> endings_in(const std::string& events,
+                                          const std::vector<std::string>& ids) {
+  std::map<std::string, EndedBy> endings;
+  std::set<std::string> told;  // To end, since they were started last.
+  for (const Json& event : parse_events(events)) {
+    const Json& actor = event["Actor"];
+    const std::string id = actor.value("ID", "");
+    if (std::find(ids.begin(), ids.end(), id) == ids.end()) continue;
+    const std::string what = event.value("Action", "");
+    if (what == "start") {
+      told.erase(id);
+      endings.erase(id);
+    } else if (what == "kill") {
+      const Json about = actor.value("Attributes", Json::object());
+      if (!is_news(about.value("signal", ""))) told.insert(id);
+    } else if (what == "die") {
+      endings[id] = told.contains(id) ? EndedBy::engine : EndedBy::itself;
+    }
+  }
+  return endings;
+}
+
+bool is_whole_past(const std::string& events) {
+  const auto lines = std::count(events.begin(), events.end(), '\n');
+  return static_cast<std::size_t>(lines) < kEventsKept;
+}
+
+}  // namespace adapters

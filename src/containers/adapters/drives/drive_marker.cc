@@ -1,0 +1,106 @@
+#include "containers/adapters/drives/drive_marker.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "base/adapters/files/file.h"
+#include "base/adapters/files/shared_folder.h"
+#include "base/adapters/files/whole_file.h"
+#include "base/adapters/tls/keys.h"
+#include "base/core/encoding/number.h"
+
+namespace adapters {
+namespace {
+
+constexpr std::size_t kIdDigits = 32;
+
+std::string folder_of(const std::string& path) {
+  return path + "/.clouduler";
+}
+std::string id_file(const std::string& path) {
+  return folder_of(path) + "/id";
+}
+
+tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path) {
+  return tl::unexpected<core::Error>(disk_error(what, path, errno));
+}
+
+}  // namespace
+
+core::Result<DriveMark> read_drive_mark(const std::string& path) {
+  TRY(auto text, read_file(id_file(path)));
+  if (!text) {
+    return core::fail(core::Errc::not_found,
+                      fmt::format("{} is missing: the drive is not mounted there, or was never "
+                                  "marked (clouduler mark-drive)",
+                                  id_file(path)));
+  }
+  while (text->ends_with('\n')) text->pop_back();
+  DriveMark mark;
+  mark.id = text->substr(0, text->find(' '));
+  const bool has_more = text->size() > mark.id.size();
+  if (has_more) {
+    mark.generation =
+        core::parse_number<std::uint64_t>(text->substr(mark.id.size() + 1)).value_or(0);
+  }
+  const bool is_sound = mark.id.size() == kIdDigits && mark.generation != 0 &&
+                        mark.id.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!is_sound) {
+    return core::fail(core::Errc::corrupt, fmt::format("{} is no drive's id", id_file(path)));
+  }
+  return mark;
+}
+
+core::Result<std::string> read_drive_id(const std::string& path) {
+  TRY(DriveMark mark, read_drive_mark(path));
+  return std::move(mark.id);
+}
+
+core::Result<void> write_drive_mark(const std::string& path, const DriveMark& mark) {
+  return replace_file(folder_of(path), "id", fmt::format("{} {}\n", mark.id, mark.generation));
+}
+
+core::Result<std::string> mark_drive(const std::string& path) {
+  if (auto there = read_drive_id(path); there || there.error().code != core::Errc::not_found) {
+    return there;
+  }
+  TRY(const bool is_there, exists(path));
+  if (!is_there) {
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot find the drive at {}: the directory does not exist; "
+                                  "create or mount it, then run `clouduler mark-drive`",
+                                  path));
+  }
+  if (const int error = make_shared_directories(folder_of(path)); error != 0) {
+    return tl::unexpected<core::Error>(disk_error("cannot make", folder_of(path), error));
+  }
+  const std::string id = make_secret().substr(0, kIdDigits);
+  const std::string making = "making-" + id;
+  TRY_VOID(replace_file(folder_of(path), making, id + "\n"));
+  const std::string made = folder_of(path) + "/" + making;
+  // Whoever links first has named the drive; all others read it.
+  const int linked = ::link(made.c_str(), id_file(path).c_str());
+  const int error = errno;
+  ::unlink(made.c_str());
+  if (linked != 0 && error != EEXIST) {
+    return tl::unexpected<core::Error>(disk_error("cannot make", id_file(path), error));
+  }
+  sync_directory_or_die(folder_of(path));
+  return read_drive_id(path);
+}
+
+core::Result<void> try_drive(const std::string& path, const std::string& who) {
+  const std::string name = folder_of(path) + "/tried-by-" + who;
+  const File file = File::open(name, O_WRONLY | O_CREAT);
+  const auto is_full = [] { return errno == ENOSPC || errno == EDQUOT; };
+  if (!file) return is_full() ? core::Result<void>() : disk_failure("cannot write", name);
+  const bool is_written = ::pwrite(file.fd(), "x", 1, 0) == 1 && ::fdatasync(file.fd()) == 0;
+  if (is_written || is_full()) return {};
+  return disk_failure("cannot write", name);
+}
+
+}  // namespace adapters

@@ -1,0 +1,42 @@
+#include "containers/adapters/identity/node_file.h"
+
+#include <fmt/format.h>
+
+#include "base/core/encoding/codec.h"
+#include "base/core/encoding/crc32c.h"
+#include "base/core/encoding/fixed.h"
+
+namespace adapters {
+
+using core::Errc;
+
+namespace {
+
+constexpr std::string_view kMagic = "CLDRNODE";
+constexpr std::uint8_t kVersion = 1;
+
+}  // namespace
+
+std::string encode_node_file(const NodeFile& content) {
+  std::string bytes(kMagic);
+  core::put_le(bytes, kVersion);
+  bytes += core::encoded(content);
+  core::append_crc32c(bytes);
+  return bytes;
+}
+
+core::Result<NodeFile> decode_node_file(std::string_view bytes) {
+  if (!bytes.starts_with(kMagic) || bytes.size() < kMagic.size() + 1 + core::kCrc32cSize) {
+    return core::fail(Errc::corrupt, "it does not begin as a node file does");
+  }
+  const auto checked = core::before_crc32c(bytes);
+  if (!checked) return core::fail(Errc::corrupt, "it does not match its checksum");
+  const auto version = static_cast<std::uint8_t>(bytes[kMagic.size()]);
+  if (version != kVersion) {
+    return core::fail(Errc::invalid,
+                      fmt::format("it is of version {}, this build reads {}", version, kVersion));
+  }
+  return core::decoded<NodeFile>(checked->substr(kMagic.size() + 1));
+}
+
+}  // namespace adapters

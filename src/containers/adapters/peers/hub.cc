@@ -1,0 +1,154 @@
+#include "containers/adapters/peers/hub.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+#include "base/core/check.h"
+
+namespace adapters {
+
+using core::Errc;
+using ports::PeerTopic;
+
+PeerLane lane_of(PeerTopic topic) {
+  switch (topic) {
+    case PeerTopic::beat:
+    case PeerTopic::probe: return PeerLane::quick;
+    case PeerTopic::raft:
+    case PeerTopic::proposal: return PeerLane::raft;
+    case PeerTopic::snapshot:
+    case PeerTopic::node: break;
+  }
+  return PeerLane::bulk;
+}
+
+std::string name_of(core::NodeId node) {
+  return fmt::format("node {}", core::raw(node));
+}
+
+PeerHub::PeerHub(ports::asio::any_io_executor runs_on, ports::Timers& clock, NodeIdentity self,
+                 PeerRoster asked)
+    : executor(std::move(runs_on)), timers(clock), roster(std::move(asked)) {
+  CHECK(adopt(std::move(self)));  // load_identity has looked at it.
+}
+
+core::Result<void> PeerHub::adopt(NodeIdentity renewed) {
+  TRY(tls, make_member_context(renewed));
+  identity = std::move(renewed);
+  return {};
+}
+
+PeerHello PeerHub::hello(PeerWish wish, PeerLane lane) const {
+  PeerHello hello;
+  hello.wish = wish;
+  hello.lane = static_cast<std::uint8_t>(lane);
+  hello.cluster = identity.cluster;
+  hello.generation = identity.generation;
+  hello.node = identity.node;
+  hello.address = own_address;
+  return hello;
+}
+
+const std::string* PeerHub::address_of(core::NodeId node) const {
+  const auto member = members.find(node);
+  if (member == members.end()) return nullptr;
+  const auto now = moved.find(node);
+  return now == moved.end() ? &member->second : &now->second;
+}
+
+std::optional<KnownNode> PeerHub::known(core::NodeId node) const {
+  return roster.find ? roster.find(node) : std::nullopt;
+}
+
+void PeerHub::note(core::NodeId node, const std::string& address, const std::string& problem) {
+  std::string& told = problems_[node];
+  if (told == problem) return;
+  told = problem;
+  if (problem.empty()) {
+    spdlog::info("{} answers at {}", name_of(node), address);
+  } else {
+    spdlog::warn("no connection to {} at {}: {}", name_of(node), address, problem);
+  }
+}
+
+void PeerHub::hear(core::NodeId from, PeerTopic topic, std::string message) const {
+  const auto found = readers.find(topic);
+  if (found == readers.end()) return;
+  const ports::Peers::Reader reader = found->second;  // It may take itself off.
+  reader(from, std::move(message));
+}
+
+bool PeerHub::belongs(core::NodeId node) const {
+  return node != identity.node && (members.contains(node) || node > newest);
+}
+
+bool PeerHub::may_talk(core::NodeId node, const std::string& key) const {
+  const std::optional<KnownNode> state = known(node);
+  return belongs(node) && (!state || state->key == key);
+}
+
+void PeerHub::notice(const std::optional<PeerProof>& proof) {
+  if (!proof) return;
+  const CertificateSubject& other = proof->certificate.subject;
+  const std::uint64_t latest = successor ? successor->generation : identity.generation;
+  if (other.cluster != identity.cluster || other.generation <= latest) return;
+  successor = other;
+  if (roster.left_behind) roster.left_behind(other.node, other.generation);
+}
+
+/// A node of an earlier generation that the state counts among those of this one: it wants to know.
+bool PeerHub::may_follow(const PeerHello& hello, const CertificateSubject& subject) const {
+  const std::optional<KnownNode> state = known(hello.node);
+  return hello.wish == PeerWish::renew && subject.generation < identity.generation && state &&
+         state->generation == identity.generation;
+}
+
+core::Result<void> PeerHub::check(const PeerHello& hello,
+                                  const std::optional<PeerProof>& proof) const {
+  const std::string name = name_of(hello.node);
+  if (!proof) {
+    return core::fail(Errc::invalid, name + " shows no certificate: only who joins may do without");
+  }
+  const CertificateSubject& subject = proof->certificate.subject;
+  if (hello.cluster != identity.cluster || subject.cluster != identity.cluster) {
+    return core::fail(Errc::invalid,
+                      fmt::format("{} is of cluster {}, this is cluster {}", name,
+                                  text_of(hello.cluster), text_of(identity.cluster)));
+  }
+  if (subject.node != hello.node) {
+    return core::fail(Errc::invalid,
+                      fmt::format("{} shows the certificate of {}", name, name_of(subject.node)));
+  }
+  const bool is_of_this =
+      hello.generation == identity.generation && subject.generation == identity.generation;
+  if (!is_of_this && !may_follow(hello, subject)) {
+    return core::fail(
+        Errc::fenced,
+        fmt::format("{} is of the cluster's generation {}, {} of generation {}: an emergency came "
+                    "between, and the older one has to join again (clouduler join)",
+                    name, hello.generation, name_of(identity.node), identity.generation));
+  }
+  if (hello.node == identity.node) {
+    return core::fail(Errc::conflict, name +
+                                          " is here already: its data_dir was copied, or it is "
+                                          "told to reach itself");
+  }
+  if (!belongs(hello.node)) {
+    return core::fail(Errc::invalid, fmt::format("{} is no member of the cluster, as far as {} "
+                                                 "knows",
+                                                 name, name_of(identity.node)));
+  }
+  if (!may_talk(hello.node, proof->certificate.key)) {
+    return core::fail(Errc::invalid,
+                      name + " shows a certificate for another key than it joined with");
+  }
+  if (proof->is_expired && hello.wish != PeerWish::renew) {
+    return core::fail(Errc::invalid,
+                      name + "'s certificate has expired, and waits for its renewal");
+  }
+  return {};
+}
+
+}  // namespace adapters

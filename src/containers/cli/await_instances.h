@@ -1,0 +1,32 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "containers/cli/api_client.h"
+
+namespace app {
+
+/// What a command polls for, and for how long.
+struct InstanceWait {
+  std::string target;  // Of the API.
+  /// Turns a response into an object with the `instances` and `leaving` to wait for. An
+  /// `unavailable` error skips the response, and any other error ends the wait.
+  std::function<core::Result<ApiJson>(const ApiJson&)> select;
+  std::chrono::steady_clock::time_point deadline;
+  std::string timeout_message;  // Begins the error if the deadline passes.
+};
+
+/// The value of `--timeout` if `--wait` is given, otherwise none.
+core::Result<std::optional<core::Time>> wait_timeout(const Flags& flags);
+
+/// Waits until the instances are up, and prints their progress on stderr. If one cannot come up,
+/// prints the reason and its last log lines, and fails. Returns the last response.
+ports::Task<core::Result<ApiJson>> await_up(ApiClient& client, InstanceWait wait);
+
+/// Waits until `leaving` is empty, which means that those containers have stopped.
+ports::Task<core::Result<void>> await_stopped(ApiClient& client, InstanceWait wait);
+
+}  // namespace app

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/cli/command.h"
+#include "containers/cli/api_client.h"
+
+namespace app {
+
+// What a user types of the container service, one function a group; commands.cc lists them.
+CommandSpec daemon_command();
+CommandSpec init_command();
+CommandSpec join_command();
+CommandSpec mark_drive_command();
+CommandSpec emergency_command();
+CommandSpec rotate_keys_command();
+std::vector<CommandSpec> node_commands();
+std::vector<CommandSpec> stack_commands();
+std::vector<CommandSpec> instance_commands();
+std::vector<CommandSpec> settings_commands();
+std::vector<CommandSpec> file_commands();  // config and secret
+std::vector<CommandSpec> backup_commands();
+CommandSpec restore_command();
+CommandSpec git_worker_command();
+CommandSpec guard_command();
+CommandSpec stack_check_command();
+
+/// What the daemon starts as a process of its own: git_worker_command().
+constexpr const char* kGitWorker = "git-worker";
+
+/// The answer of /v1/instances for people.
+std::string instance_table(const ApiJson& answer);
+
+}  // namespace app

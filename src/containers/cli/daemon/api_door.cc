@@ -1,0 +1,103 @@
+#include "containers/cli/daemon/api_door.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/cli/server/access_samples.h"
+#include "base/cli/server/take_port.h"
+#include "base/drivers/http/json_answer.h"
+#include "containers/service/api/api_needs.h"
+
+namespace app {
+namespace {
+
+constexpr const char* kThisMachine = "127.0.0.1";
+
+/// Compose files with what travels along: a mebibyte each, of which a third is added on the way.
+constexpr std::uint64_t kMostBody = 4 << 20;
+
+core::HttpResponse closed() {
+  auto response = drivers::error_answer(503, "unavailable", "the node is starting");
+  response.headers.add("Retry-After", "1");
+  return response;
+}
+
+bool is_every_address(const std::string& host) {
+  return host == "0.0.0.0" || host == "::";
+}
+
+}  // namespace
+
+ApiDoor::Way::Way(ports::HttpHandler& api, const drivers::TokenBook& book,
+                  const ports::Timers& clock, bool asks, bool is_local)
+    : access(api, book, drivers::api_needs, clock, {.asks = asks}),
+      strangers(access, is_local),
+      page(strangers) {}
+
+ApiDoor::ApiDoor(const NodeConfig& config, bool trusts_everybody, const ports::Timers& clock)
+    : config_(config),
+      trusts_everybody_(trusts_everybody),
+      clock_(clock),
+      remote_gate_(closed),
+      local_gate_(closed) {}
+
+core::Result<void> ApiDoor::listen() {
+  if (!config_.api_certificate.empty()) {
+    auto files = adapters::CertificateFiles::open(config_.api_certificate, config_.api_key);
+    if (!files) return core::fail(core::Errc::invalid, "api.tls_cert: " + files.error().context);
+    certificate_ = std::move(*files);
+  }
+  const HostPort& api = config_.api_listen;
+  TRY(port_, take(api.host, api.port));
+  if (api.is_loopback() || is_every_address(api.host)) return {};
+  TRY_VOID(take(kThisMachine, port_));
+  return {};
+}
+
+core::Result<std::uint16_t> ApiDoor::take(const std::string& host, std::uint16_t port) {
+  adapters::HttpLimits limits;
+  limits.max_body = kMostBody;
+  return take_port([&] {
+    return server_.listen(host, port, remote_gate_, limits, {}, certificate_.get(), &local_gate_);
+  });
+}
+
+void ApiDoor::follow(drivers::ContainerNode& node) {
+  node.proposer().on_change([this](const container::StatePtr& view) { tokens_.update(*view); });
+}
+
+void ApiDoor::open(ports::HttpHandler& api, drivers::ContainerNode& node,
+                   ports::asio::any_io_executor logic) {
+  tokens_.update(*node.view());
+  keeper_ = std::make_unique<drivers::AccessKeeper>(node, clock_);
+  token_handler_ = std::make_unique<drivers::TokenHandler>(std::string(drivers::kAccessPath), api,
+                                                           *keeper_, book_, std::move(logic));
+  from_elsewhere_ =
+      std::make_unique<Way>(*token_handler_, book_, clock_, !trusts_everybody_, false);
+  from_here_ = std::make_unique<Way>(*token_handler_, book_, clock_, config_.asks_loopback, true);
+  remote_gate_.open(from_elsewhere_->page);
+  local_gate_.open(from_here_->page);
+}
+
+std::string ApiDoor::url() const {
+  const HostPort& api = config_.api_listen;
+  if (api.is_loopback()) return "";
+  const std::string& host = is_every_address(api.host) ? config_.address.host : api.host;
+  return (certificate_ ? "https://" : "http://") + HostPort{host, port_}.text();
+}
+
+std::string ApiDoor::text() const {
+  return HostPort{config_.api_listen.host, port_}.text() + (certificate_ ? " with TLS" : "");
+}
+
+std::vector<drivers::Sample> ApiDoor::samples() const {
+  return access_samples(book_, certificate_.get());
+}
+
+ports::Task<void> ApiDoor::close(core::Time at_most) {
+  server_.stop();
+  co_await server_.drain(at_most);
+}
+
+}  // namespace app

@@ -1,0 +1,400 @@
+#include "containers/cli/daemon/container_daemon.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <array>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
+#include <cstdlib>
+#include <random>
+#include <set>
+#include <utility>
+
+#include "base/adapters/files/file.h"
+#include "base/adapters/tls/keys.h"
+#include "base/cli/command.h"
+#include "base/cli/server/allocator.h"
+#include "base/cli/server/process_samples.h"
+#include "base/cli/server/take_port.h"
+#include "base/cli/version.h"
+#include "containers/adapters/identity/join_token.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/daemon/machine_state.h"
+#include "containers/cli/daemon/membership.h"
+#include "containers/cli/daemon/peer_address.h"
+#include "containers/cli/daemon/restart.h"
+#include "containers/cli/recovery.h"
+#include "containers/guard/process.h"
+#include "containers/model/state/timing_warnings.h"
+#include "containers/model/state/voters.h"
+
+namespace app {
+namespace {
+
+namespace asio = boost::asio;
+
+/// A stop waits for nothing but its own loops.
+constexpr core::Time kStopLimit = std::chrono::seconds(10);
+constexpr core::Time kDrainLimit = std::chrono::seconds(1);
+/// But for containers, if their machine goes off: longer than the longest grace that there can be.
+constexpr core::Time kStepDownLimit = std::chrono::minutes(11);
+
+std::uint64_t draw_from_system() {
+  std::random_device device;
+  return (std::uint64_t{device()} << 32) | device();
+}
+
+/// What must not go on ends at once, sockets and all; containers go on until the guard's deadline,
+/// and the next start adopts them.
+[[noreturn]] void die(const std::string& why) {
+  spdlog::error("stopping at once: {}", why);
+  spdlog::default_logger()->flush();
+  std::_Exit(kFailed);
+}
+
+std::string host_name() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+/// This node in the names of cgroups. All nodes of a test machine share one tree (rule Q35).
+std::string guard_group(const adapters::NodeIdentity& identity) {
+  constexpr std::size_t kClusterDigits = 12;
+  return fmt::format("{}n{}", text_of(identity.cluster).substr(0, kClusterDigits),
+                     core::raw(identity.node));
+}
+
+std::string guard_folder(const adapters::NodeIdentity& identity) {
+  return "/run/clouduler/" + guard_group(identity);
+}
+
+void log_line(const std::string& line) {
+  spdlog::info("{}", line);
+}
+
+}  // namespace
+
+ContainerDaemon::ContainerDaemon(DaemonOptions options)
+    : options_(std::move(options)),
+      stop_asked_(logic_.get_executor()),
+      random_(draw_from_system()) {}
+
+ContainerDaemon::~ContainerDaemon() = default;
+
+int ContainerDaemon::run() {
+  for (const auto step :
+       {&ContainerDaemon::open, &ContainerDaemon::listen, &ContainerDaemon::open_log}) {
+    if (const auto done = (this->*step)(); !done) {
+      const bool is_broken = done.error().code == core::Errc::corrupt;
+      return complain("daemon", done.error().context, is_broken ? kFailed : kUsage);
+    }
+  }
+  make_node();
+  asio::co_spawn(logic_, live(), asio::detached);
+  logic_.run();
+  // A drive that hangs keeps its thread for ever, and nothing is left to be put away.
+  spdlog::default_logger()->flush();
+  std::_Exit(kDone);
+}
+
+core::Result<void> ContainerDaemon::open() {
+  const NodeConfig& config = options_.config;
+  TRY(lock_, adapters::DirectoryLock::take(config.data_dir));
+  auto identity = adapters::load_identity(config.data_dir);
+  if (!identity && identity.error().code == core::Errc::not_found) {
+    return core::fail(core::Errc::not_found,
+                      fmt::format("{} belongs to no cluster yet: `clouduler init` makes one, "
+                                  "`clouduler join` enters one",
+                                  config.data_dir));
+  }
+  if (!identity) return tl::unexpected(identity.error());
+  identity_ = std::move(*identity);
+  keys_.emplace(timers_, identity_.sealing_key);
+  return {};
+}
+
+core::Result<void> ContainerDaemon::listen() {
+  const NodeConfig& config = options_.config;
+  door_ = std::make_unique<ApiDoor>(config, options_.trusts_everybody, timers_);
+  TRY_VOID(door_->listen());
+  peers_ =
+      std::make_unique<adapters::TlsPeers>(logic_.get_executor(), timers_, identity_, roster());
+  const HostPort& address = config.address;
+  TRY(const std::string host, peer_listen_address(address));
+  TRY_VOID(take_port([&] { return peers_->listen(host, address.port); }));
+  return {};
+}
+
+core::Result<void> ContainerDaemon::open_log() {
+  adapters::RaftOptions raft = raft_options(options_.config, identity_);
+  raft.on_fatal = die;
+  TRY(log_, adapters::RaftLog::open(logic_.get_executor(), *peers_, timers_, std::move(raft)));
+  return {};
+}
+
+void ContainerDaemon::make_node() {
+  const NodeConfig& config = options_.config;
+  engine_ = std::make_unique<adapters::DockerEngine>(logic_.get_executor(), config.docker_socket);
+  std::vector<adapters::DriveMount> mounts;
+  for (const auto& [name, drive] : config.drives) {
+    mounts.push_back({name, drive.path, drive.is_replicated});
+  }
+  drives_ = std::make_unique<adapters::DriveFiles>(
+      timers_,
+      adapters::DriveFiles::Options{.node = config.name,
+                                    .generation = identity_.generation,
+                                    .keep_dir = config.data_dir + "/files"},
+      std::move(mounts));
+  drives_->log_line = log_line;
+  memory_ = std::make_unique<adapters::TmpfsFiles>(guard_folder(identity_) + "/files");
+  fence_guard_ = std::make_unique<adapters::GuardClient>(
+      logic_.get_executor(), guard_folder(identity_) + "/" + guard::kSocketName,
+      std::vector<std::string>());
+  backups_ = std::make_unique<adapters::GitWorker>(
+      logic_.get_executor(), adapters::GitWorker::Options{.cache = config.data_dir + "/backup.git",
+                                                          .start = {"/proc/self/exe", kGitWorker}});
+
+  std::map<std::string, adapters::FenceCommands::Words> fence_commands;
+  for (const auto& [name, drive] : config.drives) {
+    if (!drive.fence_command.empty()) fence_commands[name] = drive.fence_command;
+  }
+  storage_ = std::make_unique<adapters::FenceCommands>(std::move(fence_commands));
+
+  drivers::ContainerNodeOptions node;
+  node.node = identity_.node;
+  node.cluster = identity_.cluster;
+  node.generation = identity_.generation;
+  node.facts.address = config.address.text();
+  node.facts.hostname = host_name();
+  node.facts.labels = config.labels;
+  node.facts.build = kVersion;
+  node.facts.api = door_->url();
+  node.first_peers = identity_.members;
+  if (identity_.node == core::NodeId{1} && identity_.generation == 1) {
+    node.founding = founding_command(config, identity_, timers_.wall_now());
+  }
+  node_ = std::make_unique<drivers::ContainerNode>(
+      drivers::ContainerNodePorts{.executor = logic_.get_executor(),
+                                  .log = *log_,
+                                  .consensus = *log_,
+                                  .peers = *peers_,
+                                  .engine = *engine_,
+                                  .files = *drives_,
+                                  .memory = *memory_,
+                                  .guard = fence_guard_.get(),
+                                  .timers = timers_,
+                                  .random = random_,
+                                  .secrets = keys_->secrets(),
+                                  .backups = backups_.get(),
+                                  .storage = storage_.get()},
+      std::move(node));
+  door_->follow(*node_);
+  node_->on_fatal = [](const core::Error& error) { die(error.context); };
+  node_->log_line = log_line;
+}
+
+// ---- who may join ----------------------------------------------------------------------------
+
+adapters::PeerRoster ContainerDaemon::roster() {
+  adapters::PeerRoster roster;
+  roster.admit = [this](adapters::Applicant applicant) { return admit(std::move(applicant)); };
+  roster.find = [this](core::NodeId node) -> std::optional<adapters::KnownNode> {
+    if (!node_) return std::nullopt;
+    const container::StatePtr view = node_->view();
+    const auto row = view->nodes.find(node);
+    if (row == view->nodes.end()) return std::nullopt;
+    return adapters::KnownNode{.key = row->second.key,
+                               .is_voter = row->second.role == container::NodeRole::voter,
+                               .generation = row->second.generation};
+  };
+  roster.left_behind = [this](core::NodeId other, std::uint64_t generation) {
+    if (!node_) return;
+    node_->give_up(
+        fmt::format("node {} has taken the cluster over in an emergency, into generation "
+                    "{}, and this node is of generation {}: it has to join again",
+                    core::raw(other), generation, identity_.generation));
+  };
+  roster.follow = [this](const adapters::NodeIdentity& identity) { follow(identity); };
+  roster.key_change = [this] { return keys_->change_due(*node_->view()); };
+  roster.report_keys = [this](adapters::NodeIdentity now) { return keys_->report(*node_, now); };
+  return roster;
+}
+
+ports::Task<core::Result<adapters::Admission>> ContainerDaemon::admit(
+    adapters::Applicant applicant) {
+  const std::string name = applicant.name;
+  const container::AddNode command{.token_hash = applicant.token_hash,
+                                   .name = applicant.name,
+                                   .address = applicant.address,
+                                   .key = applicant.key,
+                                   .at_ms = timers_.wall_now()};
+  CO_TRY(const cmdlog::Outcome outcome, co_await node_->propose(command));
+  using cmdlog::Verdict;
+  if (outcome.verdict == Verdict::not_found) {
+    co_return core::fail(core::Errc::not_found, "the token was used, was revoked or has expired");
+  }
+  if (outcome.verdict == Verdict::exists) {
+    co_return core::fail(core::Errc::conflict,
+                         fmt::format("the cluster has a node '{}' already", name));
+  }
+  if (!outcome.holds()) {
+    co_return core::fail(core::Errc::invalid, fmt::format("the cluster refuses a node '{}'", name));
+  }
+  const container::StatePtr view = node_->view();
+  adapters::Admission admission;
+  admission.node = core::NodeId{static_cast<std::uint32_t>(outcome.value)};
+  for (const auto& [id, row] : view->nodes) admission.members[id] = row.facts.address;
+  const auto row = view->nodes.find(admission.node);
+  admission.is_voter = row != view->nodes.end() && row->second.role == container::NodeRole::voter;
+  co_return admission;
+}
+
+/// The cluster has gone on from what another node had, and counts on this one. Nothing here is of
+/// use in the new generation but who this node is, so it starts anew.
+void ContainerDaemon::follow(const adapters::NodeIdentity& identity) {
+  const auto entered =
+      enter_generation(options_.config, identity, adapters::RaftLog::prepare_to_join);
+  if (!entered) die("cannot follow the cluster: " + entered.error().context);
+  spdlog::warn(
+      "the cluster is of generation {} now, after an emergency: starting anew as a part of it",
+      identity.generation);
+  spdlog::default_logger()->flush();
+  start_anew();
+  die("this program could not start itself anew");
+}
+
+core::Result<drivers::NewToken> ContainerDaemon::new_token() const {
+  std::vector<std::string> addresses{options_.config.address.text()};
+  for (const auto& [id, row] : node_->view()->nodes) {
+    if (id != identity_.node && row.is_reachable) addresses.push_back(row.facts.address);
+  }
+  TRY(const adapters::JoinToken token,
+      adapters::make_join_token(std::move(addresses), peers_->identity().authority));
+  return drivers::NewToken{.text = text_of(token), .hash = adapters::fingerprint_of(token.secret)};
+}
+
+// ---- what stops containers if this process cannot --------------------------------------------
+
+/// Has a guard started from now on whenever none answers. False: Docker, which has to say how it
+/// makes cgroups, does not answer.
+ports::Task<bool> ContainerDaemon::prepare_guard() {
+  const auto engine = co_await engine_->facts();
+  if (!engine) co_return false;
+  const std::string folder = guard_folder(identity_);
+  if (const int error = adapters::make_directories(folder); error != 0) {
+    spdlog::warn("{}: there is no guard, so nothing that writes to a replicated drive runs here",
+                 adapters::disk_error("cannot make", folder, error).context);
+  }
+  // The program that runs, even if another one has taken its place on the disk since.
+  std::vector<std::string> start{"/proc/self/exe", "guard",   "--directory",
+                                 folder,           "--group", guard_group(identity_)};
+  if (engine->has_systemd_cgroups) start.emplace_back("--slices");
+  if (const std::string& watchdog = options_.config.watchdog; !watchdog.empty()) {
+    start.insert(start.end(), {"--watchdog", watchdog});
+  }
+  fence_guard_->set_start(std::move(start));
+  co_return true;
+}
+
+ports::Task<void> ContainerDaemon::prepare_guard_later() {
+  for (bool is_there = false; !is_there;) {
+    co_await timers_.sleep_until(timers_.now() + std::chrono::seconds(1));
+    is_there = co_await prepare_guard();  // Not in the condition: g++ 12 makes a trap of that.
+  }
+}
+
+// ---- its life --------------------------------------------------------------------------------
+
+/// On the thread that hears signals.
+void ContainerDaemon::hear(int number) {
+  const bool goes_off = is_machine_going_off();
+  if (goes_off) guard_.allow(kStepDownLimit);
+  asio::post(logic_, [this, number, goes_off] { on_signal(number, goes_off); });
+}
+
+void ContainerDaemon::on_signal(int number, bool machine_goes_off) {
+  if (machine_goes_off) {
+    spdlog::info("stopping: the machine is going off; what runs here goes to other nodes");
+  } else {
+    spdlog::info("stopping: signal {}; containers go on", number);
+  }
+  must_step_down_ = machine_goes_off;
+  is_stop_asked_ = true;
+  stop_asked_.notify_all();
+}
+
+ports::Task<void> ContainerDaemon::live() {
+  if (const auto started = co_await start(); !started) die(started.error().context);
+  while (!is_stop_asked_) co_await stop_asked_.wait();
+  guard_.enter("containers to stop");
+  if (must_step_down_) co_await node_->step_down();
+  co_await stop();
+  logic_.stop();
+}
+
+ports::Task<core::Result<void>> ContainerDaemon::start() {
+  guard_.arm([this](int number) { hear(number); }, kStopLimit);
+  peers_->serve();
+  // What runs here already is judged by the drives that are there: they have to be known first.
+  co_await drives_->try_all();
+  if (!co_await prepare_guard()) {
+    spdlog::warn("Docker does not answer at {}: this node runs nothing until it does",
+                 options_.config.docker_socket);
+    asio::co_spawn(logic_, prepare_guard_later(), asio::detached);
+  }
+  CO_TRY_VOID(co_await node_->start());
+  asio::co_spawn(logic_, drives_->run(), asio::detached);
+  asio::co_spawn(logic_, peers_->run_renewal(options_.config.data_dir), asio::detached);
+  asio::co_spawn(logic_, run_warnings(), asio::detached);
+
+  drivers::ContainerApiOptions api;
+  api.new_token = [this] { return new_token(); };
+  api.seal_keys = [this](const std::string& key) { return seal_keys(peers_->identity(), key); };
+  api.rotate_keys = [this] { return keys_->rotate(*node_); };
+  api.secrets = keys_->secrets();
+  api.process_samples = [this] {
+    auto samples = process_samples();
+    for (drivers::Sample& one : door_->samples()) samples.push_back(std::move(one));
+    return samples;
+  };
+  api_ = std::make_unique<drivers::ContainerApi>(*node_, timers_, logic_.get_executor(),
+                                                 std::move(api));
+  door_->open(*api_, *node_, logic_.get_executor());
+  release_free_memory();  // What loading the log needed.
+  spdlog::info("listening: API on {}, peers on {}", door_->text(), options_.config.address.text());
+  spdlog::info("started: {} is node {}; it runs containers once it is sure of a quorum",
+               options_.config.name, core::raw(identity_.node));
+  co_return core::Result<void>{};
+}
+
+/// Says what is allowed and risky (C16, Q47) whenever it comes up.
+ports::Task<void> ContainerDaemon::run_warnings() {
+  std::set<std::string> said;
+  for (;;) {
+    const container::StatePtr view = node_->view();
+    std::set<std::string> now;
+    if (view->cluster.identity.is_known()) {
+      for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
+      for (auto& warning : voter_warnings(*view)) now.insert(warning);
+    }
+    for (const std::string& warning : now) {
+      if (!said.contains(warning)) spdlog::warn("{}", warning);
+    }
+    said = std::move(now);
+    co_await node_->changed(view->applied);
+  }
+}
+
+ports::Task<void> ContainerDaemon::stop() {
+  guard_.enter("requests in flight");
+  co_await door_->close(kDrainLimit);
+  guard_.enter("the node's loops to end");
+  co_await node_->stop();
+  peers_->stop();
+  spdlog::info("stopped");
+}
+
+}  // namespace app

@@ -1,0 +1,291 @@
+#include "containers/cli/daemon/node_config.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "base/adapters/files/whole_file.h"
+#include "base/core/encoding/number.h"
+#include "containers/model/compose/keys/keys.h"
+#include "containers/model/compose/syntax/plain_text.h"
+#include "containers/model/compose/syntax/yaml.h"
+#include "containers/model/state/names.h"
+
+namespace app {
+namespace {
+
+namespace fs = std::filesystem;
+namespace yaml = container::compose;
+
+/// The file while it is read: what it says, as text.
+struct Written {
+  std::string name;
+  HostPort address{"127.0.0.1", 8421};
+  std::string data_dir = "data";
+  std::optional<container::NodeRole> role;
+  container::Texts labels;
+  HostPort api_listen{"127.0.0.1", 8420};
+  std::string api_certificate;
+  std::string api_key;
+  bool asks_loopback = false;
+  std::string docker_socket = "/var/run/docker.sock";
+  std::string watchdog;
+  std::map<std::string, DriveConfig> drives;
+};
+
+void read_name(const yaml::Place& place, Written& into) {
+  into.name = yaml::read_text_or_number(place);
+  if (!container::is_node_name(into.name)) {
+    place.refuse(yaml::shown(into.name) +
+                 " must be letters, digits, '-', '_' and '.', 63 at most, a letter or digit first");
+  }
+}
+
+/// Reports a value that is accepted only for the sake of existing nodes: NodeConfig::mistakes.
+void note_mistake(const yaml::Place& place, std::string_view text, std::string_view why) {
+  place.say_of_key(yaml::Severity::warning, fmt::format("{} {}", yaml::shown(text), why));
+}
+
+void check_no_variable(const yaml::Place& place, std::string_view text) {
+  const std::size_t dollar = text.find('$');
+  if (dollar == std::string_view::npos || dollar + 1 == text.size()) return;
+  const char next = text[dollar + 1];
+  if (next != '{' && next != '_' && std::isalpha(static_cast<unsigned char>(next)) == 0) return;
+  note_mistake(place, text, "has a variable, which this file does not expand: write out its value");
+}
+
+bool is_host_name(std::string_view host) {
+  constexpr std::size_t kMaxBytes = 253;  // The limit of DNS.
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
+  };
+  const bool is_numeric = host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return !is_numeric && host.size() <= kMaxBytes && std::ranges::all_of(host, is_allowed);
+}
+
+HostPort read_address(const yaml::Place& place, std::string_view example, bool allows_names) {
+  const std::string text = yaml::read_text_or_number(place);
+  if (const auto parsed = parse_listener(text)) return *parsed;
+  const std::size_t colon = text.rfind(':');
+  if (allows_names && colon != std::string::npos && is_host_name(text.substr(0, colon))) {
+    const auto port = core::parse_number<std::uint16_t>(text.substr(colon + 1));
+    if (port) return {text.substr(0, colon), *port};
+  }
+  place.refuse(
+      fmt::format("{} must be ADDRESS:PORT such as {}, with an IP address or {} and a "
+                  "port up to 65535",
+                  yaml::shown(text), example, allows_names ? "a host name" : "localhost"));
+  return {};
+}
+
+void read_node_address(const yaml::Place& place, Written& into) {
+  into.address = read_address(place, "10.0.0.1:8421", true);
+  if (into.address.port == 0) place.refuse("the other nodes need to know the port: not 0");
+  if (into.address.host.find_first_not_of("0.:") == std::string::npos) {
+    note_mistake(place, into.address.text(),
+                 "is a wildcard address, but other nodes connect to node.address: use this "
+                 "machine's IP address or host name");
+  }
+}
+
+void read_node_labels(const yaml::Place& place, Written& into) {
+  into.labels = yaml::read_labels(place);
+  for (const auto& [name, value] : into.labels) check_no_variable(place, value);
+}
+
+void read_role(const yaml::Place& place, Written& into) {
+  const std::string text = yaml::read_text(place);
+  into.role = container::parse_node_role(text);
+  if (!into.role) place.refuse(yaml::shown(text) + " must be voter or learner");
+}
+
+std::string read_path(const yaml::Place& place) {
+  std::string path = yaml::read_text_or_number(place);
+  if (path.empty()) place.refuse("a path is missing");
+  if (path.starts_with('~')) {
+    note_mistake(place, path,
+                 "starts with ~, which this file does not expand: write the full path");
+  }
+  check_no_variable(place, path);
+  return path;
+}
+
+void read_fence_command(const yaml::Place& place, DriveConfig& into) {
+  into.fence_command = yaml::read_words(place);
+  const bool has_program = !into.fence_command.empty() && into.fence_command[0].starts_with('/');
+  if (!has_program) place.refuse("must be a list: the path of a program, and its arguments");
+}
+
+constexpr yaml::Key<DriveConfig> kDriveKeys[] = {
+    {"path", [](const yaml::Place& place, DriveConfig& into) { into.path = read_path(place); }},
+    {"replicated",
+     [](const yaml::Place& place, DriveConfig& into) { into.is_replicated = read_truth(place); }},
+    {"fence_command", read_fence_command},
+};
+
+void read_drives(const yaml::Place& place, Written& into) {
+  if (!yaml::check_map(place)) return;
+  for (const yaml::Place& drive : place.items()) {
+    if (!container::is_node_name(drive.key())) {
+      drive.refuse("a drive's name must be letters, digits, '-', '_' and '.'");
+    }
+    DriveConfig& config = into.drives[drive.key()];
+    yaml::read_map(drive, kDriveKeys, config);
+    if (config.path.empty()) drive.refuse("a drive needs a path: where it is mounted here");
+    if (!config.fence_command.empty() && !config.is_replicated) {
+      drive.refuse("fence_command is for replicated drives: nobody else writes to this one");
+    }
+  }
+}
+
+constexpr yaml::Key<Written> kNodeKeys[] = {
+    {"name", read_name},
+    {"address", read_node_address},
+    {"data_dir", [](const yaml::Place& place, Written& into) { into.data_dir = read_path(place); }},
+    {"role", read_role},
+    {"labels", read_node_labels},
+};
+
+void read_loopback(const yaml::Place& place, Written& into) {
+  const std::string text = yaml::read_text(place);
+  into.asks_loopback = text == "token";
+  if (text != "token" && text != "open") place.refuse(yaml::shown(text) + " must be open or token");
+}
+
+constexpr yaml::Key<Written> kApiKeys[] = {
+    {"listen",
+     [](const yaml::Place& place, Written& into) {
+       into.api_listen = read_address(place, "127.0.0.1:8420", false);
+     }},
+    {"tls_cert",
+     [](const yaml::Place& place, Written& into) { into.api_certificate = read_path(place); }},
+    {"tls_key", [](const yaml::Place& place, Written& into) { into.api_key = read_path(place); }},
+    {"loopback", read_loopback},
+};
+
+/// A certificate that nobody would see is a mistake, and may be believed to protect something.
+void check_api(const yaml::Place& place, const Written& written) {
+  if (written.api_certificate.empty() != written.api_key.empty()) {
+    place.refuse("a certificate and its key come together: tls_cert and tls_key");
+  } else if (!written.api_key.empty() && written.api_listen.is_loopback()) {
+    place.refuse(
+        "nothing is encrypted on loopback, so nobody would see the certificate: "
+        "listen: 0.0.0.0:8420 lets other machines in");
+  }
+}
+
+void read_api(const yaml::Place& place, Written& into) {
+  yaml::read_map(place, kApiKeys, into);
+  check_api(place, into);
+}
+
+constexpr yaml::Key<Written> kDockerKeys[] = {
+    {"socket",
+     [](const yaml::Place& place, Written& into) { into.docker_socket = read_path(place); }},
+};
+
+constexpr yaml::Key<Written> kFenceKeys[] = {
+    {"watchdog", [](const yaml::Place& place, Written& into) { into.watchdog = read_path(place); }},
+};
+
+constexpr yaml::Key<Written> kKeys[] = {
+    {"node", [](const yaml::Place& place, Written& into) { read_map(place, kNodeKeys, into); }},
+    {"api", read_api},
+    {"docker", [](const yaml::Place& place, Written& into) { read_map(place, kDockerKeys, into); }},
+    {"fence", [](const yaml::Place& place, Written& into) { read_map(place, kFenceKeys, into); }},
+    {"drives", read_drives},
+};
+
+std::string line_of(const std::string& file, const yaml::Message& message) {
+  std::string text = file;
+  if (message.line > 0) text += fmt::format(":{}", message.line);
+  if (!message.path.empty()) text += ": " + message.path;
+  return text + ": " + message.text;
+}
+
+/// Reports the likely cause in `text` instead of `message`, if there is one.
+tl::unexpected<core::Error> refuse(const std::string& file, std::string_view text,
+                                   const yaml::Message& message) {
+  return core::fail(core::Errc::invalid,
+                    line_of(file, yaml::find_no_break_space(text).value_or(message)));
+}
+
+bool lies_in(const fs::path& inner, const fs::path& outer) {
+  return std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
+}
+
+/// Two names for one place would hide from the cluster that two services write there.
+core::Result<void> check_drives(const std::string& file,
+                                const std::map<std::string, DriveConfig>& drives) {
+  for (const auto& [name, drive] : drives) {
+    for (const auto& [other, outer] : drives) {
+      if (name == other || !lies_in(drive.path, outer.path)) continue;
+      return core::fail(
+          core::Errc::invalid,
+          fmt::format("{}: drives.{}.path: {} lies in the drive '{}', {}: drives must "
+                      "not overlap",
+                      file, name, drive.path, other, outer.path));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file) {
+  const auto root = yaml::read_yaml(text);
+  if (!root) return refuse(file, text, root.error());
+  Written written;
+  yaml::Reading reading;
+  yaml::read_map(yaml::Place(*root, reading), kKeys, written);
+  std::vector<std::string> mistakes;
+  for (const yaml::Message& message : reading.messages) {
+    if (message.severity == yaml::Severity::error) return refuse(file, text, message);
+    mistakes.push_back(line_of(file, message));
+  }
+  if (written.name.empty()) {
+    return core::fail(core::Errc::invalid,
+                      file + ": node.name is missing: what the cluster calls this machine");
+  }
+  const fs::path folder = fs::path(file).parent_path();
+  const auto beside = [&](const std::string& path) {
+    return (folder / path).lexically_normal().string();  // An absolute path stays as it is.
+  };
+  NodeConfig config{.name = written.name,
+                    .address = written.address,
+                    .data_dir = beside(written.data_dir),
+                    .role = written.role,
+                    .labels = written.labels,
+                    .api_listen = written.api_listen,
+                    .api_certificate = written.api_certificate,
+                    .api_key = written.api_key,
+                    .asks_loopback = written.asks_loopback,
+                    .docker_socket = beside(written.docker_socket),
+                    .watchdog = written.watchdog,
+                    .drives = written.drives,
+                    .mistakes = std::move(mistakes)};
+  for (std::string* path : {&config.api_certificate, &config.api_key, &config.watchdog}) {
+    if (!path->empty()) *path = beside(*path);
+  }
+  for (auto& [name, drive] : config.drives) {
+    drive.path = beside(drive.path);
+    while (drive.path.size() > 1 && drive.path.ends_with('/')) drive.path.pop_back();
+  }
+  TRY_VOID(check_drives(file, config.drives));
+  return config;
+}
+
+core::Result<NodeConfig> read_node_config(const std::string& file) {
+  TRY(const auto text, adapters::read_file(file));
+  if (!text) {
+    return core::fail(core::Errc::invalid,
+                      file + ": there is no such file; docs/containers.md shows one");
+  }
+  return parse_node_config(*text, file);
+}
+
+}  // namespace app

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/cli/quantity.h"
+#include "base/core/result.h"
+#include "containers/model/state/node_facts.h"
+
+namespace app {
+
+/// Storage of this machine that services may keep data on.
+struct DriveConfig {
+  std::string path;
+  bool is_replicated = false;
+  container::Words fence_command;  // Has the storage shut a silent node out; empty: it cannot.
+  bool operator==(const DriveConfig&) const = default;
+};
+
+/// What clouduler.yaml says of a node, checked. Paths are absolute, or relative to where the
+/// process was started.
+struct NodeConfig {
+  std::string name;
+  HostPort address;  // Where the other nodes reach it.
+  std::string data_dir;
+  std::optional<container::NodeRole> role;  // None: as the token says; a voter for the first node.
+  container::Texts labels;
+  HostPort api_listen;
+  std::string api_certificate;  // PEM files, for who comes from elsewhere. Empty: no TLS.
+  std::string api_key;
+  bool asks_loopback = false;  // Whether this machine has to show tokens, too.
+  std::string docker_socket;
+  std::string watchdog;  // The machine's, for the guard; empty: none.
+  std::map<std::string, DriveConfig> drives;
+  /// Values that are almost certainly mistakes, one line each with file and line number. A new node
+  /// refuses them. An existing node may depend on their literal meaning, and only logs them.
+  std::vector<std::string> mistakes = {};
+  bool operator==(const NodeConfig&) const = default;
+};
+
+/// Reads the text of a clouduler.yaml. `file` is its path: relative paths in it lie beside it, and
+/// errors begin with it.
+///
+/// invalid: one line with file, line, key, value and the rule that it breaks.
+core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file);
+
+/// invalid: the same, or the file cannot be read.
+core::Result<NodeConfig> read_node_config(const std::string& file);
+
+}  // namespace app

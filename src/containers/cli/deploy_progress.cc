@@ -1,0 +1,133 @@
+#include "containers/cli/deploy_progress.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace app {
+namespace {
+
+// A container may exit a few times until a service that it needs accepts connections. It is in a
+// crash loop once it has exited this often, over at least this time.
+constexpr std::uint64_t kCrashLoopExits = 3;
+constexpr core::Time kCrashLoopTime = std::chrono::seconds(5);
+// With the nodes' back-off, five attempts that fail at once take three seconds.
+constexpr std::uint64_t kFailedStarts = 5;
+// Long enough for a node's daemon or Docker to restart.
+constexpr core::Time kUnschedulableTime = std::chrono::seconds(15);
+
+std::string text_in(const ApiJson& instance, const char* name) {
+  const auto found = instance.find(name);
+  return found != instance.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+std::uint64_t number_in(const ApiJson& instance, const char* name) {
+  const auto found = instance.find(name);
+  return found != instance.end() && found->is_number() ? found->get<std::uint64_t>() : 0;
+}
+
+/// Nodes of earlier releases do not send `stable`.
+bool is_up(const ApiJson& instance) {
+  const std::string state = text_in(instance, "state");
+  const bool is_stable = state == "running" && instance.value("stable", true);
+  return (is_stable || state == "completed") && !instance.value("outdated", false);
+}
+
+/// `running on a`, `pending: no node has the drive 'fast'`.
+std::string describe_instance(const ApiJson& instance) {
+  std::string text = text_in(instance, "state");
+  if (const std::string node = text_in(instance, "node"); !node.empty()) text += " on " + node;
+  if (const std::string why = text_in(instance, "why"); !why.empty()) text += ": " + why;
+  if (instance.value("outdated", false)) text += ": as before, until its turn comes";
+  return text;
+}
+
+}  // namespace
+
+DeployProgress::Excuses DeployProgress::excuses_in(const ApiJson& stack) {
+  Excuses excuses;
+  excuses.others_are_stopping = stack.contains("leaving") && !stack["leaving"].empty();
+  for (const ApiJson& instance : stack["instances"]) {
+    const std::string state = text_in(instance, "state");
+    const bool is_starting = state == "preparing" || state == "starting";
+    if (is_starting && histories_[text_in(instance, "id")].exits == 0) {
+      excuses.others_are_starting = true;
+    }
+  }
+  return excuses;
+}
+
+std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJson& instance,
+                                                                    Excuses excuses,
+                                                                    core::Time now) {
+  const std::string id = text_in(instance, "id");
+  const std::string state = text_in(instance, "state");
+  const std::string container = text_in(instance, "container");
+  History& history = histories_[id];
+  if (const std::uint64_t epoch = number_in(instance, "epoch"); history.epoch != epoch) {
+    history = History();
+    history.epoch = epoch;
+  }
+  if (instance.value("outdated", false)) return std::nullopt;
+  const auto exit_code = [&instance] { return instance.value("exit_code", ApiJson()).dump(); };
+  if (state == "failed") {
+    return Failure{id, "exited with code " + exit_code(), Failure::Logs::exited};
+  }
+  if (state == "unhealthy" && !excuses.others_are_starting) {
+    return Failure{id, "fails its health check", Failure::Logs::current};
+  }
+  // Only a new exit counts: a node keeps reporting the last one until a restart has lasted.
+  if (state == "waiting" && !container.empty() && container != history.exited_container) {
+    if (history.exits == 0) history.first_exit = now;
+    history.exited_container = container;
+    history.exits = std::max(history.exits + 1, number_in(instance, "restarts"));
+    if (history.exits >= kCrashLoopExits && now - history.first_exit >= kCrashLoopTime &&
+        !excuses.others_are_starting) {
+      return Failure{id, "keeps restarting; it last exited with code " + exit_code(),
+                     Failure::Logs::exited};
+    }
+  }
+  const std::uint64_t start_failures = number_in(instance, "start_failures");
+  if (excuses.others_are_stopping) history.excused_start_failures = start_failures;
+  if (start_failures >= kFailedStarts && start_failures > history.excused_start_failures) {
+    return Failure{id, "cannot be started: " + text_in(instance, "why"), Failure::Logs::none};
+  }
+  if (!instance.value("unschedulable", false)) {
+    history.unschedulable_since.reset();
+  } else if (!history.unschedulable_since) {
+    history.unschedulable_since = now;
+  } else if (now - *history.unschedulable_since >= kUnschedulableTime) {
+    return Failure{id, "cannot be placed: " + text_in(instance, "why"), Failure::Logs::none};
+  }
+  return std::nullopt;
+}
+
+std::string DeployProgress::look(const ApiJson& stack, core::Time now) {
+  std::string news;
+  open_.clear();
+  failures_.clear();
+  total_ = stack["instances"].size();
+  const Excuses excuses = excuses_in(stack);
+  for (const ApiJson& instance : stack["instances"]) {
+    const std::string id = text_in(instance, "id");
+    const std::string status = describe_instance(instance);
+    if (said_[id] != status) news += fmt::format("{}: {}\n", id, status);
+    said_[id] = status;
+    if (!is_up(instance)) open_[id] = status;
+    if (auto failure = find_failure(instance, excuses, now)) {
+      failures_.push_back(std::move(*failure));
+    }
+  }
+  end_ = !failures_.empty() ? End::failed : open_.empty() ? End::up : End::open;
+  return news;
+}
+
+std::string DeployProgress::missing() const {
+  std::string text = fmt::format("{} of {} up", total_ - open_.size(), total_);
+  for (const auto& [id, state] : open_) text += fmt::format("; {}: {}", id, state);
+  return text;
+}
+
+}  // namespace app

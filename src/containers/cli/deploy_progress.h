@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/core/time.h"
+#include "containers/cli/api_client.h"
+
+namespace app {
+
+/// Follows instances after a deploy, a move or a drain, and decides when they are up or cannot come
+/// up. Pure.
+class DeployProgress {
+ public:
+  enum class End {
+    open,    // Something is still to come.
+    up,      // All instances are stable or have completed.
+    failed,  // An instance cannot be expected to come up.
+  };
+
+  struct Failure {
+    enum class Logs { none, current, exited };  // Which container's log explains it.
+    std::string id;
+    std::string reason;  // `exited with code 3`.
+    Logs logs = Logs::none;
+  };
+
+  /// Takes a response with `instances` and `leaving`; returns the lines that are new. `now` is a
+  /// monotonic time.
+  std::string look(const ApiJson& stack, core::Time now = {});
+
+  End end() const { return end_; }
+  const std::vector<Failure>& failures() const { return failures_; }
+
+  /// `2 of 3 up; shop.db.1: ...`: what is missing, in one line.
+  std::string missing() const;
+
+ private:
+  /// What has been observed of one placement of an instance.
+  struct History {
+    std::uint64_t epoch = 0;
+    std::string exited_container;  // The latest one.
+    std::uint64_t exits = 0;
+    core::Time first_exit{};
+    std::uint64_t excused_start_failures = 0;
+    std::optional<core::Time> unschedulable_since;
+  };
+
+  /// Reasons why an instance that is failing now may still recover.
+  struct Excuses {
+    bool others_are_starting = false;  // It may need one of them.
+    bool others_are_stopping = false;  // They may hold its port or its container name.
+  };
+
+  Excuses excuses_in(const ApiJson& stack);
+  std::optional<Failure> find_failure(const ApiJson& instance, Excuses excuses, core::Time now);
+
+  std::map<std::string, std::string> said_;  // By instance.
+  std::map<std::string, std::string> open_;  // Those that are not up, with what was said.
+  std::map<std::string, History> histories_;
+  std::vector<Failure> failures_;
+  std::size_t total_ = 0;
+  End end_ = End::open;
+};
+
+}  // namespace app

@@ -1,0 +1,117 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/cli/client/admin_table.h"
+#include "base/cli/terminal.h"
+#include "base/core/encoding/base64.h"
+#include "containers/cli/commands.h"
+
+namespace app {
+namespace {
+
+using core::HttpMethod;
+
+/// `config` or `secret`: the commands are the same.
+std::string file_target(const std::string& kind, const std::string& name) {
+  return fmt::format("/v1/{}s/{}", kind, escaped(name));
+}
+
+CommandSpec put_command(const std::string& kind, bool is_new) {
+  const std::string command = kind + (is_new ? " create" : " update");
+  const std::string example =
+      is_new ? fmt::format(
+                   "  clouduler {} site ./site.conf\n"
+                   "      stacks use it as: {}s: {{site: {{external: true}}}}\n",
+                   command, kind)
+             : fmt::format(
+                   "  clouduler {} site ./site.conf\n"
+                   "      the services that use it start anew, with the new text\n",
+                   command);
+  return {.path = command,
+          .summary = is_new ? fmt::format("Keep a {} that stacks can use; - is stdin", kind)
+                            : fmt::format("Change a {}, and restart what uses it", kind),
+          .arguments = {"NAME", "FILE"},
+          .flags = api_flags(),
+          .examples = example,
+          .run = [kind, command, is_new](const Invocation& invocation) {
+            const std::string name = invocation.arguments.at(0);
+            const auto text = read_text(invocation.arguments.at(1));
+            if (!text) return complain(command, text.error());
+            std::string coded;
+            core::append_base64(*text, coded);
+            return ask_api(invocation, command,
+                           {.method = is_new ? HttpMethod::post : HttpMethod::put,
+                            .target = file_target(kind, name),
+                            .body = {{"base64", std::move(coded)}}},
+                           [&](const ApiJson& answer) {
+                             return fmt::format("{} {} is at version {}\n", kind, name,
+                                                answer["version"].get<std::uint64_t>());
+                           });
+          }};
+}
+
+CommandSpec ls_command(const std::string& kind) {
+  return {.path = kind + " ls",
+          .summary = fmt::format("List the {}s that the cluster keeps, and who uses them", kind),
+          .arguments = {},
+          .flags = api_flags(),
+          .examples = fmt::format("  clouduler {} ls\n", kind),
+          .run = [kind](const Invocation& invocation) {
+            return ask_api(
+                invocation, kind + " ls", {.target = fmt::format("/v1/{}s", kind)},
+                [&](const ApiJson& answer) {
+                  return table_of(answer[kind + "s"], {"name", "version", "changed_at", "used_by"});
+                });
+          }};
+}
+
+CommandSpec inspect_command(const std::string& kind) {
+  const bool is_secret = kind == "secret";
+  return {.path = kind + " inspect",
+          .summary = is_secret ? "Print what is known of a secret; its text is told to nobody"
+                               : "Print a config's text",
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples = fmt::format("  clouduler {} inspect site\n", kind),
+          .run = [kind, is_secret](const Invocation& invocation) {
+            return ask_api(
+                invocation, kind + " inspect",
+                {.target = file_target(kind, invocation.arguments.at(0))},
+                [&](const ApiJson& answer) {
+                  if (is_secret) return admin_table(answer);
+                  return core::decode_base64(answer["base64"].get<std::string>()).value_or("");
+                });
+          }};
+}
+
+CommandSpec rm_command(const std::string& kind) {
+  return {.path = kind + " rm",
+          .summary = fmt::format("Remove a {} that no stack uses any more", kind),
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples = fmt::format("  clouduler {} rm site\n", kind),
+          .run = [kind](const Invocation& invocation) {
+            const std::string name = invocation.arguments.at(0);
+            return ask_api(
+                invocation, kind + " rm",
+                {.method = HttpMethod::remove, .target = file_target(kind, name)},
+                [&](const ApiJson&) { return fmt::format("{} {} is removed\n", kind, name); });
+          }};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> file_commands() {
+  std::vector<CommandSpec> commands;
+  for (const char* kind : {"config", "secret"}) {
+    commands.push_back(put_command(kind, true));
+    commands.push_back(put_command(kind, false));
+    commands.push_back(ls_command(kind));
+    commands.push_back(inspect_command(kind));
+    commands.push_back(rm_command(kind));
+  }
+  return commands;
+}
+
+}  // namespace app

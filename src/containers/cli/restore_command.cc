@@ -1,0 +1,185 @@
+#include <fmt/format.h>
+#include <stdlib.h>
+
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/terminal.h"
+#include "containers/adapters/git/git_branch.h"
+#include "containers/adapters/identity/recovery_key.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/git_flags.h"
+#include "containers/cli/recovery.h"
+#include "containers/cli/restore.h"
+#include "containers/model/backup/backup_url.h"
+
+namespace app {
+namespace {
+
+namespace fs = std::filesystem;
+using core::Errc;
+
+constexpr const char* kCommand = "restore";
+
+struct RestoreWish {
+  ApiWish wish;
+  std::vector<RestoreStep> steps;
+  bool is_dry = false;
+  bool is_agreed = false;
+};
+
+// ---- what the backup has
+// -------------------------------------------------------------------------
+
+/// A folder of our own, gone with its owner.
+class TemporaryFolder {
+ public:
+  TemporaryFolder() {
+    std::string pattern = (fs::temp_directory_path() / "clouduler-restore-XXXXXX").string();
+    if (::mkdtemp(pattern.data()) != nullptr) path_ = pattern;
+  }
+  TemporaryFolder(const TemporaryFolder&) = delete;
+  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
+  ~TemporaryFolder() {
+    std::error_code ignored;
+    if (!path_.empty()) fs::remove_all(path_, ignored);
+  }
+
+  const std::string& path() const { return path_; }
+
+ private:
+  std::string path_;
+};
+
+core::Result<ports::GitBranch> branch_of(const Invocation& invocation) {
+  TRY(GitAccess access, git_access(invocation.flags));
+  std::string url = invocation.arguments.at(0);
+  std::error_code error;
+  if (fs::is_directory(url, error)) url = fs::absolute(url).lexically_normal().string();
+  TRY(const container::RemoteKind kind, container::check_backup_url(url));
+  const std::string& name = invocation.flags.text("branch");
+  TRY_VOID(container::check_branch_name(name));
+  if (kind == container::RemoteKind::ssh && access.host_key.empty()) {
+    return core::fail(Errc::invalid,
+                      "--host-key is needed with SSH, so that nobody can pretend to be the host: "
+                      "`ssh-keyscan HOST | ssh-keygen -lf -` prints those of a host");
+  }
+  return ports::GitBranch{.url = std::move(url),
+                          .name = name,
+                          .ssh_key = std::move(access.ssh_key),
+                          .password = std::move(access.password),
+                          .host_key = std::move(access.host_key)};
+}
+
+core::Result<container::Backup> fetch_backup(const Invocation& invocation) {
+  TRY(const ports::GitBranch branch, branch_of(invocation));
+  const TemporaryFolder folder;
+  if (folder.path().empty()) {
+    return core::fail(Errc::unavailable,
+                      "cannot make a folder in " + fs::temp_directory_path().string());
+  }
+  const adapters::GitQuery query{.path = {}, .commit = invocation.flags.text("commit")};
+  TRY(const auto commit, adapters::read_branch(folder.path(), branch, query));
+  if (!commit) {
+    return core::fail(Errc::not_found, fmt::format("{} has no branch {}", branch.url, branch.name));
+  }
+  return container::read_backup(commit->files);
+}
+
+/// With all its secrets open, or an error: nothing is restored of a backup that does not open.
+core::Result<container::Backup> read_source(const Invocation& invocation) {
+  TRY(container::Backup backup, fetch_backup(invocation));
+  TRY(const std::string secret, read_recovery_secret(invocation.flags.text("recovery-key-file")));
+  const auto key = adapters::open_with_recovery_key(secret, backup.sealing_key);
+  if (!key) {
+    return core::fail(Errc::invalid,
+                      "this recovery key does not open the backup: another one was made before or "
+                      "after that commit (--commit chooses one). Nothing was changed");
+  }
+  return open_backup(std::move(backup), container::SecretBox(*key));
+}
+
+// ---- what becomes of it
+// --------------------------------------------------------------------------
+
+ports::Task<core::Result<void>> check_quorum(ApiClient& client) {
+  CO_TRY(const ApiJson answer, co_await client.get("/v1/nodes"));
+  for (const ApiJson& node : answer["nodes"]) {
+    if (node.value("leader", false)) co_return core::Result<void>();
+  }
+  co_return core::fail(
+      Errc::unavailable,
+      "the cluster has no quorum, so that nothing in it can be changed. If more than "
+      "half of its voters are gone for good, `clouduler emergency` makes one node "
+      "decide alone; restore after that");
+}
+
+ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
+  if (!wish.is_dry) CO_TRY_VOID(co_await check_quorum(client));
+  CO_TRY_VOID(co_await compare(client, wish.steps));
+  const std::string found =
+      wish.wish.json ? steps_json(wish.steps).dump(2) + "\n" : describe(wish.steps);
+  CO_TRY_VOID(print(found));
+  if (wish.is_dry || !changes_anything(wish.steps)) co_return core::Result<void>();
+  if (!wish.is_agreed) {
+    CO_TRY(const bool agrees, ask_consent("Have the cluster as the backup has it?"));
+    if (!agrees) co_return core::fail(Errc::conflict, "nothing was changed");
+  }
+  CO_TRY_VOID(co_await take(client, wish.steps));
+  co_return core::Result<void>();
+}
+
+ports::Task<int> run_restore(ports::asio::any_io_executor executor, RestoreWish wish) {
+  ApiClient client(std::move(executor), wish.wish.nodes);
+  const auto done = co_await restore(client, wish);
+  co_return done ? kDone : complain(kCommand, done.error());
+}
+
+core::Result<RestoreWish> restore_wish(const Invocation& invocation) {
+  const Flags& flags = invocation.flags;
+  RestoreWish wish;
+  TRY(wish.wish, api_wish(kCommand, flags));
+  TRY(wish.is_dry, flags.on("dry-run"));
+  TRY(wish.is_agreed, flags.on("yes"));
+  TRY(const container::Backup backup, read_source(invocation));
+  const std::vector<std::string> stacks = flags.list("stack");
+  TRY(wish.steps, restore_steps(backup, {stacks.begin(), stacks.end()}));
+  return wish;
+}
+
+int run(const Invocation& invocation) {
+  const auto wish = restore_wish(invocation);
+  if (!wish) return complain(kCommand, wish.error());
+  return run_client([&](auto executor) { return run_restore(executor, *wish); });
+}
+
+}  // namespace
+
+CommandSpec restore_command() {
+  return {
+      .path = kCommand,
+      .summary = "Read stacks, configs, secrets and settings back from a git backup",
+      .arguments = {"URL"},
+      .flags = api_flags(git_flags(
+          {{"recovery-key-file", "FILE", "", "What `recovery-key create` printed; else it asks"},
+           {"commit", "ID", "", "Another commit of the branch than the newest"},
+           {.name = "stack",
+            .value = "NAME",
+            .fallback = "",
+            .help = "This stack alone, with the configs and secrets that it uses",
+            .repeats = true},
+           {"dry-run", "", "", "Only tell what would change"},
+           {"yes", "", "", "Do not ask"}})),
+      .examples =
+          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
+          "      compares the backup with what the cluster has, and changes nothing\n"
+          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n"
+          "What the backup does not have stays as it is; nodes and what they belong to are not in\n"
+          "it. May be run again after it was cut off. docs/git-backup.md tells the whole way.\n",
+      .run = run};
+}
+
+}  // namespace app

@@ -1,0 +1,65 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/cli/client/client_loop.h"
+#include "base/cli/tell.h"
+#include "containers/cli/commands.h"
+
+namespace app {
+namespace {
+
+constexpr const char* kCommand = "node rotate-keys";
+constexpr core::Time kLook = std::chrono::milliseconds(250);
+
+std::string progress_of(const ApiJson& rotation) {
+  return fmt::format("step {} of 3 waits for {}", rotation.value("step", 0),
+                     fmt::join(rotation.value("waits_for", std::vector<std::string>()), ", "));
+}
+
+ports::Task<int> run_rotation(ports::asio::any_io_executor executor, ApiWish wish,
+                              core::Time timeout) {
+  ApiClient client(std::move(executor), wish.nodes);
+  const auto until = std::chrono::steady_clock::now() + timeout;
+  const ApiJson nothing = ApiJson::object();
+  auto cluster = co_await client.change(core::HttpMethod::post, "/v1/cluster/rotate-keys", nothing);
+  std::string told;
+  while (cluster && (*cluster)["key_rotation"].is_object()) {
+    const std::string progress = progress_of((*cluster)["key_rotation"]);
+    if (std::chrono::steady_clock::now() >= until) {
+      co_return complain(
+          kCommand, progress + ". It goes on by itself once they run, or are removed", kFailed);
+    }
+    if (std::exchange(told, progress) != progress) tell("{}\n", progress);
+    co_await pause_for(kLook);
+    cluster = co_await client.get("/v1/cluster");
+  }
+  if (!cluster) co_return complain(kCommand, cluster.error());
+  co_return show(wish, *cluster, [](const ApiJson&) {
+    return std::string("all nodes have the new keys, and none believes the former authority\n");
+  });
+}
+
+int rotate(const Invocation& invocation) {
+  const auto wish = api_wish(kCommand, invocation.flags);
+  if (!wish) return complain(kCommand, wish.error());
+  const auto timeout = invocation.flags.seconds("timeout", core::Time(0));
+  if (!timeout) return complain(kCommand, timeout.error());
+  return run_client([&](auto executor) { return run_rotation(executor, *wish, *timeout); });
+}
+
+}  // namespace
+
+CommandSpec rotate_keys_command() {
+  return {.path = kCommand,
+          .summary = "Give the cluster a new authority and a new key for secrets, while it runs",
+          .arguments = {},
+          .flags = api_flags({{"timeout", "SECONDS", "120", "How long to wait for all nodes"}}),
+          .examples =
+              "  clouduler node rotate-keys\n"
+              "      on a voter, after `node rm` of a machine that others may have read\n"
+              "Containers go on. Change the secrets that it knew afterwards.\n",
+          .run = rotate};
+}
+
+}  // namespace app

@@ -1,0 +1,100 @@
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/cli/client/admin_table.h"
+#include "containers/cli/commands.h"
+
+namespace app {
+namespace {
+
+/// Those of one group, as `settings set` takes them.
+std::string group_text(const std::string& group, const ApiJson& settings) {
+  std::string text;
+  for (const auto& [name, value] : settings.items()) {
+    if (value.is_string()) text += fmt::format("{}.{}={}\n", group, name, value.get<std::string>());
+  }
+  return text;
+}
+
+std::string settings_text(const ApiJson& answer) {
+  return group_text("failover", answer) + group_text("volumes", answer["volumes"]) +
+         warnings_text(answer);
+}
+
+/// What the API takes in one change.
+struct Change {
+  std::string group;
+  ApiJson body = ApiJson::object();
+};
+
+/// `failover.node_timeout=20s` ...
+core::Result<Change> change_of(const std::vector<std::string>& words) {
+  Change change;
+  for (const std::string& word : words) {
+    const std::size_t dot = word.find('.');
+    const std::size_t equals = word.find('=');
+    const std::string group = word.substr(0, dot);
+    if ((group != "failover" && group != "volumes") || equals == std::string::npos) {
+      return core::fail(core::Errc::invalid,
+                        word + ": must be a setting and its value: failover.node_timeout=20s");
+    }
+    if (!change.group.empty() && change.group != group) {
+      return core::fail(core::Errc::invalid,
+                        word + ": settings of failover and of volumes take a command each");
+    }
+    change.group = group;
+    const std::string name = word.substr(dot + 1, equals - dot - 1);
+    if (change.body.contains(name)) {
+      return core::fail(core::Errc::invalid, word + ": it is given twice");
+    }
+    change.body[name] = word.substr(equals + 1);
+  }
+  return change;
+}
+
+CommandSpec get_command() {
+  return {.path = "settings get",
+          .summary = "Print the cluster's settings, and what is risky about them",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples = "  clouduler settings get\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(invocation, "settings get", {.target = "/v1/settings"}, settings_text);
+          }};
+}
+
+CommandSpec set_command() {
+  return {
+      .path = "settings set",
+      .summary = "Change settings of the whole cluster, all of them or none, at once",
+      .arguments = {"SETTING..."},
+      .flags = api_flags(),
+      .examples =
+          "  clouduler settings set failover.node_timeout=20s failover.fence_timeout=10s\n"
+          "      probe_interval < fence_timeout < node_timeout, and stop_grace from 1ms to 10m\n"
+          "  clouduler settings set failover.handover=prompt\n"
+          "      what writes to a replicated drive starts elsewhere without waiting until the\n"
+          "      old copy must have stopped: two may write for a while\n"
+          "  clouduler settings set volumes.default_drive=shared\n"
+          "      stacks that are new from now on have their named volumes on that drive\n",
+      .run = [](const Invocation& invocation) {
+        const auto change = change_of(invocation.arguments);
+        if (!change) return complain("settings set", change.error());
+        return ask_api(invocation, "settings set",
+                       {.method = core::HttpMethod::put,
+                        .target = "/v1/settings/" + change->group,
+                        .body = change->body},
+                       [&](const ApiJson& answer) {
+                         return group_text(change->group, answer) + warnings_text(answer);
+                       });
+      }};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> settings_commands() {
+  return {get_command(), set_command()};
+}
+
+}  // namespace app

@@ -1,0 +1,101 @@
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/cli/client/client_flags.h"
+#include "base/cli/command.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/compose_folder.h"
+#include "containers/cli/compose_search.h"
+
+namespace app {
+namespace {
+
+using container::compose::Message;
+using container::compose::Severity;
+using Json = nlohmann::ordered_json;
+
+constexpr const char* kCommand = "stack check";
+constexpr const char* kAnyStackName = "stack";  // The real name is chosen by `stack deploy`.
+
+/// What was found in the files so far.
+struct Findings {
+  int files = 0;
+  int refused = 0;  // Files with errors.
+  int warnings = 0;
+  Json json = Json::array();
+};
+
+Json json_of(const Message& message) {
+  return {{"severity", message.severity == Severity::error ? "error" : "warning"},
+          {"line", message.line},
+          {"column", message.column},
+          {"path", message.path},
+          {"text", message.text}};
+}
+
+/// Adds what is said of one file; returns it as lines.
+core::Result<std::string> check_file(const std::string& file, Findings& findings) {
+  ComposeFolder folder(file);
+  TRY(const std::string text, folder.text());
+  const auto parsed = folder.parse(text, kAnyStackName);
+  std::string lines;
+  Json messages = Json::array();
+  for (const Message& message : parsed.messages) {
+    lines += fmt::format("{}:{}\n", file, text_of(message));
+    messages.push_back(json_of(message));
+    if (message.severity == Severity::warning) ++findings.warnings;
+  }
+  ++findings.files;
+  if (parsed.has_errors()) ++findings.refused;
+  findings.json.push_back(
+      {{"file", file}, {"supported", !parsed.has_errors()}, {"messages", std::move(messages)}});
+  return lines;
+}
+
+core::Result<void> check_places(const std::vector<std::string>& places, bool as_json,
+                                Findings& findings) {
+  for (const std::string& place : places) {
+    TRY(const auto files, find_compose_files(place));
+    for (const std::string& file : files) {
+      TRY(const std::string lines, check_file(file, findings));
+      if (!as_json) TRY_VOID(print(lines));
+    }
+  }
+  if (as_json) {
+    return print(
+        Json{{"files", findings.json}}.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
+  }
+  return print(fmt::format("{} of {} compose files are supported, with {} warnings\n",
+                           findings.files - findings.refused, findings.files, findings.warnings));
+}
+
+int check(const Invocation& invocation) {
+  const auto as_json = invocation.flags.on("json");
+  if (!as_json) return complain(kCommand, as_json.error());
+  Findings findings;
+  const auto checked = check_places(invocation.arguments, *as_json, findings);
+  if (!checked && checked.error().code != core::Errc::conflict) {
+    return complain(kCommand, checked.error().context, kUsage);
+  }
+  return findings.refused > 0 ? kFailed : kDone;
+}
+
+}  // namespace
+
+CommandSpec stack_check_command() {
+  return {.path = kCommand,
+          .summary = "Say what of compose files is supported, without a cluster",
+          .arguments = {"PLACE..."},
+          .flags = {{"json", "", "", "Print one JSON object instead of lines"}},
+          .examples =
+              "  clouduler stack check compose.yaml\n"
+              "  clouduler stack check ~/stacks          all compose files in that folder\n"
+              "Exit status: 0 all can be deployed, 1 some cannot, 2 there is nothing to read.\n"
+              "COMPOSE_PROFILES='*' has services of all profiles looked at.\n",
+          .run = check};
+}
+
+}  // namespace app

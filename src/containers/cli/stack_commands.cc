@@ -1,0 +1,239 @@
+#include <fmt/format.h>
+
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "base/cli/client/admin_table.h"
+#include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/tell.h"
+#include "containers/cli/await_instances.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/compose_folder.h"
+#include "containers/service/api/deploy_request.h"
+
+namespace app {
+namespace {
+
+using core::HttpMethod;
+
+using Clock = std::chrono::steady_clock;
+
+// How long one request waits for images. The first is short so that progress is printed early. The
+// later ones are long because each request also queries the registry.
+constexpr const char* kFirstPullWait = "1s";
+constexpr const char* kPullWait = "30s";
+
+std::string stack_target(const std::string& name) {
+  return "/v1/stacks/" + escaped(name);
+}
+
+void say(const std::string& text) {
+  tell("{}", text);
+}
+
+struct DeployWish {
+  ApiWish wish;
+  std::string name;
+  ApiJson body;
+  std::set<std::string> told;  // What was said against the file before it was sent.
+  bool is_detached = false;
+  core::Time patience{};
+};
+
+/// Sends the stack, and repeats the request while nodes are pulling its images.
+ports::Task<core::Result<ApiJson>> submit(ApiClient& client, DeployWish deploying,
+                                          Clock::time_point deadline) {
+  const auto say_once = [&deploying](const std::string& line) {
+    if (deploying.told.insert(line).second) say(line + "\n");
+  };
+  for (deploying.body["pull_wait"] = kFirstPullWait;; deploying.body["pull_wait"] = kPullWait) {
+    CO_TRY(ApiJson answer,
+           co_await client.change(HttpMethod::put, stack_target(deploying.name), deploying.body));
+    for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
+      say_once(warning);
+    }
+    if (!answer.contains("pulling")) co_return answer;
+    for (const ApiJson& pull : answer["pulling"]) {
+      say_once(
+          fmt::format("node {} is pulling {}", pull.value("node", ""), pull.value("image", "")));
+    }
+    if (Clock::now() >= deadline) {
+      co_return core::fail(core::Errc::unavailable,
+                           "--patience is over while images are still being pulled; the stack was "
+                           "not changed, so repeat the deploy");
+    }
+  }
+}
+
+InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
+                            Clock::time_point deadline) {
+  const auto select = [version](const ApiJson& stack) -> core::Result<ApiJson> {
+    if (stack.value("version", version) >= version) return stack;
+    return core::fail(core::Errc::unavailable, "the node has not applied this deploy yet");
+  };
+  return {.target = stack_target(name),
+          .select = select,
+          .deadline = deadline,
+          .timeout_message = "--patience is over, the cluster goes on"};
+}
+
+ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish deploying) {
+  const std::string& command = deploying.wish.command;
+  ApiClient client(std::move(executor), deploying.wish.nodes);
+  const Clock::time_point deadline = Clock::now() + deploying.patience;
+  auto answer = co_await submit(client, deploying, deadline);
+  if (answer && !deploying.is_detached) {
+    InstanceWait wait =
+        wait_for_stack(deploying.name, answer->value("version", std::uint64_t{0}), deadline);
+    answer = co_await await_up(client, std::move(wait));
+  }
+  if (!answer) co_return complain(command, answer.error());
+  if (!deploying.is_detached) {
+    for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
+      say(warning + "\n");
+    }
+  }
+  const std::string done =
+      fmt::format("{} is {}\n", deploying.name, deploying.is_detached ? "deployed" : "up");
+  co_return show(deploying.wish, *answer, [&](const ApiJson&) { return done; });
+}
+
+/// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
+core::Result<ApiJson> read_stack(const std::string& file, const std::string& name,
+                                 std::set<std::string>& told) {
+  ComposeFolder folder(file);
+  TRY(const std::string text, folder.text());
+  const auto parsed = folder.parse(text, name);
+  for (const auto& message : parsed.messages) {
+    say(fmt::format("{}:{}\n", file, text_of(message)));
+    told.insert(text_of(message));
+  }
+  if (parsed.has_errors()) {
+    return core::fail(core::Errc::invalid, file + " cannot be deployed as it is");
+  }
+  ApiJson files = ApiJson::object();
+  for (const auto& [path, content] : folder.files()) files[path] = drivers::file_json(content);
+  container::Texts variables = parsed.variables;
+  variables.insert(parsed.secret_variables.begin(), parsed.secret_variables.end());
+  return ApiJson{{"compose", text}, {"variables", variables}, {"files", std::move(files)}};
+}
+
+core::Result<DeployWish> deploy_wish(const std::string& command, const Invocation& invocation) {
+  const Flags& flags = invocation.flags;
+  DeployWish deploying;
+  TRY(deploying.wish, api_wish(command, flags));
+  TRY(deploying.is_detached, flags.on("detach"));
+  TRY(deploying.patience, flags.seconds("patience", core::Time(0)));
+  deploying.name = invocation.arguments.at(0);
+  TRY(deploying.body, read_stack(flags.text("compose-file"), deploying.name, deploying.told));
+  return deploying;
+}
+
+int deploy(const Invocation& invocation) {
+  const std::string command = "stack deploy";
+  const auto deploying = deploy_wish(command, invocation);
+  if (!deploying) return complain(command, deploying.error());
+  return run_client([&](auto executor) { return run_deploy(executor, *deploying); });
+}
+
+CommandSpec deploy_command() {
+  return {.path = "stack deploy",
+          .summary = "Run what a compose file describes, or change what runs to it",
+          .arguments = {"NAME"},
+          .flags =
+              api_flags({{.name = "compose-file",
+                          .value = "FILE",
+                          .fallback = "compose.yaml",
+                          .help = "The compose file; .env and other files beside it travel along",
+                          .letter = 'c'},
+                         {"detach", "", "", "Return as soon as the cluster knows of it"},
+                         {"patience", "SECONDS", "600", "How long to wait until all of it is up"}}),
+          .examples =
+              "  clouduler stack deploy -c compose.yaml shop\n"
+              "      prints progress; exits with 0 once every container has run for 5 s\n"
+              "  clouduler stack check compose.yaml\n"
+              "      what of the file is understood, without a cluster\n",
+          .run = deploy};
+}
+
+CommandSpec ls_command() {
+  return {.path = "stack ls",
+          .summary = "List the stacks, and how much of each is up",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples = "  clouduler stack ls\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(
+                invocation, "stack ls", {.target = "/v1/stacks"}, [](const ApiJson& answer) {
+                  return table_of(answer["stacks"],
+                                  {"name", "service_count", "instance_count", "up", "deployed_at"});
+                });
+          }};
+}
+
+CommandSpec ps_command() {
+  return {.path = "stack ps",
+          .summary = "List what a stack runs where, and why something does not",
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples = "  clouduler stack ps shop\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(invocation, "stack ps",
+                           {.target = stack_target(invocation.arguments.at(0))}, instance_table);
+          }};
+}
+
+/// `timeout`: how long to wait for the containers to stop; none: do not wait.
+ports::Task<int> run_rm(ports::asio::any_io_executor executor, ApiWish wish, std::string name,
+                        std::optional<core::Time> timeout) {
+  ApiClient client(std::move(executor), wish.nodes);
+  const auto answer = co_await client.change(HttpMethod::remove, stack_target(name), nullptr);
+  if (!answer) co_return complain(wish.command, answer.error());
+  say(warnings_text(*answer));
+  if (timeout) {
+    InstanceWait wait;
+    wait.target = "/v1/instances?stack=" + escaped(name);
+    wait.select = [](const ApiJson& all) -> core::Result<ApiJson> {
+      if (all["instances"].empty()) return all;
+      return core::fail(core::Errc::unavailable, "the node still lists instances of the stack");
+    };
+    wait.deadline = Clock::now() + *timeout;
+    wait.timeout_message = "the stack is removed, but --timeout has passed";
+    const auto stopped = co_await await_stopped(client, std::move(wait));
+    if (!stopped) co_return complain(wish.command, stopped.error());
+  } else if (const int stopping = answer->value("stopping", 0); stopping > 0) {
+    tell("containers still stopping: {} (--wait returns when they have stopped)\n", stopping);
+  }
+  const std::string done = name + " is removed\n";
+  co_return show(wish, *answer, [&](const ApiJson&) { return done; });
+}
+
+int remove_stack(const Invocation& invocation) {
+  const std::string command = "stack rm";
+  const auto wish = api_wish(command, invocation.flags);
+  if (!wish) return complain(command, wish.error());
+  const auto timeout = wait_timeout(invocation.flags);
+  if (!timeout) return complain(command, timeout.error());
+  return run_client(
+      [&](auto executor) { return run_rm(executor, *wish, invocation.arguments.at(0), *timeout); });
+}
+
+CommandSpec rm_command() {
+  return {.path = "stack rm",
+          .summary = "Stop all that a stack runs and forget it; its data stays",
+          .arguments = {"NAME"},
+          .flags = api_flags({{"wait", "", "", "Return when the stack's containers have stopped"},
+                              {"timeout", "SECONDS", "300", "Longest time that --wait waits"}}),
+          .examples = "  clouduler stack rm shop\n",
+          .run = remove_stack};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> stack_commands() {
+  return {deploy_command(), ls_command(), ps_command(), rm_command()};
+}
+
+}  // namespace app

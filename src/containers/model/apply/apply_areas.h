@@ -1,0 +1,66 @@
+#pragma once
+
+#include "base/log/verdict.h"
+#include "containers/model/state/command.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+// The handlers behind apply(), one file an area. apply() has seen to it that a life that speaks is
+// its node's newest one, and that a lead is the present one. Each checks everything first and
+// changes the state last, so that a refused command leaves no trace.
+
+// apply_nodes.cc
+cmdlog::Outcome apply_one(State& state, const FoundCluster& command);
+cmdlog::Outcome apply_one(State& state, const IssueToken& command);
+cmdlog::Outcome apply_one(State& state, const RevokeToken& command);
+cmdlog::Outcome apply_one(State& state, const AddNode& command);
+cmdlog::Outcome apply_one(State& state, const RemoveNode& command);
+cmdlog::Outcome apply_one(State& state, const SetRole& command);
+cmdlog::Outcome apply_one(State& state, const SetAvailability& command);
+cmdlog::Outcome apply_one(State& state, const StartNode& command);
+cmdlog::Outcome apply_one(State& state, const DescribeNode& command);
+cmdlog::Outcome apply_one(State& state, const SetFormatLevel& command);
+
+// apply_lead.cc
+cmdlog::Outcome apply_one(State& state, const TakeLead& command);
+cmdlog::Outcome apply_one(State& state, const SetReachable& command);
+cmdlog::Outcome apply_one(State& state, const StopNode& command);
+cmdlog::Outcome apply_one(State& state, const PlaceInstance& command);
+cmdlog::Outcome apply_one(State& state, const WithdrawInstance& command);
+cmdlog::Outcome apply_one(State& state, const ReclaimDrive& command);
+
+// apply_endings.cc
+cmdlog::Outcome apply_one(State& state, const ConfirmStopped& command);
+cmdlog::Outcome apply_one(State& state, const GiveUpRun& command);
+cmdlog::Outcome apply_one(State& state, const ConfirmDown& command);
+
+// apply_settings.cc
+cmdlog::Outcome apply_one(State& state, const SetFailoverSettings& command);
+cmdlog::Outcome apply_one(State& state, const AcknowledgeSettings& command);
+cmdlog::Outcome apply_one(State& state, const SetDefaultDrive& command);
+
+// apply_stacks.cc
+cmdlog::Outcome apply_one(State& state, const DeployStack& command);
+cmdlog::Outcome apply_one(State& state, const RemoveStack& command);
+cmdlog::Outcome apply_one(State& state, const MoveInstance& command);
+cmdlog::Outcome apply_one(State& state, const ReportInstances& command);
+
+// apply_files.cc
+cmdlog::Outcome apply_one(State& state, const PutFile& command);
+cmdlog::Outcome apply_one(State& state, const RemoveFile& command);
+
+// apply_backup.cc
+cmdlog::Outcome apply_one(State& state, const SetRecoveryKey& command);
+cmdlog::Outcome apply_one(State& state, const SetBackup& command);
+cmdlog::Outcome apply_one(State& state, const ReportBackup& command);
+
+// apply_access.cc
+cmdlog::Outcome apply_one(State& state, const GrantAccess& command);
+cmdlog::Outcome apply_one(State& state, const RevokeAccess& command);
+
+// key_rotation.cc
+cmdlog::Outcome apply_one(State& state, const RotateKeys& command);
+cmdlog::Outcome apply_one(State& state, const ReportRotation& command);
+
+}  // namespace container

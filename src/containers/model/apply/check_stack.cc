@@ -1,0 +1,141 @@
+#include "containers/model/apply/check_stack.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/core/encoding/duration.h"
+#include "containers/model/spec/way_out.h"
+#include "containers/model/state/files.h"
+#include "containers/model/state/names.h"
+
+namespace container {
+namespace {
+
+// What one entry of the log may make; ten times what a cluster is measured with.
+constexpr std::uint64_t kMostInstances = 100'000;
+// Sums of durations must not overflow, and nobody waits for longer.
+constexpr std::uint64_t kMostGraceMs = std::uint64_t{7} * 24 * 3'600'000;
+
+template <class... Args>
+tl::unexpected<core::Error> refuse(fmt::format_string<Args...> rule, Args&&... args) {
+  return core::fail(core::Errc::invalid, fmt::format(rule, std::forward<Args>(args)...));
+}
+
+core::Result<void> check_references(const StackSpec& stack, const std::string& name,
+                                    const ServiceSpec& spec) {
+  for (const NetworkUse& use : spec.networks) {
+    if (stack.networks.contains(use.network)) continue;
+    return refuse("service {} uses the network {}, which the stack does not declare", name,
+                  use.network);
+  }
+  for (const FileUse& use : spec.files) {
+    if (use.is_secret ? stack.secrets.contains(use.source) : stack.configs.contains(use.source)) {
+      continue;
+    }
+    return refuse("service {} uses the {} {}, which the stack does not declare", name,
+                  use.is_secret ? "secret" : "config", use.source);
+  }
+  for (const Dependency& dependency : spec.depends_on) {
+    if (!dependency.is_required || stack.services.contains(dependency.service)) continue;
+    return refuse("service {} depends on {}, which the stack does not have", name,
+                  dependency.service);
+  }
+  return {};
+}
+
+core::Result<void> check_services(const StackSpec& stack) {
+  std::uint64_t instances = 0;
+  for (const auto& [name, spec] : stack.services) {
+    if (!is_service_name(name)) {
+      return refuse(
+          "'{}' cannot be a service's name: letters, digits, '.', '-' and '_', at most 63", name);
+    }
+    if (spec.image.empty()) return refuse("service {} has no image", name);
+    if (spec.stop_grace_ms.value_or(0) > kMostGraceMs) {
+      return refuse("service {} has a stop_grace_period of {}: at most {}", name,
+                    core::duration_text(*spec.stop_grace_ms), core::duration_text(kMostGraceMs));
+    }
+    TRY_VOID(check_references(stack, name, spec));
+    instances += spec.is_global ? 0 : spec.replicas;
+  }
+  if (instances > kMostInstances) {
+    return refuse("the stack asks for {} instances: at most {}", instances, kMostInstances);
+  }
+  return {};
+}
+
+/// All drives that some node says are replicated.
+std::map<std::string, Drive> replicated_drives(const State& state) {
+  std::map<std::string, Drive> drives;
+  for (const auto& [id, node] : state.nodes) {
+    for (const auto& [name, drive] : node.facts.drives) {
+      if (drive.is_replicated) drives.emplace(name, drive);
+    }
+  }
+  return drives;
+}
+
+/// Rules Q28 and Q44: nobody but one instance writes to a path on a replicated drive, unless all
+/// who do say that they may.
+core::Result<void> check_writers(const State& state, const std::string& stack,
+                                 const StackSpec& spec) {
+  const std::map<std::string, Drive> drives = replicated_drives(state);
+  if (drives.empty()) return {};
+  std::set<Writer> writers;
+  const auto add = [&writers](const std::string& of, const std::string& service,
+                              const std::vector<Claim>& claims) {
+    for (const Claim& claim : claims) writers.insert({claim, Run{{of, service, 1}, 0}});
+  };
+  for (const auto& [other, row] : state.stacks) {
+    if (other == stack) continue;
+    for (const auto& [name, service] : row.spec.services) {
+      add(other, name, claims_of(service, drives));
+    }
+  }
+  constexpr const char* kWay = "x-clouduler: {shared_writers: true} allows it";
+  for (const auto& [name, service] : spec.services) {
+    const std::vector<Claim> claims = claims_of(service, drives);
+    if (claims.empty()) continue;
+    const std::string place = fmt::format("{}:{}", claims.front().drive, claims.front().path);
+    if (!service.may_share_writers && (service.is_global || service.replicas > 1)) {
+      return refuse("service {} would have several instances that write to {}: {}", name, place,
+                    kWay);
+    }
+    const std::string way = service.may_share_writers ? "" : way_out(service);
+    if (!way.empty()) {
+      return refuse("service {} writes to {} and {}, so that nothing would stop it for sure: {}",
+                    name, place, way, kWay);
+    }
+    if (const auto other = find_writer(writers, claims)) {
+      return refuse("service {} would write to {}, and so does {}.{}: {} if both say so", name,
+                    place, other->instance.stack, other->instance.service, kWay);
+    }
+    add(stack, name, claims);
+  }
+  return {};
+}
+
+}  // namespace
+
+core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec) {
+  if (!is_stack_name(stack)) {
+    return refuse("'{}' cannot be a stack's name: letters, digits, '-' and '_', at most 63", stack);
+  }
+  if (spec.services.empty()) return refuse("stack {} has no services", stack);
+  for (const auto& [name, secret] : spec.secrets) {
+    if (secret.sealed.empty() && secret.external.empty()) {
+      return refuse("the secret {} was not sealed", name);
+    }
+  }
+  TRY_VOID(check_services(spec));
+  if (const FileUse* missing = find_missing_file(state, spec)) {
+    const FileKey file = kept_file(spec, *missing);
+    return refuse(
+        "there is no {}, which the stack calls external: make it with clouduler {} create",
+        text_of(file), file.is_secret ? "secret" : "config");
+  }
+  return check_writers(state, stack, spec);
+}
+
+}  // namespace container

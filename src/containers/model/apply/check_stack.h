@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "base/core/result.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+/// Whether a stack of that name and spec may be deployed now, or again. invalid: the line names the
+/// service, the value and the rule; apply refuses it for the same reason.
+core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec);
+
+}  // namespace container

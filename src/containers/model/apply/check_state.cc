@@ -1,0 +1,167 @@
+#include "containers/model/apply/check_state.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/placement/drives.h"
+#include "containers/model/state/files.h"
+
+namespace container {
+namespace {
+
+/// Goes through the state once and keeps the first thing that is wrong.
+class StateCheck {
+ public:
+  explicit StateCheck(const State& state) : state_(state) {}
+
+  std::string run() {
+    expect(check(state_.settings).has_value(), "the settings of failover contradict each other");
+    expect(state_.settings_version <= state_.applied && state_.lead.index <= state_.applied,
+           "the settings or the lead are of an entry to come");
+    for (const auto& [id, node] : state_.nodes) check_node(id, node);
+    for (const auto& [id, node] : state_.removed) check_removed(id, node);
+    for (const auto& [key, row] : state_.instances) check_instance(key, row);
+    for (const auto& [run, row] : state_.leaving) check_leaving(run, row);
+    check_slots();
+    check_files();
+    check_backup();
+    expect(writers_ == state_.writers, "the writers are not those of the runs");
+    check_writers();
+    return broken_;
+  }
+
+ private:
+  template <class... Args>
+  void expect(bool holds, fmt::format_string<Args...> rule, Args&&... args) {
+    if (!holds && broken_.empty()) broken_ = fmt::format(rule, std::forward<Args>(args)...);
+  }
+
+  void check_node(core::NodeId id, const NodeRow& node) {
+    expect(core::raw(id) != 0 && core::raw(id) <= state_.last_node, "node {} was never added",
+           core::raw(id));
+    expect(names_.insert(node.name).second && keys_.insert(node.key).second,
+           "two nodes have the name {} or its key", node.name);
+    // Rules Q12 and Q29: whoever waits for the node waits for as long as the present settings say.
+    expect(node.fence_timeout_ms >= state_.settings.fence_timeout_ms &&
+               node.stop_grace_ms >= state_.settings.stop_grace_ms,
+           "node {} is expected to be quicker than the settings", node.name);
+    expect(node.flagged <= state_.applied, "node {} was flagged by an entry to come", node.name);
+    for (const auto& [name, drive] : node.facts.drives) {
+      expect(is_the_drive(state_, id, name, drive), "node {} has other storage behind the drive {}",
+             node.name, name);
+    }
+  }
+
+  void check_removed(core::NodeId id, const NodeRow& node) {
+    expect(!state_.nodes.contains(id) && core::raw(id) <= state_.last_node && !node.is_reachable,
+           "node {} was removed and is there", core::raw(id));
+    const auto is_its = [id = id](const auto& entry) { return entry.second.node == id; };
+    expect(std::any_of(state_.leaving.begin(), state_.leaving.end(), is_its),
+           "node {} was removed, runs nothing and is remembered", core::raw(id));
+  }
+
+  void check_instance(const InstanceKey& key, const InstanceRow& row) {
+    const auto stack = state_.stacks.find(key.stack);
+    expect(stack != state_.stacks.end() && stack->second.version == row.version,
+           "{} is not of its stack's version", text_of(key));
+    expect(find_spec(state_, key) != nullptr, "{} is of no service", text_of(key));
+    expect(row.epoch <= core::raw(state_.applied), "{} has an epoch to come", text_of(key));
+    if (row.node == core::NodeId{}) {
+      expect(row.claims.empty() && !row.is_outdated, "{} waits and claims something", text_of(key));
+      return;
+    }
+    expect(state_.nodes.contains(row.node) && row.last == row.node && row.epoch != 0,
+           "{} runs on a node that is not there", text_of(key));
+    add_run({key, row.epoch}, row.claims);
+  }
+
+  void check_leaving(const Run& run, const LeavingRow& row) {
+    const std::string name = text_of(run.instance);
+    expect(find_node(state_, row.node) != nullptr, "{} leaves a node that is not there", name);
+    expect(run.epoch < core::raw(row.withdrawn) && row.withdrawn <= state_.applied,
+           "{} left before it was placed", name);
+    add_run(run, row.claims);
+  }
+
+  void add_run(const Run& run, const std::vector<Claim>& claims) {
+    expect(epochs_.insert({run.epoch, run.instance}).second, "{} runs twice at epoch {}",
+           text_of(run.instance), run.epoch);
+    for (const Claim& claim : claims) writers_.insert({claim, run});
+  }
+
+  /// Each service has its instances, 1 to as many as it asks for.
+  void check_slots() {
+    for (const auto& [name, stack] : state_.stacks) {
+      for (const auto& [service, spec] : stack.spec.services) {
+        const auto first = state_.instances.lower_bound({name, service, 0});
+        const auto beyond = state_.instances.upper_bound({name, service, ~std::uint64_t{0}});
+        const auto count = static_cast<std::uint64_t>(std::distance(first, beyond));
+        const std::uint64_t highest = count == 0 ? 0 : std::prev(beyond)->first.slot;
+        expect(spec.is_global || (count == spec.replicas && highest == count),
+               "{}.{} has {} instances up to {} and asks for {}", name, service, count, highest,
+               spec.replicas);
+      }
+    }
+  }
+
+  void check_files() {
+    for (const auto& [file, row] : state_.files) {
+      expect(row.version <= state_.applied, "the {} is of an entry to come", text_of(file));
+    }
+    for (const auto& [name, stack] : state_.stacks) {
+      expect(find_missing_file(state_, stack.spec) == nullptr,
+             "stack {} uses a config or secret that is not there", name);
+    }
+  }
+
+  void check_backup() {
+    const BackupRow& row = state_.backup;
+    expect(row.place.url.empty() || !state_.recovery.public_key.empty(),
+           "there is a backup, and no recovery key that opens it");
+    expect(row.version <= state_.applied && row.changed <= state_.applied &&
+               row.saved <= row.changed && row.tried <= row.version,
+           "the backup is of an entry to come");
+  }
+
+  /// Two overlap if one's path is the other's or above it: so it is enough to look from each to the
+  /// folders that it lies in.
+  void check_writers() {
+    std::map<std::pair<std::string, std::string>, std::vector<const Writer*>> at;
+    for (const Writer& writer : writers_) {
+      at[{writer.claim.drive, writer.claim.path}].push_back(&writer);
+    }
+    for (const Writer& writer : writers_) {
+      for (std::string path = writer.claim.path;;) {
+        const auto found = at.find({writer.claim.drive, path});
+        if (found != at.end()) check_against(writer, found->second);
+        if (path.empty()) break;
+        const std::size_t slash = path.rfind('/');
+        path.resize(slash == std::string::npos ? 0 : slash);
+      }
+    }
+  }
+
+  void check_against(const Writer& writer, const std::vector<const Writer*>& others) {
+    for (const Writer* other : others) {
+      expect(other->run == writer.run || (writer.claim.is_shared && other->claim.is_shared),
+             "{} and {} may both write to {}:{}", text_of(other->run.instance),
+             text_of(writer.run.instance), writer.claim.drive, writer.claim.path);
+    }
+  }
+
+  const State& state_;
+  std::set<std::string> names_;
+  std::set<std::string> keys_;
+  std::set<std::pair<std::uint64_t, InstanceKey>> epochs_;
+  std::set<Writer> writers_;
+  std::string broken_;
+};
+
+}  // namespace
+
+std::string check_state(const State& state) {
+  return StateCheck(state).run();
+}
+
+}  // namespace container

@@ -1,0 +1,72 @@
+#include "containers/model/backup/backup.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "containers/model/backup/layout.h"
+
+namespace container {
+namespace {
+
+core::Result<void> open_text(const SecretBox& secrets, const std::string& place,
+                             const std::string& file, std::string& text) {
+  auto opened = secrets.open(place, text);
+  if (!opened) {
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format("{}: it does not open with the key of this backup. It is damaged, or "
+                    "comes from elsewhere",
+                    file));
+  }
+  text = std::move(*opened);
+  return {};
+}
+
+core::Result<void> open_inputs(const SecretBox& secrets, const std::string& stack,
+                               StackInputs& inputs) {
+  const StackFolder folder(stack);
+  for (auto& [name, value] : inputs.variables) {
+    TRY_VOID(open_text(secrets, place_of_variable(stack, name),
+                       fmt::format("{}, {}", folder.variables(), name), value));
+  }
+  for (auto& [path, file] : inputs.files) {
+    if (!file.is_sealed) continue;
+    TRY_VOID(
+        open_text(secrets, place_of_file(stack, path), folder.sealed_file(path), file.content));
+    file.is_sealed = false;
+  }
+  return {};
+}
+
+}  // namespace
+
+Backup backup_of(const State& state) {
+  Backup backup;
+  backup.stamp = {.cluster = state.cluster.identity,
+                  .name = state.cluster.label,
+                  .generation = state.cluster.generation,
+                  .entry = core::raw(state.backup.changed)};
+  backup.sealing_key = state.recovery.sealing_key;
+  for (auto& [name, value] : named_values(state.settings)) backup.failover[name] = value;
+  backup.default_drive = state.default_drive;
+  for (const auto& [file, row] : state.files) {
+    (file.is_secret ? backup.secrets : backup.configs)[file.name] = row.text;
+  }
+  for (const auto& [name, row] : state.stacks) {
+    backup.stacks[name] = {.source = row.source, .inputs = row.inputs};
+  }
+  return backup;
+}
+
+core::Result<Backup> open_backup(Backup backup, const SecretBox& secrets) {
+  for (auto& [name, text] : backup.secrets) {
+    TRY_VOID(open_text(secrets, place_of("", name), kSecretsFolder + name, text));
+  }
+  for (auto& [name, stack] : backup.stacks) {
+    if (stack.inputs) TRY_VOID(open_inputs(secrets, name, *stack.inputs));
+  }
+  return backup;
+}
+
+}  // namespace container

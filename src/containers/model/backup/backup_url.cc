@@ -1,0 +1,87 @@
+#include "containers/model/backup/backup_url.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace container {
+namespace {
+
+using core::Errc;
+using core::fail;
+
+constexpr std::size_t kLongestUrl = 2'048;
+constexpr std::size_t kLongestBranch = 200;
+
+bool has_controls(std::string_view text) {
+  return std::any_of(text.begin(), text.end(),
+                     [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; });
+}
+
+/// `rest`: what follows scheme://.
+core::Result<RemoteKind> check_authority(std::string_view rest, RemoteKind kind) {
+  const std::string_view authority = rest.substr(0, rest.find('/'));
+  const std::size_t at = authority.rfind('@');
+  const std::string_view user = at == std::string_view::npos ? "" : authority.substr(0, at);
+  if (user.find(':') != std::string_view::npos) {
+    return fail(Errc::invalid,
+                "the URL has a password in it, which all would see who see the backup's state: "
+                "give it by itself");
+  }
+  const std::string_view host = at == std::string_view::npos ? authority : authority.substr(at + 1);
+  if (host.empty() || authority.size() == rest.size()) {
+    return fail(Errc::invalid, "the URL must have a host and a path");
+  }
+  return kind;
+}
+
+bool is_good_part(std::string_view part) {
+  constexpr std::string_view kOthers = "-_.";
+  const auto fits = [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           kOthers.find(c) != std::string_view::npos;
+  };
+  return !part.empty() && part.front() != '.' && part.front() != '-' && part.back() != '.' &&
+         !part.ends_with(".lock") && part.find("..") == std::string_view::npos &&
+         std::all_of(part.begin(), part.end(), fits);
+}
+
+}  // namespace
+
+core::Result<RemoteKind> check_backup_url(std::string_view url) {
+  constexpr std::string_view kSsh = "ssh://";
+  constexpr std::string_view kHttps = "https://";
+  if (has_controls(url) || url.size() > kLongestUrl) {
+    return fail(Errc::invalid,
+                fmt::format("the URL must have no spaces, and at most {} bytes", kLongestUrl));
+  }
+  if (url.starts_with('/')) return RemoteKind::path;
+  if (url.starts_with(kSsh)) return check_authority(url.substr(kSsh.size()), RemoteKind::ssh);
+  if (url.starts_with(kHttps)) return check_authority(url.substr(kHttps.size()), RemoteKind::https);
+  // git@host:path
+  const std::size_t colon = url.find(':');
+  const bool has_host = colon != std::string_view::npos && colon > 0 && colon + 1 < url.size() &&
+                        url.substr(0, colon).find('/') == std::string_view::npos;
+  if (has_host && url.find("://") == std::string_view::npos) return RemoteKind::ssh;
+  return fail(
+      Errc::invalid,
+      fmt::format("'{}' must be a path on the nodes that begins with a slash, USER@HOST:PATH, "
+                  "ssh:// or https://",
+                  url));
+}
+
+core::Result<void> check_branch_name(std::string_view name) {
+  bool is_good = !name.empty() && name.size() <= kLongestBranch && name.back() != '/';
+  for (std::string_view rest = name; is_good && !rest.empty();) {
+    const std::size_t end = std::min(rest.find('/'), rest.size());
+    is_good = is_good_part(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  if (is_good) return {};
+  return fail(Errc::invalid,
+              fmt::format("'{}' cannot be the name of a branch: letters, digits, '-', '_', '.' and "
+                          "'/' between them",
+                          name));
+}
+
+}  // namespace container

@@ -1,0 +1,186 @@
+#include "containers/model/compose/compose.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "containers/model/compose/keys/configs.h"
+#include "containers/model/compose/keys/keys.h"
+#include "containers/model/compose/keys/networks.h"
+#include "containers/model/compose/keys/no_effect.h"
+#include "containers/model/compose/keys/swarm.h"
+#include "containers/model/compose/keys/volumes.h"
+#include "containers/model/compose/limits.h"
+#include "containers/model/compose/rules.h"
+#include "containers/model/compose/service.h"
+#include "containers/model/compose/syntax/env_file.h"
+#include "containers/model/compose/syntax/plain_text.h"
+#include "containers/model/compose/syntax/yaml.h"
+#include "containers/model/compose/variables.h"
+#include "containers/model/state/names.h"
+
+namespace container::compose {
+namespace {
+
+/// Read by read_stack() in the order in which they need each other, not in that of the file.
+void read_later(const Place&, Reading&) {}
+
+constexpr Key<Reading> kStackKeys[] = {
+    {"services", read_later},
+    {"networks", read_later},
+    {"volumes", read_later},
+    {"configs", read_later},
+    {"secrets", read_later},
+    {"name", nullptr, Severity::warning, "a stack is named when it is deployed"},
+    {"version", nullptr, Severity::warning, "compose files have had no versions since 2020"},
+    {"include", nullptr, Severity::error, "a stack is one file"},
+    {"models", nullptr, Severity::error, ""},
+};
+
+/// Whether one of its profiles was chosen; who has none always runs.
+bool is_chosen(const Place& service, const std::string& chosen) {
+  const auto profiles = service.find("profiles");
+  if (!profiles || profiles->node().items.empty()) return true;
+  const std::string list = "," + chosen + ",";
+  const Words names = read_words(*profiles);
+  return list == ",*," || std::any_of(names.begin(), names.end(), [&](const std::string& name) {
+           return list.find("," + name + ",") != std::string::npos;
+         });
+}
+
+void read_services(const Place& root, const Place& place) {
+  if (!check_map(place)) return;
+  Reading& reading = place.reading();
+  reading.find_variable(kVolumesVariable);  // Kept with the stack, for volumes that it gets later.
+  const std::string* const variable = reading.find_variable("COMPOSE_PROFILES");
+  const std::string chosen = variable == nullptr ? "" : *variable;
+  std::map<std::string, ReadService> services;
+  std::map<std::string, Place> left_out;
+  for (const Place& service : place.items()) {
+    if (!is_service_name(service.key())) {
+      service.say_of_key(Severity::error,
+                         "a service's name is a letter or digit, then letters, digits, . _ and -, "
+                         "63 in all at most");
+    }
+    if (is_chosen(service, chosen)) {
+      services.emplace(service.key(), ReadService{service, read_service(service)});
+    } else {
+      left_out.emplace(service.key(), service);
+    }
+  }
+  if (services.empty()) place.refuse("there is no service to run");
+  check_services(services, left_out);
+  warn_of_keys_without_effect(root, services);
+  warn_of_swarm_differences(root, services);
+  for (auto& [name, service] : services) {
+    reading.stack.services.emplace(name, std::move(service.draft.spec));
+  }
+}
+
+/// Networks and volumes that no service uses are not made.
+void leave_out_unused(StackSpec& stack) {
+  std::set<std::string> networks;
+  std::set<std::string> volumes;
+  for (const auto& [name, service] : stack.services) {
+    for (const NetworkUse& use : service.networks) networks.insert(use.network);
+    for (const Mount& mount : service.mounts) {
+      if (mount.kind == MountKind::volume) volumes.insert(mount.source);
+    }
+  }
+  std::erase_if(stack.networks, [&](const auto& one) { return !networks.contains(one.first); });
+  std::erase_if(stack.volumes, [&](const auto& one) { return !volumes.contains(one.first); });
+}
+
+void read_stack(const Place& root) {
+  const auto services = root.find("services");
+  if (!services) {
+    const bool is_old = std::any_of(root.node().items.begin(), root.node().items.end(),
+                                    [](const Node& item) { return item.kind == Kind::map; });
+    root.refuse(is_old ? "there is no `services`: what runs is named below that key"
+                       : "this is no compose file: there is no `services`");
+    return;
+  }
+  read_map(root, kStackKeys, root.reading());
+  if (const auto networks = root.find("networks")) read_networks(*networks);
+  if (const auto volumes = root.find("volumes")) read_volumes(*volumes);
+  declare_configs(root);
+  read_services(root, *services);
+  read_configs(root);
+  leave_out_unused(root.reading().stack);
+}
+
+/// Adds what .env says to the variables that it may be given.
+void read_dot_env(Reading& reading) {
+  const auto file = reading.files(".env");
+  if (!file && file.error().code == core::Errc::not_found) return;
+  Texts variables;
+  Interpolation outer;
+  outer.find = [&](const std::string& name) {
+    const auto found = reading.variables.find(name);
+    return found == reading.variables.end() ? nullptr : &found->second;
+  };
+  const auto read = file ? read_env_file(file->content, outer, variables)
+                         : core::Result<std::size_t>(tl::unexpected(file.error()));
+  if (!read) reading.say({Severity::error, 0, 0, ".env", read.error().context});
+  reading.variables.merge(variables);
+}
+
+ParsedStack conclude(Reading reading) {
+  ParsedStack parsed;
+  parsed.spec = std::move(reading.stack);
+  for (const auto& [name, is_there] : reading.asked) {
+    if (is_there) {
+      parsed.variables[name] = reading.variables.at(name);
+    } else {
+      parsed.unset_variables.insert(name);
+    }
+  }
+  for (const std::string& name : reading.secret_variables) {
+    parsed.secret_variables[name] = reading.variables.at(name);
+  }
+  parsed.secrets = std::move(reading.secret_texts);
+  parsed.shown_files = std::move(reading.shown_files);
+  parsed.messages = std::move(reading.messages);
+  std::stable_sort(parsed.messages.begin(), parsed.messages.end(),
+                   [](const Message& one, const Message& other) {
+                     return std::tie(one.line, one.column) < std::tie(other.line, other.column);
+                   });
+  return parsed;
+}
+
+}  // namespace
+
+bool ParsedStack::has_errors() const {
+  return std::any_of(messages.begin(), messages.end(),
+                     [](const Message& one) { return one.severity == Severity::error; });
+}
+
+ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,
+                          const std::string& stack_name) {
+  Reading reading;
+  reading.files = files;
+  reading.variables = variables;
+  bool is_project_default = false;
+  if (auto tree = read_yaml(text)) {
+    read_dot_env(reading);
+    // As in compose, `.env` itself cannot refer to the default.
+    is_project_default =
+        !stack_name.empty() && reading.variables.try_emplace(kProjectVariable, stack_name).second;
+    fill_in_variables(*tree, reading);
+    read_stack(Place(*tree, reading));
+  } else {
+    reading.say(tree.error());
+  }
+  if (reading.errors > 0) {
+    if (auto cause = find_no_break_space(text)) reading.say(std::move(*cause));
+  }
+  ParsedStack parsed = conclude(std::move(reading));
+  parsed.is_project_default = is_project_default;
+  return parsed;
+}
+
+}  // namespace container::compose

@@ -1,0 +1,102 @@
+#include "containers/model/compose/keys/networks.h"
+
+#include <fmt/format.h>
+
+#include "containers/model/compose/keys/keys.h"
+#include "containers/model/compose/service.h"
+
+namespace container::compose {
+namespace {
+
+void read_driver(const Place& place, NetworkSpec&) {
+  const std::string driver = read_text(place);
+  if (driver == "overlay") {
+    place.warn("is a bridge on one node: services that share it are placed together");
+  } else if (driver != "bridge") {
+    place.refuse(fmt::format("the driver {} is not supported: bridge", shown(driver)));
+  }
+}
+
+void read_external(const Place& place, NetworkSpec& network) {
+  network.is_external = place.kind() == Kind::map || read_truth(place);
+  if (const auto name = place.find("name")) network.name = read_text(*name);
+  if (network.is_external) {
+    place.warn(
+        "must exist on every node that may run this stack, or the service fails there with "
+        "\"network not found\". Networks do not span nodes: services of other stacks are reachable "
+        "only on the same node, so constrain both stacks to one node");
+  }
+}
+
+constexpr Key<NetworkSpec> kNetworkKeys[] = {
+    {"name", [](const Place& at, NetworkSpec& to) { to.name = read_text(at); }},
+    {"driver", read_driver},
+    {"driver_opts", [](const Place& at, NetworkSpec& to) { to.driver_options = read_labels(at); }},
+    {"external", read_external},
+    {"internal", [](const Place& at, NetworkSpec& to) { to.is_internal = read_truth(at); }},
+    {"attachable", [](const Place& at, NetworkSpec&) { read_truth(at); }},
+    {"labels", [](const Place& at, NetworkSpec& to) { to.labels = read_labels(at); }},
+    {"ipam", nullptr, Severity::warning, "Docker chooses the addresses"},
+    {"enable_ipv4", nullptr, Severity::warning, "it is as Docker is set up"},
+    {"enable_ipv6", nullptr, Severity::warning, "it is as Docker is set up"},
+};
+
+constexpr std::string_view kNoAddresses = "Docker chooses the addresses: use names";
+
+constexpr Key<NetworkUse> kUseKeys[] = {
+    {"aliases", [](const Place& at, NetworkUse& to) { to.aliases = read_words(at); }},
+    {"ipv4_address", nullptr, Severity::error, kNoAddresses},
+    {"ipv6_address", nullptr, Severity::error, kNoAddresses},
+    {"link_local_ips", nullptr, Severity::error, kNoAddresses},
+    {"mac_address", nullptr, Severity::error, ""},
+    {"interface_name", nullptr, Severity::error, ""},
+    {"driver_opts", nullptr, Severity::error, ""},
+    {"priority", nullptr, Severity::warning, ""},
+    {"gw_priority", nullptr, Severity::warning, ""},
+};
+
+void add_use(const Place& place, NetworkUse use, ServiceDraft& service) {
+  if (use.network != "default" && !place.reading().stack.networks.contains(use.network)) {
+    place.refuse(
+        fmt::format("there is no network {} below the top-level `networks`", shown(use.network)));
+  }
+  service.spec.networks.push_back(std::move(use));
+}
+
+}  // namespace
+
+void read_networks(const Place& place) {
+  if (!check_map(place)) return;
+  for (const Place& item : place.items()) {
+    NetworkSpec network;
+    if (item.kind() != Kind::null) read_map(item, kNetworkKeys, network);
+    if (network.is_external && network.name.empty()) network.name = item.key();
+    place.reading().stack.networks[item.key()] = std::move(network);
+  }
+}
+
+void read_network_uses(const Place& place, ServiceDraft& service) {
+  if (place.kind() != Kind::map && place.kind() != Kind::list) place.refuse("must be a list");
+  for (const Place& item : place.items()) {
+    NetworkUse use;
+    if (place.kind() == Kind::list) {
+      use.network = read_text(item);
+    } else {
+      use.network = item.key();
+      if (item.kind() != Kind::null) read_map(item, kUseKeys, use);
+    }
+    add_use(item, std::move(use), service);
+  }
+}
+
+void read_network_mode(const Place& place, ServiceDraft& service) {
+  std::string mode = read_text(place);
+  if (mode == "default") mode = "bridge";  // Docker's other name for it.
+  if (mode != "host" && mode != "bridge" && mode != "none") {
+    place.refuse(
+        fmt::format("{} is not supported: host, bridge or none, or `networks`", shown(mode)));
+  }
+  service.spec.network_mode = std::move(mode);
+}
+
+}  // namespace container::compose

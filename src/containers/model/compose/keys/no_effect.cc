@@ -1,0 +1,123 @@
+#include "containers/model/compose/keys/no_effect.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "containers/model/compose/syntax/key_path.h"
+#include "containers/model/spec/memory_reservation.h"
+
+namespace container::compose {
+namespace {
+
+void warn_ignored(const std::optional<Place>& key, std::string_view why) {
+  if (key) key->say_of_key(Severity::warning, fmt::format("is ignored: {}", why));
+}
+
+std::vector<Place> items_at(const Place& parent, std::string_view key) {
+  const auto found = parent.find(key);
+  return found ? found->items() : std::vector<Place>();
+}
+
+void check_memory_reservation(const Place& place, const ServiceSpec& spec) {
+  if (docker_memory_reservation(spec) == spec.reservations.memory_bytes) return;
+  auto key = place.find("mem_reservation");
+  if (!key) key = find_path(place, {"deploy", "resources", "reservations", "memory"});
+  if (!key) return;
+  key->warn(fmt::format(
+      "{} counts only for placement: Docker needs a reservation of at least {}m and at most the "
+      "memory limit",
+      shown(key->node().text), kMinMemoryReservation >> 20));
+}
+
+void check_ports(const Place& place, const ServiceSpec& spec) {
+  if (spec.ports.empty()) return;
+  if (spec.network_mode == "host" || spec.network_mode == "none") {
+    warn_ignored(place.find("ports"),
+                 fmt::format("Docker publishes no ports with network_mode: {}", spec.network_mode));
+  }
+  const auto fixed = std::find_if(spec.ports.begin(), spec.ports.end(),
+                                  [](const PublishedPort& port) { return port.host_port != 0; });
+  if (fixed == spec.ports.end() || spec.is_global || spec.replicas <= 1) return;
+  place.find("ports")->say_of_key(
+      Severity::warning,
+      fmt::format("each of the {0} replicas publishes port {1} on its own node, so they need {0} "
+                  "nodes; with fewer nodes the remaining replicas do not start",
+                  spec.replicas, fixed->host_port));
+}
+
+void check_global(const Place& place, const ServiceSpec& spec) {
+  if (!spec.is_global) return;
+  constexpr std::string_view kWhy = "a global service runs once on every node that fits";
+  warn_ignored(place.find("scale"), kWhy);
+  warn_ignored(find_path(place, {"deploy", "replicas"}), kWhy);
+  warn_ignored(find_path(place, {"deploy", "placement", "preferences"}), kWhy);
+}
+
+void check_long_mount(const Place& mount) {
+  const auto type = mount.find("type");
+  if (!type) return;
+  const std::string why = fmt::format("the type of this mount is {}", shown(type->node().text));
+  const bool is_tmpfs = type->node().text == "tmpfs";
+  warn_ignored(mount.find(is_tmpfs ? "source" : "tmpfs"), why);
+  if (is_tmpfs) warn_ignored(mount.find("volume"), why);
+}
+
+void check_service(const Place& place, const ServiceSpec& spec) {
+  check_memory_reservation(place, spec);
+  check_ports(place, spec);
+  check_global(place, spec);
+  for (const Place& mount : items_at(place, "volumes")) check_long_mount(mount);
+  warn_ignored(find_path(place, {"deploy", "x-clouduler"}), "it belongs directly in the service");
+  if (const auto links = place.find("links"); links && !spec.network_mode.empty()) {
+    links->say_of_key(Severity::warning,
+                      fmt::format("only orders the start: with network_mode: {} the names of "
+                                  "other services do not resolve; use `networks` instead",
+                                  spec.network_mode));
+  }
+  for (const auto& [name, value] : spec.labels) {
+    if (!name.starts_with("io.clouduler.")) continue;
+    place.find("labels")->say_of_key(
+        Severity::warning,
+        fmt::format("{} may be overwritten: the prefix io.clouduler. is reserved", shown(name)));
+  }
+}
+
+void check_network(const Place& place) {
+  const auto& networks = place.reading().stack.networks;
+  const auto found = networks.find(place.key());
+  if (found == networks.end() || !found->second.is_external) return;
+  for (const char* key : {"internal", "labels", "driver_opts"}) {
+    warn_ignored(place.find(key), "an external network is used as it is");
+  }
+}
+
+void check_volume(const Place& place) {
+  const auto& volumes = place.reading().volumes;
+  const auto found = volumes.find(place.key());
+  if (found == volumes.end() || found->second.kind == MountKind::volume) return;
+  if (!place.find("driver_opts")) return;
+  for (const char* key : {"name", "external"}) {
+    warn_ignored(place.find(key), "driver_opts set the location, and no Docker volume is used");
+  }
+}
+
+}  // namespace
+
+void warn_of_keys_without_effect(const Place& root,
+                                 const std::map<std::string, ReadService>& services) {
+  warn_ignored(root.find("x-clouduler"), "it belongs in a service");
+  for (const auto& [name, service] : services) check_service(service.place, service.draft.spec);
+  for (const Place& network : items_at(root, "networks")) check_network(network);
+  for (const Place& volume : items_at(root, "volumes")) check_volume(volume);
+  for (const char* kind : {"configs", "secrets"}) {
+    for (const Place& file : items_at(root, kind)) {
+      if (!file.find("external"))
+        warn_ignored(file.find("name"), "it applies only with `external`");
+    }
+  }
+}
+
+}  // namespace container::compose

@@ -1,0 +1,200 @@
+#include "containers/model/compose/rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "containers/model/spec/way_out.h"
+
+namespace container::compose {
+namespace {
+
+using Services = std::map<std::string, ReadService>;
+
+void check_dependencies(Services& services, const std::map<std::string, Place>& left_out) {
+  for (auto& [name, service] : services) {
+    std::vector<Dependency>& dependencies = service.draft.spec.depends_on;
+    std::erase_if(dependencies, [&](const Dependency& one) {
+      return !one.is_required && left_out.contains(one.service);
+    });
+    for (const Dependency& one : dependencies) {
+      const Place& place = service.draft.awaited.at(one.service);
+      const auto found = services.find(one.service);
+      if (left_out.contains(one.service)) {
+        place.refuse(
+            fmt::format("{} is in a profile that was not chosen by COMPOSE_PROFILES", one.service));
+      } else if (found == services.end()) {
+        place.refuse(fmt::format("there is no service {}", shown(one.service)));
+      } else if (one.until == AwaitUntil::healthy && found->second.draft.spec.health &&
+                 found->second.draft.spec.health->test == Words{"NONE"}) {
+        place.refuse(fmt::format("{} is never healthy: its healthcheck is off", one.service));
+      }
+    }
+  }
+}
+
+/// Follows who waits for whom, and names the first way that comes back to where it began.
+class CycleSearch {
+ public:
+  explicit CycleSearch(const Services& services) : services_(services) {}
+
+  void search() {
+    for (const auto& [name, service] : services_) {
+      if (!done_.contains(name) && !walk(name)) return;
+    }
+  }
+
+ private:
+  struct Step {
+    const ReadService* service;
+    std::size_t next = 0;  // Of its dependencies.
+  };
+
+  /// False: there was one. Not by recursion: a chain may be as long as a file has services.
+  bool walk(const std::string& first) {
+    std::vector<Step> way{{&services_.at(first)}};
+    std::set<std::string> on_way{first};
+    while (!way.empty()) {
+      Step& step = way.back();
+      const ServiceSpec& spec = step.service->draft.spec;
+      if (step.next == spec.depends_on.size()) {
+        done_.insert(spec.name);
+        on_way.erase(spec.name);
+        way.pop_back();
+        continue;
+      }
+      const std::string& name = spec.depends_on[step.next++].service;
+      if (on_way.contains(name)) {
+        refuse(way, name);
+        return false;
+      } else if (const auto found = services_.find(name);
+                 found != services_.end() && !done_.contains(name)) {
+        on_way.insert(name);
+        way.push_back({&found->second});
+      }
+    }
+    return true;
+  }
+
+  static void refuse(const std::vector<Step>& way, const std::string& name) {
+    std::string chain;
+    for (const Step& step : way) {
+      const std::string& one = step.service->draft.spec.name;
+      if (!chain.empty() || one == name) chain += one + " -> ";
+    }
+    way.back().service->draft.awaited.at(name).refuse(
+        fmt::format("services wait for each other: {}{}", chain, name));
+  }
+
+  const Services& services_;
+  std::set<std::string> done_;
+};
+
+constexpr std::string_view kAllow = "allow it with `x-clouduler: {shared_writers: true}`";
+
+/// A mount that writes to a drive.
+struct Writes {
+  const ReadService* service;
+  const Mount* mount;
+  const Place* place;
+};
+
+std::vector<Writes> writes_of(const Services& services) {
+  std::vector<Writes> all;
+  for (const auto& [name, service] : services) {
+    const std::vector<Mount>& mounts = service.draft.spec.mounts;
+    for (std::size_t i = 0; i < mounts.size(); ++i) {
+      if (mounts[i].kind != MountKind::drive || mounts[i].read_only) continue;
+      all.push_back({&service, &mounts[i], &service.draft.mount_places[i]});
+    }
+  }
+  return all;
+}
+
+void check_writer(const Writes& writes) {
+  const ServiceSpec& spec = writes.service->draft.spec;
+  if (spec.may_share_writers) return;
+  if (spec.is_global || spec.replicas > 1) {
+    writes.place->refuse(fmt::format(
+        "{} would write to the same place in drive {}: mount it read-only, or {}",
+        spec.is_global ? "an instance on every node" : fmt::format("{} instances", spec.replicas),
+        writes.mount->source, kAllow));
+  }
+  if (const std::string way = way_out(spec); !way.empty()) {
+    writes.place->refuse(
+        fmt::format("a service that {} can write to drive {} in ways that nothing stops when its "
+                    "node fails: {}",
+                    way, writes.mount->source, kAllow));
+  }
+}
+
+/// Of two that write to one place, the one that comes later or lies within is told of the other.
+void check_overlaps(const std::vector<Writes>& all) {
+  std::map<std::string, const Writes*> first;  // By drive and path.
+  const auto whole = [](const Mount& mount) { return mount.source + "/" + mount.path; };
+  for (const Writes& one : all) first.emplace(whole(*one.mount), &one);
+  for (const Writes& one : all) {
+    std::string path = whole(*one.mount);
+    for (std::size_t end = path.size(); end != std::string::npos; end = path.rfind('/')) {
+      path.resize(end);
+      const auto found = first.find(path.find('/') == std::string::npos ? path + "/" : path);
+      if (found == first.end() || found->second->service == one.service) continue;
+      const ServiceSpec& mine = one.service->draft.spec;
+      const ServiceSpec& other = found->second->service->draft.spec;
+      if (mine.may_share_writers && other.may_share_writers) continue;
+      one.place->refuse(
+          fmt::format("{} writes to the same place in drive {}: give each a path of "
+                      "its own, or {} in both",
+                      other.name, one.mount->source, kAllow));
+      break;
+    }
+  }
+}
+
+/// Rule Q14: a network is a bridge of one node, where the first instances of its services are.
+void check_names_resolve(const Services& services) {
+  constexpr std::size_t kMostNamed = 3;
+  std::map<std::string, Words> users;  // By network; as many as can be named, and one more.
+  for (const auto& [name, service] : services) {
+    for (const NetworkUse& use : service.draft.spec.networks) {
+      const bool runs = service.draft.spec.is_global || service.draft.spec.replicas > 0;
+      if (runs && users[use.network].size() <= kMostNamed + 1) users[use.network].push_back(name);
+    }
+  }
+  for (const auto& [name, service] : services) {
+    const ServiceSpec& spec = service.draft.spec;
+    if (!spec.is_global && spec.replicas <= 1) continue;
+    std::set<std::string> others;
+    for (const NetworkUse& use : spec.networks) {
+      others.insert(users[use.network].begin(), users[use.network].end());
+    }
+    others.erase(name);
+    if (others.empty()) continue;
+    Words named(others.begin(), others.end());
+    if (named.size() > kMostNamed) {
+      named.resize(kMostNamed);
+      named.emplace_back("others");
+    }
+    service.place.say_of_key(
+        Severity::warning,
+        fmt::format("{} run on nodes where these names do not resolve: {}",
+                    spec.is_global ? "its instances also" : "all but its first instance may",
+                    fmt::join(named, ", ")));
+  }
+}
+
+}  // namespace
+
+void check_services(Services& services, const std::map<std::string, Place>& left_out) {
+  check_dependencies(services, left_out);
+  CycleSearch(services).search();
+  const std::vector<Writes> writes = writes_of(services);
+  for (const Writes& one : writes) check_writer(one);
+  check_overlaps(writes);
+  check_names_resolve(services);
+}
+
+}  // namespace container::compose

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "containers/model/compose/syntax/place.h"
+#include "containers/model/spec/service_spec.h"
+
+namespace container::compose {
+
+/// A service in the making. Where several keys speak of one thing it is settled once all are read.
+struct ServiceDraft {
+  ServiceSpec spec;
+  Texts file_environment;                 // env_file's: `environment` comes before it.
+  std::set<std::string> unset;            // What `environment` names without a value.
+  std::optional<std::uint64_t> replicas;  // deploy.replicas or scale.
+  std::optional<RestartPolicy> deploy_restart;
+  bool has_build = false;
+  std::vector<Place> mount_places;       // Of each of spec.mounts.
+  std::map<std::string, int> targets;    // Of the mounts, with their lines.
+  std::map<std::string, Place> links;    // `depends_on` comes before them.
+  std::map<std::string, Place> awaited;  // Where it names the services that it waits for.
+};
+
+/// A service with all that its own keys say; how it goes with the others is for rules.h.
+ServiceDraft read_service(const Place& place);
+
+// Readers of a service's keys.
+void read_environment(const Place& place, ServiceDraft& draft);
+void read_env_files(const Place& place, ServiceDraft& draft);
+void read_mounts(const Place& place, ServiceDraft& draft);
+void read_tmpfs(const Place& place, ServiceDraft& draft);
+void read_file_uses(const Place& place, ServiceDraft& draft, bool is_secret);
+void read_ports(const Place& place, ServiceDraft& draft);
+void read_expose(const Place& place, ServiceDraft& draft);
+void read_dependencies(const Place& place, ServiceDraft& draft);
+void read_links(const Place& place, ServiceDraft& draft);
+void read_health(const Place& place, ServiceDraft& draft);
+void read_deploy(const Place& place, ServiceDraft& draft);
+void read_restart(const Place& place, ServiceDraft& draft);
+void read_network_uses(const Place& place, ServiceDraft& draft);
+void read_network_mode(const Place& place, ServiceDraft& draft);
+
+/// Notes that something is mounted at `target`. Refused: something is already.
+void take_target(const Place& place, const std::string& target, ServiceDraft& draft);
+
+/// Sets what two keys may say. Refused: they say different things.
+template <class Value>
+void settle(const Place& place, Value& field, const Value& unsaid, Value value) {
+  if (field != unsaid && field != value) {
+    place.refuse("says something else than the other key for the same thing does");
+  }
+  field = value;
+}
+
+}  // namespace container::compose

@@ -1,0 +1,157 @@
+#include "containers/model/compose/syntax/yaml.h"
+
+#include <fmt/format.h>
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/exceptions.h>
+#include <yaml-cpp/mark.h>
+#include <yaml-cpp/parser.h>
+
+#include <array>
+#include <sstream>
+#include <string>
+#include <utility>
+
+#include "containers/model/compose/limits.h"
+#include "containers/model/compose/syntax/plain_text.h"
+#include "containers/model/compose/syntax/tree_builder.h"
+
+namespace container::compose {
+namespace {
+
+struct Explanation {
+  std::string_view said;  // By yaml-cpp.
+  std::string_view meant;
+};
+
+constexpr std::array<Explanation, 9> kExplanations{{
+    {"illegal map value",
+     "a colon cannot stand here: check the indentation, or put text with a colon in quotes"},
+    {"illegal map key", "a key cannot stand here: check the indentation"},
+    {"end of map not found", "this does not fit what is above it: check the indentation"},
+    {"end of sequence not found", "this does not fit the list above it: check the indentation"},
+    {"end of sequence flow not found", "a [ is not closed, or text in it needs quotes"},
+    {"end of map flow not found", "a { is not closed, or text in it needs quotes"},
+    {"illegal block entry", "a list cannot begin here: give it a line of its own"},
+    {"illegal tab when looking for indentation", "a tab cannot indent: use spaces"},
+    {"unknown token", "text with this character needs quotes"},
+}};
+
+/// The line without its end; lines are counted from 1.
+std::string_view line_of(std::string_view text, int line) {
+  for (; line > 1; --line) {
+    const auto end = text.find('\n');
+    if (end == std::string_view::npos) return {};
+    text.remove_prefix(end + 1);
+  }
+  return text.substr(0, text.find('\n'));
+}
+
+std::string explain(const std::string& said, std::string_view line) {
+  const auto indentation = line.substr(0, line.find_first_not_of(" \t"));
+  if (indentation.find('\t') != std::string_view::npos) return "a tab cannot indent: use spaces";
+  for (const Explanation& known : kExplanations) {
+    if (known.said == said) return std::string(known.meant);
+  }
+  return "this is no YAML: " + said;
+}
+
+Spot spot_of(const YAML::Mark& mark) {
+  return {mark.line + 1, mark.column + 1};
+}
+
+/// Hands on what yaml-cpp finds. A refusal ends the parser by the only way there is out of it.
+class Events final : public YAML::EventHandler {
+ public:
+  TreeBuilder& tree() { return tree_; }
+  const TreeBuilder::Refusal& refusal() const { return refusal_; }
+
+  /// yaml-cpp leaves what begins no value where it is, and finds another document there for ever.
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    ++documents_;
+    if (std::exchange(start_, mark.pos) == mark.pos) refuse_more(mark);
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    if (documents_ == 1) check(tree_.scalar("", true, spot_of(mark), anchor));
+  }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    refuse_more(mark);
+    check(tree_.alias(anchor, spot_of(mark)));
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& value) override {
+    refuse_more(mark);
+    const bool is_text = tag == "!" || tag == kStandard + "str";
+    const bool is_plain = tag == "?" || tag == kStandard + "int" || tag == kStandard + "float" ||
+                          tag == kStandard + "bool" || tag == kStandard + "null" ||
+                          tag == kStandard + "merge";
+    if (!is_text && !is_plain) refuse_tag(mark, tag);
+    check(tree_.scalar(value, is_plain, spot_of(mark), anchor));
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value) override {
+    begin(Kind::list, "seq", mark, tag, anchor);
+  }
+  void OnSequenceEnd() override { check(tree_.end()); }
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value) override {
+    begin(Kind::map, "map", mark, tag, anchor);
+  }
+  void OnMapEnd() override { check(tree_.end()); }
+
+ private:
+  inline static const std::string kStandard = "tag:yaml.org,2002:";
+
+  void check(TreeBuilder::Refusal refusal) {
+    if (!refusal) return;
+    refusal_ = std::move(refusal);
+    throw YAML::ParserException(YAML::Mark::null_mark(), "");
+  }
+  void refuse(const YAML::Mark& mark, std::string text) {
+    const Spot at = spot_of(mark);
+    check(Message{Severity::error, at.line, at.column, "", std::move(text)});
+  }
+  void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
+    refuse(mark, fmt::format("the tag {} is not known here", tag));
+  }
+  /// yaml-cpp takes what does not fit for the next document.
+  void refuse_more(const YAML::Mark& mark) {
+    if (documents_ < 2) return;
+    refuse(mark,
+           "this belongs to nothing above it: check the indentation; there is one document "
+           "in a file");
+  }
+  void begin(Kind kind, const char* tag_name, const YAML::Mark& mark, const std::string& tag,
+             YAML::anchor_t anchor) {
+    refuse_more(mark);
+    if (tag != "?" && tag != "!" && tag != kStandard + tag_name) refuse_tag(mark, tag);
+    check(tree_.begin(kind, spot_of(mark), anchor));
+  }
+
+  TreeBuilder tree_;
+  TreeBuilder::Refusal refusal_;
+  int documents_ = 0;
+  int start_ = -1;  // Of the last one.
+};
+
+}  // namespace
+
+tl::expected<Node, Message> read_yaml(std::string_view text) {
+  const auto plain = plain_text(text);
+  if (!plain) return tl::unexpected(plain.error());
+  Events events;
+  try {
+    std::istringstream stream(*plain);
+    YAML::Parser parser(stream);
+    while (parser.HandleNextDocument(events)) {
+    }
+  } catch (const YAML::Exception& error) {
+    if (events.refusal()) return tl::unexpected(*events.refusal());
+    const Spot at = spot_of(error.mark);
+    return tl::unexpected(Message{Severity::error, at.line, at.column, "",
+                                  explain(error.msg, line_of(*plain, at.line))});
+  }
+  return events.tree().take();
+}
+
+}  // namespace container::compose

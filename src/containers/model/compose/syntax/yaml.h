@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string_view>
+#include <tl/expected.hpp>
+
+#include "containers/model/compose/syntax/message.h"
+#include "containers/model/compose/syntax/node.h"
+
+namespace container::compose {
+
+/// The one document of a YAML file. Aliases and `<<` are carried out, and a key that is given twice
+/// is refused, as is what goes beyond limits.h.
+tl::expected<Node, Message> read_yaml(std::string_view text);
+
+}  // namespace container::compose

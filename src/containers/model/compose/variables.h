@@ -1,0 +1,12 @@
+#pragma once
+
+#include "containers/model/compose/syntax/node.h"
+#include "containers/model/compose/syntax/place.h"
+
+namespace container::compose {
+
+/// Fills in the variables of all values of a compose file; keys have none, and what is below a
+/// top-level `x-` matters only where an alias has brought it. What they come to stays text.
+void fill_in_variables(Node& root, Reading& reading);
+
+}  // namespace container::compose

@@ -1,0 +1,120 @@
+#include "containers/model/handover/handover.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/core/encoding/duration.h"
+#include "containers/model/placement/claim.h"
+#include "containers/model/quorum/timing.h"
+
+namespace container {
+namespace {
+
+core::Time time_of(std::uint64_t ms) {
+  return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
+}
+
+/// What instances that wait for a node would write to, wherever they go.
+std::set<Writer> wanted_claims(const State& state) {
+  std::map<std::string, Drive> drives;
+  for (const auto& [id, node] : state.nodes) {
+    for (const auto& [name, drive] : node.facts.drives) {
+      if (drive.is_replicated) drives.emplace(name, drive);
+    }
+  }
+  std::set<Writer> wanted;
+  if (drives.empty()) return wanted;
+  for (const auto& [key, row] : state.instances) {
+    if (row.node != core::NodeId{} || is_completed(row)) continue;
+    for (Claim& claim : claims_of(*find_spec(state, key), drives)) {
+      wanted.insert({std::move(claim), {key, 0}});
+    }
+  }
+  return wanted;
+}
+
+class Handovers {
+ public:
+  Handovers(const State& state, const Contacts& contacts, core::Time now, core::WallMs at_ms)
+      : state_(state), contacts_(contacts), now_(now), at_ms_(at_ms) {}
+
+  void look_at(const Run& run, const LeavingRow& row) {
+    const NodeRow& node = *find_node(state_, row.node);
+    if (node.is_reachable) {
+      wait(run, {}, fmt::format("node {} is stopping it", node.name));
+    } else if (state_.settings.handover == Handover::prompt) {
+      give_up(run, node, GivenUp::prompt, now_ - last_heard(row.node));
+    } else if (!node.facts.has_guard || contacts_.unsure.contains(row.node)) {
+      // Q27: nothing makes sure that it ends by itself.
+      wait(run, {},
+           fmt::format(
+               "node {} is silent, and {}: it may go on until the node is back, or somebody "
+               "confirms that it is off",
+               node.name,
+               node.facts.has_guard ? "had not got everything to stop" : "had no guard at last"));
+    } else {
+      look_at_clock(run, row, node);
+    }
+  }
+
+  HandoverPlan take() { return std::move(plan_); }
+
+ private:
+  /// Rule Q26: no evidence of a quorum that is newer than this can have reached the node.
+  core::Time last_heard(core::NodeId node) const {
+    const core::Time first = first_contact(contacts_.began);
+    const auto heard = contacts_.heard.find(node);
+    return heard == contacts_.heard.end() ? first : std::max(first, heard->second);
+  }
+
+  void look_at_clock(const Run& run, const LeavingRow& row, const NodeRow& node) {
+    const core::Time heard = last_heard(row.node);
+    const core::Time ends =
+        heard + longest_afterlife(time_of(node.fence_timeout_ms), time_of(row.grace_ms));
+    if (now_ > ends) {
+      give_up(run, node, GivenUp::waited, now_ - heard);
+      return;
+    }
+    wait(run, ends - now_,
+         fmt::format("node {} is silent: it has stopped by itself in {} at the latest", node.name,
+                     core::duration_text(core::ms_of(ends - now_))));
+  }
+
+  void wait(const Run& run, core::Time safe_in, std::string why) {
+    plan_.waits.emplace(run, HandoverWait{safe_in, std::move(why)});
+  }
+
+  void give_up(const Run& run, const NodeRow& node, GivenUp why, core::Time waited) {
+    plan_.commands.push_back(GiveUpRun{.lead = state_.lead.index,
+                                       .run = run,
+                                       .flagged = node.flagged,
+                                       .why = why,
+                                       .waited_ms = core::ms_of(waited),
+                                       .at_ms = at_ms_});
+  }
+
+  const State& state_;
+  const Contacts& contacts_;
+  const core::Time now_;
+  const core::WallMs at_ms_;
+  HandoverPlan plan_;
+};
+
+}  // namespace
+
+HandoverPlan plan_handover(const State& state, const Contacts& contacts, core::Time now,
+                           core::WallMs at_ms) {
+  if (state.leaving.empty()) return {};
+  const std::set<Writer> wanted = wanted_claims(state);
+  Handovers handovers(state, contacts, now, at_ms);
+  for (const auto& [run, row] : state.leaving) {
+    const bool is_in_the_way =
+        state.removed.contains(row.node) || find_writer(wanted, row.claims).has_value();
+    if (is_in_the_way) handovers.look_at(run, row);
+  }
+  return handovers.take();
+}
+
+}  // namespace container

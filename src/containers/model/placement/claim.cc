@@ -1,0 +1,73 @@
+#include "containers/model/placement/claim.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace container {
+namespace {
+
+/// Whether `path` is `other` or lies in it.
+bool is_within(std::string_view path, std::string_view other) {
+  if (other.empty()) return true;
+  return path.starts_with(other) && (path.size() == other.size() || path[other.size()] == '/');
+}
+
+/// The first of the writers from `first` on that excludes `claim`. They are in the order of their
+/// paths, and `ends` says where to stop looking.
+template <class Ends>
+std::optional<Run> first_excluded(const std::set<Writer>& writers, Claim first, const Claim& claim,
+                                  Ends ends) {
+  for (auto at = writers.lower_bound(Writer{std::move(first), Run{}}); at != writers.end(); ++at) {
+    if (at->claim.drive != claim.drive || ends(at->claim.path)) break;
+    if (excludes(at->claim, claim)) return at->run;
+  }
+  return std::nullopt;
+}
+
+std::optional<Run> find_writer(const std::set<Writer>& writers, const Claim& claim) {
+  // Who claims a folder above it: each of its beginnings is looked up.
+  for (std::size_t end = 0; end < claim.path.size(); end = claim.path.find('/', end + 1)) {
+    const std::string above = claim.path.substr(0, end);
+    const auto beyond = [&](const std::string& path) { return path != above; };
+    if (auto run = first_excluded(writers, Claim{claim.drive, above}, claim, beyond)) return run;
+  }
+  // Who claims it, or something in it. Others may stand between, such as `a-b` between `a` and
+  // `a/b`: so the two are looked up one by one.
+  const auto beyond_it = [&](const std::string& path) { return path != claim.path; };
+  if (auto run = first_excluded(writers, Claim{claim.drive, claim.path}, claim, beyond_it)) {
+    return run;
+  }
+  const std::string inside = claim.path.empty() ? "" : claim.path + "/";
+  const auto beyond_all = [&](const std::string& path) { return !path.starts_with(inside); };
+  return first_excluded(writers, Claim{claim.drive, inside}, claim, beyond_all);
+}
+
+}  // namespace
+
+bool overlaps(const Claim& left, const Claim& right) {
+  return left.drive == right.drive &&
+         (is_within(left.path, right.path) || is_within(right.path, left.path));
+}
+
+std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string, Drive>& drives) {
+  std::vector<Claim> claims;
+  for (const Mount& mount : spec.mounts) {
+    if (mount.kind != MountKind::drive || mount.read_only) continue;
+    const auto drive = drives.find(mount.source);
+    if (drive == drives.end() || !drive->second.is_replicated) continue;
+    claims.push_back({mount.source, mount.path, spec.may_share_writers});
+  }
+  std::sort(claims.begin(), claims.end());
+  claims.erase(std::unique(claims.begin(), claims.end()), claims.end());
+  return claims;
+}
+
+std::optional<Run> find_writer(const std::set<Writer>& writers, const std::vector<Claim>& claims) {
+  for (const Claim& claim : claims) {
+    if (auto run = find_writer(writers, claim)) return run;
+  }
+  return std::nullopt;
+}
+
+}  // namespace container

@@ -1,0 +1,74 @@
+#include "containers/model/placement/drives.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "containers/model/state/format.h"
+
+namespace container {
+namespace {
+
+/// Whether another node has storage of its own by that name. It was there first.
+bool is_local_elsewhere(const State& state, core::NodeId node, const std::string& name) {
+  return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const auto& other) {
+    const auto drive = other.second.facts.drives.find(name);
+    return other.first != node && drive != other.second.facts.drives.end() &&
+           !drive->second.is_replicated;
+  });
+}
+
+bool has_fence(const NodeFacts& facts, const std::string& drive) {
+  return std::binary_search(facts.fences.begin(), facts.fences.end(), drive);
+}
+
+}  // namespace
+
+bool is_the_drive(const State& state, core::NodeId node, const std::string& name,
+                  const Drive& drive) {
+  if (state.cluster.format_level < kFormatOfDriveIds) return true;
+  const auto known = state.drive_ids.find(name);
+  // One that a node calls its own has no claims: its writers would be seen by nobody (rule Q28).
+  if (known != state.drive_ids.end()) return drive.is_replicated && drive.id == known->second;
+  return !drive.is_replicated || !is_local_elsewhere(state, node, name);
+}
+
+void settle_drives(State& state, core::NodeId node, NodeFacts& facts) {
+  if (state.cluster.format_level < kFormatOfDriveIds) return;
+  std::erase_if(facts.drives,
+                [&](const auto& one) { return !is_the_drive(state, node, one.first, one.second); });
+  for (const auto& [name, drive] : facts.drives) {
+    if (drive.is_replicated) state.drive_ids.try_emplace(name, drive.id);
+  }
+}
+
+void settle_all_drives(State& state) {
+  std::map<std::string, std::map<std::string, int>> counts;  // By name and id.
+  for (const auto& [id, node] : state.nodes) {
+    for (const auto& [name, drive] : node.facts.drives) {
+      if (drive.is_replicated) ++counts[name][drive.id];
+    }
+  }
+  for (const auto& [name, ids] : counts) {
+    const auto most =
+        std::max_element(ids.begin(), ids.end(),
+                         [](const auto& one, const auto& two) { return one.second < two.second; });
+    state.drive_ids.try_emplace(name, most->first);
+  }
+  for (auto& [id, node] : state.nodes) settle_drives(state, id, node.facts);
+}
+
+bool can_be_fenced(const State& state, const std::string& drive) {
+  return std::any_of(state.nodes.begin(), state.nodes.end(),
+                     [&](const auto& node) { return has_fence(node.second.facts, drive); });
+}
+
+const std::string* find_missing_fence(const State& state, core::NodeId node) {
+  const NodeFacts& facts = state.nodes.at(node).facts;
+  for (const auto& [name, id] : state.drive_ids) {
+    if (!has_fence(facts, name) && can_be_fenced(state, name)) return &name;
+  }
+  return nullptr;
+}
+
+}  // namespace container

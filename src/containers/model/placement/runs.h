@@ -1,0 +1,33 @@
+#pragma once
+
+#include "containers/model/state/state.h"
+
+namespace container {
+
+// How runs begin and end. Every change of who has an instance, or of what is leaving, goes through
+// here, so that State::writers and State::removed agree with the rows.
+
+/// The instance is the node's from now on, at a new epoch.
+void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId node);
+
+/// The instance waits from now on. Its run, if it had one, leaves. As of the stack that it was
+/// placed with: before that changes.
+void withdraw(State& state, const InstanceKey& key, InstanceRow& row);
+
+/// Its container is not what the service asks for any more, which is `wanted` from now on. One of
+/// several that runs and claims nothing goes on until the leader replaces it (Updates); any
+/// other is withdrawn.
+void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted);
+
+/// A leaving run holds nobody up any more.
+void forget(State& state, std::map<Run, LeavingRow>::iterator leaving);
+
+/// Makes the stack's instances the ones that its spec asks for: those that are missing wait for a
+/// node, the highest of those that are too many are withdrawn. A global service has one for each
+/// node that its constraints allow.
+void settle_slots(State& state, const std::string& stack);
+
+/// The same for all stacks whose global services may have to follow a change of the nodes.
+void settle_global_slots(State& state);
+
+}  // namespace container

@@ -1,0 +1,93 @@
+#include "containers/model/reconcile/conditions.h"
+
+#include <fmt/format.h>
+
+#include "containers/model/apply/generation.h"
+
+namespace container {
+namespace {
+
+const char* verb_of(AwaitUntil until) {
+  switch (until) {
+    case AwaitUntil::started: return "to start";
+    case AwaitUntil::healthy: return "to be healthy";
+    case AwaitUntil::completed: return "to complete";
+  }
+  return "";
+}
+
+/// Rule Q43: what was healthy when its Docker last answered may be anything by now.
+bool is_health_known(const State& state, const InstanceRow& row) {
+  const auto node = state.nodes.find(row.node);
+  return node != state.nodes.end() && node->second.facts.has_engine;
+}
+
+/// There is no use in waiting for it.
+bool has_failed(const InstanceRow& row) {
+  return is_completed(row) || row.seen.state == RunState::failed ||
+         row.seen.state == RunState::unhealthy;
+}
+
+bool is_met(const State& cluster, const InstanceRow& row, AwaitUntil until) {
+  if (is_completed(row)) return until != AwaitUntil::healthy;
+  const RunState state = row.seen.state;
+  switch (until) {
+    case AwaitUntil::started:
+      return state == RunState::starting || state == RunState::running ||
+             state == RunState::unhealthy;
+    case AwaitUntil::healthy: return state == RunState::running && is_health_known(cluster, row);
+    case AwaitUntil::completed: return false;
+  }
+  return false;
+}
+
+std::string find_dependency(const State& state, const InstanceKey& instance,
+                            const ServiceSpec& spec) {
+  for (const Dependency& dependency : spec.depends_on) {
+    bool has_any = false;
+    for (auto at = state.instances.lower_bound({instance.stack, dependency.service, 0});
+         at != state.instances.end() && at->first.stack == instance.stack &&
+         at->first.service == dependency.service;
+         ++at) {
+      has_any = true;
+      if (is_met(state, at->second, dependency.until)) continue;
+      if (!dependency.is_required && has_failed(at->second)) continue;
+      return fmt::format("it waits for {} {}", text_of(at->first), verb_of(dependency.until));
+    }
+    if (has_any || !dependency.is_required) continue;
+    // As in compose, a service that is switched off with `replicas: 0` is not waited for.
+    const ServiceSpec* other = find_spec(state, {instance.stack, dependency.service, 1});
+    if (other != nullptr && !other->is_global && other->replicas == 0) continue;
+    return fmt::format("it waits for {}, which has no instance", dependency.service);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string find_obstacle(const State& state, const Run& run,
+                          const std::map<std::string, Drive>& drives, bool has_guard,
+                          bool waits_for_others) {
+  const ServiceSpec* spec = find_spec(state, run.instance);
+  const auto row = state.instances.find(run.instance);
+  if (spec == nullptr || row == state.instances.end()) return "its service is gone";
+  for (const Mount& mount : spec->mounts) {
+    // Never on an empty folder where a drive should be (rule Q42).
+    if (mount.kind == MountKind::drive && !drives.contains(mount.source)) {
+      return fmt::format("drive {} cannot be used on this node: is it mounted?", mount.source);
+    }
+  }
+  if (!row->second.claims.empty() && !has_guard) {
+    return "it writes to a replicated drive, and this node has no guard that would stop it if the "
+           "daemon cannot (Q07)";
+  }
+  if (const std::string* drive = find_contested_drive(state, row->second.claims)) {
+    return fmt::format(
+        "somebody of the cluster's earlier generation may still write to the drive "
+        "{}: it waits for that to end",
+        *drive);
+  }
+  return waits_for_others ? find_dependency(state, run.instance, *spec) : std::string();
+}
+
+}  // namespace container

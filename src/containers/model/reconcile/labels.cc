@@ -1,0 +1,94 @@
+#include "containers/model/reconcile/labels.h"
+
+#include <fmt/format.h>
+
+#include "base/core/encoding/number.h"
+
+namespace container {
+namespace {
+
+constexpr const char* kInstance = "io.clouduler.instance";
+constexpr const char* kStack = "io.clouduler.stack";
+constexpr const char* kService = "io.clouduler.service";
+constexpr const char* kSlot = "io.clouduler.slot";
+constexpr const char* kEpoch = "io.clouduler.epoch";
+constexpr const char* kRun = "io.clouduler.run";
+constexpr const char* kNetworks = "io.clouduler.networks";
+constexpr const char* kRestarts = "io.clouduler.restarts";
+
+constexpr std::size_t kUniqueDigits = 16;
+
+std::string find(const Texts& labels, const char* name) {
+  const auto found = labels.find(name);
+  return found == labels.end() ? std::string() : found->second;
+}
+
+std::uint64_t number(const std::string& text) {
+  return core::parse_number<std::uint64_t>(text).value_or(0);
+}
+
+Words split(const std::string& text) {
+  Words words;
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find(' ', begin), text.size());
+    if (end > begin) words.push_back(text.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return words;
+}
+
+}  // namespace
+
+Texts owner_labels(const core::ClusterIdentity& cluster, const Run& run) {
+  return {{kClusterLabel, core::text_of(cluster)},
+          {kInstance, text_of(run.instance)},
+          {kStack, run.instance.stack},
+          {kService, run.instance.service},
+          {kSlot, std::to_string(run.instance.slot)},
+          {kEpoch, std::to_string(run.epoch)}};
+}
+
+Texts to_labels(const RunLabels& labels) {
+  Texts texts = owner_labels(labels.cluster, labels.run);
+  texts[kRun] = labels.start;
+  texts[kNetworks] = fmt::format("{}", fmt::join(labels.networks, " "));
+  texts[kRestarts] = std::to_string(labels.restarts);
+  return texts;
+}
+
+RunLabels from_labels(const Texts& labels) {
+  return {.cluster = core::parse_cluster_identity(find(labels, kClusterLabel))
+                         .value_or(core::ClusterIdentity()),
+          .run = {.instance = {.stack = find(labels, kStack),
+                               .service = find(labels, kService),
+                               .slot = number(find(labels, kSlot))},
+                  .epoch = number(find(labels, kEpoch))},
+          .start = find(labels, kRun),
+          .networks = split(find(labels, kNetworks)),
+          .restarts = core::parse_number<std::uint32_t>(find(labels, kRestarts)).value_or(0)};
+}
+
+std::string start_name(const Run& run, std::uint64_t unique) {
+  return fmt::format("{}-{}-{:016x}", text_of(run.instance), run.epoch, unique);
+}
+
+std::optional<Run> run_of_start(std::string_view name) {
+  if (name.size() < kUniqueDigits + 1) return std::nullopt;
+  name.remove_suffix(kUniqueDigits + 1);
+  const std::size_t dash = name.rfind('-');
+  if (dash == std::string_view::npos) return std::nullopt;
+  const auto instance = parse_instance_key(name.substr(0, dash));
+  const auto epoch = core::parse_number<std::uint64_t>(name.substr(dash + 1));
+  if (!instance || !epoch) return std::nullopt;
+  return Run{.instance = *instance, .epoch = *epoch};
+}
+
+Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack) {
+  return {{kClusterLabel, core::text_of(cluster)}, {kStack, stack}};
+}
+
+std::string stack_of_network(const Texts& labels) {
+  return find(labels, kStack);
+}
+
+}  // namespace container

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/core/identity.h"
+#include "containers/model/spec/service_spec.h"
+#include "containers/model/state/instance_key.h"
+
+namespace container {
+
+// What a container says of itself, so that a daemon that starts knows what runs (rule Q08).
+
+/// All containers of a cluster have this label, with the cluster's identity.
+inline constexpr const char* kClusterLabel = "io.clouduler.cluster";
+
+struct RunLabels {
+  core::ClusterIdentity cluster;
+  Run run;
+  std::string start;  // One start of the run: also what the guard calls it. Never used twice.
+  Words networks;     // That were made for its stack, by their names.
+  std::uint32_t restarts = 0;  // In a row, of which this is the last: Tries::Row.
+  bool operator==(const RunLabels&) const = default;
+};
+
+/// The labels that name a cluster and a run. Containers and instance volumes have them.
+Texts owner_labels(const core::ClusterIdentity& cluster, const Run& run);
+
+Texts to_labels(const RunLabels& labels);
+
+/// What is missing or makes no sense stays empty: such a container is of nobody.
+RunLabels from_labels(const Texts& labels);
+
+/// A name for a start: `unique` must be new for each.
+std::string start_name(const Run& run, std::uint64_t unique);
+
+/// Whose start has that name; none: nobody's.
+std::optional<Run> run_of_start(std::string_view name);
+
+/// What a network says of itself: whose it is, and of which stack.
+Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack);
+std::string stack_of_network(const Texts& labels);
+
+}  // namespace container

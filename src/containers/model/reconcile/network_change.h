@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "containers/model/state/state.h"
+
+namespace container {
+
+// Docker cannot change the settings of a network. A node recreates the network, which is possible
+// only while no container is attached to it. In this file, NetworkSpec::name is Docker's name.
+
+/// Adds the labels by which a node recognizes its own network and the options it was created with.
+NetworkSpec labelled(NetworkSpec network, const core::ClusterIdentity& cluster,
+                     const std::string& stack);
+
+enum class NetworkFit : std::uint8_t {
+  same,
+  outdated,  // This stack created it with other settings.
+  foreign,   // It has other settings, and another stack or a user created it.
+};
+
+/// Compares an existing network with the labelled() one that a stack asks for.
+NetworkFit fit_of(const NetworkSpec& existing, const NetworkSpec& wanted);
+
+/// Whether containers of an earlier version of the stack are still to be stopped on `node`.
+bool has_old_runs(const State& state, core::NodeId node, const std::string& stack);
+
+/// Refuses a changed network that could never be recreated, because a rolling update would keep old
+/// containers attached to it while the first new one waits.
+core::Result<void> check_network_changes(const State& state, const std::string& stack,
+                                         const StackSpec& spec);
+
+}  // namespace container

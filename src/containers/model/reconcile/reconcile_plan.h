@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "base/core/ids.h"
+#include "base/core/time.h"
+#include "containers/model/quorum/fence.h"
+#include "containers/model/reconcile/found.h"
+#include "containers/model/reconcile/tries.h"
+#include "containers/model/state/seen.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+// What a node does with its container engine. Each may be done twice, halfway, or in vain.
+
+struct PullImage {
+  Run run;
+  bool operator==(const PullImage&) const = default;
+};
+
+/// Its networks, a place with the guard, the container: everything but its start.
+struct MakeContainer {
+  Run run;
+  std::uint32_t restarts = 0;  // In a row, this one included.
+  bool operator==(const MakeContainer&) const = default;
+};
+
+struct StartContainer {
+  Run run;
+  std::string id;
+  bool operator==(const StartContainer&) const = default;
+};
+
+/// And remove it once it has stopped: what a fence stopped is made anew, so that nobody takes its
+/// end for one of its own.
+struct StopContainer {
+  Run run;
+  std::string id;
+  std::string start;
+  core::Time grace{};
+  Words networks;  // Of a stack that is gone: they go, too.
+  bool operator==(const StopContainer&) const = default;
+};
+
+struct RemoveContainer {
+  Run run;
+  std::string id;
+  std::string start;
+  Words networks;
+  bool operator==(const RemoveContainer&) const = default;
+};
+
+using Step = std::variant<PullImage, MakeContainer, StartContainer, StopContainer, RemoveContainer>;
+
+struct StoppedRun {
+  Run run;
+  core::Index withdrawn{};
+  bool operator==(const StoppedRun&) const = default;
+};
+
+struct ReconcilePlan {
+  std::vector<Step> steps;               // Can all be done side by side.
+  std::vector<InstanceReport> reports;   // That say something new.
+  std::vector<StoppedRun> stopped;       // To be confirmed (rule Q40).
+  std::optional<core::Time> look_again;  // When a back-off ends.
+  bool operator==(const ReconcilePlan&) const = default;
+};
+
+/// What a node sees when it looks.
+struct ReconcileFacts {
+  const State& state;
+  core::NodeId self{};
+  FenceState fence = FenceState::closed;
+  const std::vector<Found>& found;
+  /// Something is being done about them, or was since the engine was asked.
+  const std::set<InstanceKey>& busy;
+  const std::map<std::string, Drive>& drives;  // That can be used here now.
+  /// And those that could within the fence timeout: who writes to another one stops. Null: this
+  /// node has not looked for as long.
+  const std::map<std::string, Drive>* lasting_drives = nullptr;
+  bool has_guard = false;
+  core::Time now{};
+  core::WallMs at_ms = 0;
+};
+
+/// Makes the engine have exactly the runs that the view gives to this node. Everything of an
+/// instance is over before its next run begins.
+ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries);
+
+/// The time that a run of the instance has to stop (C15).
+core::Time grace_of(const State& state, const Run& run);
+
+}  // namespace container

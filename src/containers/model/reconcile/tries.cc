@@ -1,0 +1,111 @@
+#include "containers/model/reconcile/tries.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "containers/model/state/run_status.h"
+
+namespace container {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+// The back-off of a policy that names no delay, and of what this node fails at: a pull, a port that
+// is taken (rule Q15).
+constexpr core::Time kFirstDelay = milliseconds(200);
+constexpr core::Time kLongestDelay = seconds(60);
+constexpr core::Time kWindow = seconds(10);
+
+core::Time back_off(std::uint32_t tries) {
+  return std::min(kFirstDelay * (1 << std::min(tries, 16u)), kLongestDelay);
+}
+
+}  // namespace
+
+core::Time restart_window(const RestartPolicy& policy) {
+  return policy.window_ms > 0 ? core::Time(milliseconds(policy.window_ms)) : kWindow;
+}
+
+void Tries::observe(const State& state, core::NodeId self, const std::vector<Found>& found,
+                    core::Time now) {
+  std::erase_if(rows_, [&](const auto& entry) {
+    const auto row = state.instances.find(entry.first.instance);
+    return row == state.instances.end() || row->second.node != self ||
+           row->second.epoch != entry.first.epoch;
+  });
+  for (auto& [run, row] : rows_) row.check_at.reset();
+  for (const Found& one : found) {
+    const auto row = state.instances.find(one.run.instance);
+    const ServiceSpec* spec = find_spec(state, one.run.instance);
+    const bool is_ours = row != state.instances.end() && row->second.node == self &&
+                         row->second.epoch == one.run.epoch && spec != nullptr;
+    if (is_ours) observe(one, spec->restart, now);
+  }
+}
+
+void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time now) {
+  Row& row = rows_[found.run];
+  if (row.start != found.start) {
+    row.start = found.start;
+    row.up_since.reset();
+    row.ended.reset();
+    row.is_stable = false;
+    // An earlier process of this node may have counted before.
+    row.restarts = std::max(row.restarts, found.restarts);
+  }
+  if (found.state == Found::State::running) {
+    row.has_started = true;
+    row.failures = 0;
+    if (!row.up_since) row.up_since = now - found.ran_for;
+    if (now - *row.up_since >= restart_window(policy)) row.restarts = 0;
+    row.is_stable = now - *row.up_since >= kStablePeriod;
+    if (!row.is_stable) row.check_at = *row.up_since + kStablePeriod;
+    if (row.restarts > 0) {
+      const core::Time window_end = *row.up_since + restart_window(policy);
+      row.check_at = std::min(row.check_at.value_or(window_end), window_end);
+    }
+  } else if (found.state == Found::State::ended && !row.ended) {
+    row.has_started = true;
+    row.failures = 0;
+    row.ended = now;
+    if (found.was_stopped) return;
+    // It may have been up for the window since it was last looked at.
+    const core::Time up = row.up_since ? now - *row.up_since : found.ran_for;
+    if (up >= restart_window(policy)) row.restarts = 0;
+    row.not_before = now + (policy.delay_ms > 0 ? core::Time(milliseconds(policy.delay_ms))
+                                                : back_off(row.restarts));
+    row.restarts += 1;
+  }
+}
+
+void Tries::on_image(const Run& run) {
+  rows_[run].has_image = true;
+}
+
+void Tries::on_failure(const Run& run, const core::Error& why, core::Time now) {
+  Row& row = rows_[run];
+  row.not_before = now + back_off(row.failures);
+  row.failures += 1;
+  row.why = why.context;
+  if (why.code != core::Errc::not_found) return;
+  row.has_image = false;  // Somebody removed it, or a network of the container that was made.
+  row.broken = row.start;
+}
+
+std::optional<core::Time> Tries::next_check() const {
+  std::optional<core::Time> next;
+  for (const auto& [run, row] : rows_) {
+    if (row.check_at) next = std::min(next.value_or(*row.check_at), *row.check_at);
+  }
+  return next;
+}
+
+const Tries::Row& Tries::of(const Run& run) const {
+  static const Row kNone;
+  const auto found = rows_.find(run);
+  return found == rows_.end() ? kNone : found->second;
+}
+
+}  // namespace container

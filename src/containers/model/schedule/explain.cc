@@ -1,0 +1,134 @@
+#include "containers/model/schedule/explain.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "containers/model/apply/generation.h"
+#include "containers/model/placement/constraints.h"
+#include "containers/model/schedule/filters.h"
+#include "containers/model/schedule/spread.h"
+#include "containers/model/schedule/unit.h"
+
+namespace container {
+namespace {
+
+constexpr const char* kNoNodeFits = "no node fits";
+constexpr const char* kBelongsBeside = "belongs beside";
+
+/// How many nodes fail which rule first.
+class Failures {
+ public:
+  /// Whether the node suits.
+  bool try_node(const Need& need, const Seat& seat, bool has_room) {
+    for (const auto filters : {lasting_filters(), present_filters()}) {
+      for (const Filter& filter : filters) {
+        if (!filter.applies(need) || filter.fits(need, seat)) continue;
+        add(filter.explain(need));
+        return false;
+      }
+    }
+    if (!has_room) add("with as many of them as a node may have");
+    return has_room;
+  }
+
+  std::string text() const {
+    std::string text;
+    for (const auto& [reason, nodes] : counts_) {
+      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", nodes, reason);
+    }
+    return text;
+  }
+
+ private:
+  void add(std::string reason) {
+    for (auto& [known, nodes] : counts_) {
+      if (known == reason) {
+        ++nodes;
+        return;
+      }
+    }
+    counts_.emplace_back(std::move(reason), 1);
+  }
+
+  std::vector<std::pair<std::string, std::uint32_t>> counts_;
+};
+
+std::string names_of(const Board& board, const std::vector<Member>& members,
+                     const InstanceKey& except) {
+  std::string names;
+  for (const Member& member : members) {
+    const InstanceKey& key = *board.slots()[member.slot].key;
+    if (key != except) names += fmt::format("{}{}", names.empty() ? "" : ", ", text_of(key));
+  }
+  return names;
+}
+
+/// Whom an instance that suits `seat` waits for; empty: nobody.
+std::string explain_writer(const State& state, const ServiceSpec& spec, const Seat& seat) {
+  const std::vector<Claim> claims = claims_of(spec, seat.row->facts.drives);
+  if (const std::string* drive = find_contested_drive(state, claims)) {
+    return fmt::format(
+        "waits until nobody of the cluster's earlier generation can write to the "
+        "drive {} any more",
+        *drive);
+  }
+  const auto writer = find_writer(state.writers, claims);
+  if (!writer) return "";
+  const auto leaving = state.leaving.find(*writer);
+  const std::string name = text_of(writer->instance);
+  if (leaving == state.leaving.end()) return fmt::format("{} writes to the same path", name);
+  const NodeRow* node = find_node(state, leaving->second.node);
+  return fmt::format("waits until {} is known to have stopped on node {}", name, node->name);
+}
+
+}  // namespace
+
+bool means_no_node_fits(const std::string& explanation) {
+  return explanation.starts_with(kNoNodeFits) || explanation.starts_with(kBelongsBeside);
+}
+
+std::string explain(const Board& board, const InstanceKey& instance) {
+  const State& state = board.state();
+  const auto row = state.instances.find(instance);
+  if (row == state.instances.end()) return "there is no such instance";
+  if (row->second.node != core::NodeId{}) return "";
+  if (is_completed(row->second)) return "it has completed";
+
+  const std::size_t index = board.service_at(instance.stack, instance.service);
+  const ServiceSlots& service = board.services()[index];
+  const auto slot = std::lower_bound(
+      board.slots().begin() + service.first, board.slots().begin() + service.end, instance,
+      [](const Slot& at, const InstanceKey& wanted) { return *at.key < wanted; });
+  const Unit unit = unit_of(board, {static_cast<std::uint32_t>(slot - board.slots().begin()),
+                                    static_cast<std::uint32_t>(index)});
+
+  Need need;
+  for (const Member& member : unit.waiting) {
+    add(need, board, *board.services()[member.service].spec, board.slots()[member.slot]);
+  }
+  for (const Member& member : unit.apart) {
+    add(need, board, *board.services()[member.service].spec, board.slots()[member.slot]);
+  }
+  std::optional<Spread> spread;  // Counts all instances of the service: only if it matters.
+  if (service.spec->most_per_node != 0) spread.emplace(board, service);
+  Failures failures;
+  for (std::uint32_t at = 0; at < board.seats().size(); ++at) {
+    if (unit.seat != kNowhere && at != unit.seat) continue;
+    const Seat& seat = board.seats()[at];
+    if (!failures.try_node(need, seat, !spread || spread->has_room(at))) continue;
+    const std::string writer = explain_writer(state, *service.spec, seat);
+    return writer.empty() ? "is about to get a node" : writer;
+  }
+  if (unit.seat != kNowhere) {
+    return fmt::format("{} {} on node {}, a node {}", kBelongsBeside,
+                       names_of(board, unit.placed, instance), board.seats()[unit.seat].row->name,
+                       failures.text().substr(2));
+  }
+  const std::string others = names_of(board, unit.waiting, instance);
+  return fmt::format("{}{}{}: {}", kNoNodeFits, others.empty() ? "" : " it together with ", others,
+                     failures.text());
+}
+
+}  // namespace container

@@ -1,0 +1,169 @@
+#include "containers/model/schedule/filters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/placement/constraints.h"
+#include "containers/model/spec/parts.h"
+
+namespace container {
+namespace {
+
+bool always(const Need&) {
+  return true;
+}
+
+bool has_drives(const Need& need, const Seat& seat) {
+  const auto& drives = seat.row->facts.drives;
+  return std::all_of(need.lasting.drives.begin(), need.lasting.drives.end(),
+                     [&drives](const std::string& drive) { return drives.contains(drive); });
+}
+
+bool writes_replicated(const Need& need, const Seat& seat) {
+  return std::any_of(need.lasting.written.begin(), need.lasting.written.end(),
+                     [&seat](const std::string& name) {
+                       const auto drive = seat.row->facts.drives.find(name);
+                       return drive != seat.row->facts.drives.end() && drive->second.is_replicated;
+                     });
+}
+
+std::string text_of(const std::vector<Constraint>& constraints) {
+  std::string text;
+  for (const Constraint& constraint : constraints) {
+    text += fmt::format("{}{} {} {}", text.empty() ? "" : " and ", constraint.key,
+                        constraint.is_equal ? "==" : "!=", constraint.value);
+  }
+  return text;
+}
+
+constexpr Filter kLasting[] = {
+    {always, [](const Need&, const Seat& seat) { return seat.row->epoch != core::Epoch{}; },
+     [](const Need&) { return std::string("never started"); }},
+    {always, [](const Need&, const Seat& seat) { return seat.row->is_reachable; },
+     [](const Need&) { return std::string("unreachable"); }},
+    {always,
+     [](const Need&, const Seat& seat) { return seat.row->availability == Availability::active; },
+     [](const Need&) { return std::string("paused or drained"); }},
+    {always, [](const Need&, const Seat& seat) { return seat.row->facts.has_engine; },
+     [](const Need&) { return std::string("whose Docker does not answer"); }},
+    {[](const Need& need) { return !need.lasting.constraints.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return satisfies(seat.id, *seat.row, need.lasting.constraints);
+     },
+     [](const Need& need) {
+       return fmt::format("for which {} does not hold", text_of(need.lasting.constraints));
+     }},
+    {[](const Need& need) { return !need.lasting.drives.empty(); }, has_drives,
+     [](const Need& need) {
+       return fmt::format("without the drive {}", fmt::join(need.lasting.drives, " or "));
+     }},
+    {[](const Need& need) { return !need.lasting.written.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return seat.row->facts.has_guard || !writes_replicated(need, seat);
+     },
+     [](const Need&) {
+       return std::string("without a guard, which a writer to a replicated drive needs");
+     }},
+    {[](const Need& need) { return !need.lasting.written.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return !seat.row->facts.has_stuck_run || !writes_replicated(need, seat);
+     },
+     [](const Need&) { return std::string("where a container did not stop when it was killed"); }},
+};
+
+// ---- what a node has to do already -----------------------------------------------------------
+
+/// A node that does not tell what it has is taken to have enough.
+bool has_room(std::uint64_t capacity, std::uint64_t taken, std::uint64_t more) {
+  return more == 0 || capacity == 0 || (taken <= capacity && more <= capacity - taken);
+}
+
+bool has_resources(const Need& need, const Seat& seat) {
+  const Resources& all = seat.row->facts.capacity;
+  return has_room(all.nano_cpus, seat.reserved.nano_cpus, need.reserved.nano_cpus) &&
+         has_room(all.memory_bytes, seat.reserved.memory_bytes, need.reserved.memory_bytes) &&
+         has_room(all.pids, seat.reserved.pids, need.reserved.pids);
+}
+
+bool is_same_port(const PublishedPort& left, const PublishedPort& right) {
+  const bool same_address =
+      left.host_ip.empty() || right.host_ip.empty() || left.host_ip == right.host_ip;
+  return left.host_port == right.host_port && left.protocol == right.protocol && same_address;
+}
+
+bool has_ports(const Need& need, const Seat& seat) {
+  return std::none_of(need.ports.begin(), need.ports.end(), [&seat](const PublishedPort& port) {
+    return std::any_of(seat.ports.begin(), seat.ports.end(),
+                       [&port](const PublishedPort& taken) { return is_same_port(port, taken); });
+  });
+}
+
+constexpr Filter kPresent[] = {
+    {[](const Need& need) { return !need.only.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return std::all_of(need.only.begin(), need.only.end(),
+                          [&seat](core::NodeId id) { return id == seat.id; });
+     },
+     [](const Need&) { return std::string("to which its data does not belong"); }},
+    {[](const Need& need) { return need.reserved != Resources{}; }, has_resources,
+     [](const Need&) { return std::string("without the CPUs, memory or processes to spare"); }},
+    {[](const Need& need) { return !need.ports.empty(); }, has_ports,
+     [](const Need& need) {
+       std::string ports;
+       for (const PublishedPort& port : need.ports) {
+         ports += fmt::format("{}{}", ports.empty() ? "" : " or ", port.host_port);
+       }
+       return fmt::format("where port {} is taken", ports);
+     }},
+};
+
+void insert(std::vector<std::string>& names, const std::string& name) {
+  const auto at = std::lower_bound(names.begin(), names.end(), name);
+  if (at == names.end() || *at != name) names.insert(at, name);
+}
+
+}  // namespace
+
+void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& slot) {
+  need.services.push_back(&spec);
+  Need::Lasting& lasting = need.lasting;
+  lasting.constraints.insert(lasting.constraints.end(), spec.constraints.begin(),
+                             spec.constraints.end());
+  for (const Mount& mount : spec.mounts) {
+    if (mount.kind != MountKind::drive) continue;
+    insert(lasting.drives, mount.source);
+    if (!mount.read_only) insert(lasting.written, mount.source);
+  }
+  if (spec.is_global) need.only.push_back(core::NodeId{static_cast<std::uint32_t>(slot.key->slot)});
+  if (is_tied(spec)) {
+    const auto home = board.state().homes.find(*slot.key);
+    if (home != board.state().homes.end()) need.only.push_back(home->second);
+  }
+  need.reserved.nano_cpus += spec.reservations.nano_cpus;
+  need.reserved.memory_bytes += spec.reservations.memory_bytes;
+  need.reserved.pids += spec.reservations.pids;
+  for (const PublishedPort& port : spec.ports) {
+    if (port.host_port != 0) need.ports.push_back(port);
+  }
+}
+
+bool may_have_images(const Need& need, const Seat& seat) {
+  return std::none_of(need.services.begin(), need.services.end(),
+                      [&seat](const ServiceSpec* spec) { return lacks_image(*seat.row, *spec); });
+}
+
+std::span<const Filter> lasting_filters() {
+  return kLasting;
+}
+std::span<const Filter> present_filters() {
+  return kPresent;
+}
+
+bool fits(std::span<const Filter> filters, const Need& need, const Seat& seat) {
+  return std::all_of(filters.begin(), filters.end(), [&](const Filter& filter) {
+    return !filter.applies(need) || filter.fits(need, seat);
+  });
+}
+
+}  // namespace container

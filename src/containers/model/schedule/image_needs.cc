@@ -1,0 +1,80 @@
+#include "containers/model/schedule/image_needs.h"
+
+#include <map>
+#include <set>
+#include <utility>
+
+#include "containers/model/placement/constraints.h"
+#include "containers/model/spec/parts.h"
+
+namespace container {
+namespace {
+
+bool has_digest(const std::string& image) {
+  return image.find('@') != std::string::npos;
+}
+
+/// The nodes that run a container of each service and can be asked to pull.
+std::map<std::string, std::set<core::NodeId>> hosts_of(const State& state,
+                                                       const std::string& stack) {
+  std::map<std::string, std::set<core::NodeId>> hosts;
+  for (auto at = state.instances.lower_bound({stack, "", 0});
+       at != state.instances.end() && at->first.stack == stack; ++at) {
+    const InstanceRow& row = at->second;
+    const bool is_running = row.seen.state == RunState::starting ||
+                            row.seen.state == RunState::running ||
+                            row.seen.state == RunState::unhealthy;
+    if (!is_running) continue;
+    const NodeRow& node = state.nodes.at(row.node);
+    if (node.is_reachable && node.facts.has_engine) hosts[at->first.service].insert(row.node);
+  }
+  return hosts;
+}
+
+std::vector<core::NodeId> eligible_nodes(const State& state, const ServiceSpec& service) {
+  std::vector<core::NodeId> nodes;
+  for (const auto& [id, node] : state.nodes) {
+    if (takes_work(node) && satisfies(id, node, service.constraints)) nodes.push_back(id);
+  }
+  return nodes;
+}
+
+}  // namespace
+
+ImageRequest image_request(const ServiceSpec& service) {
+  ImageRequest request{.image = image_of(service)};
+  if (service.pull_policy == "never") request.mode = PullMode::never;
+  if (service.pull_policy == "always" && !has_digest(request.image)) {
+    request.mode = PullMode::always;
+  }
+  return request;
+}
+
+std::vector<ImageNeed> images_needed(const State& state, const std::string& stack,
+                                     const StackSpec& spec) {
+  auto hosts = hosts_of(state, stack);
+  if (hosts.empty()) return {};
+  std::set<std::pair<ImageRequest, std::vector<core::NodeId>>> unique;
+  for (const auto& [name, service] : spec.services) {
+    const ServiceSpec* before = find_spec(state, {stack, name, 1});
+    const bool is_same = before != nullptr && makes_same_containers(*before, service);
+    if (is_same || (!service.is_global && service.replicas == 0)) continue;
+    const ImageRequest request = image_request(service);
+    bool has_host = false;
+    for (const core::NodeId id : hosts[name]) {
+      if (!satisfies(id, state.nodes.at(id), service.constraints)) continue;
+      unique.emplace(request, std::vector<core::NodeId>(1, id));
+      has_host = true;
+    }
+    if (!has_host && !has_digest(request.image)) {
+      unique.emplace(request, eligible_nodes(state, service));
+    }
+  }
+  std::vector<ImageNeed> needs;
+  for (const auto& [request, nodes] : unique) {
+    if (!nodes.empty()) needs.push_back({.request = request, .nodes = nodes});
+  }
+  return needs;
+}
+
+}  // namespace container

@@ -1,0 +1,245 @@
+#include "containers/model/schedule/schedule.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "containers/model/apply/generation.h"
+#include "containers/model/placement/constraints.h"
+#include "containers/model/schedule/filters.h"
+#include "containers/model/schedule/spread.h"
+#include "containers/model/schedule/standby.h"
+#include "containers/model/schedule/unit.h"
+#include "containers/model/schedule/updates.h"
+
+namespace container {
+namespace {
+
+class Scheduler {
+ public:
+  Scheduler(const State& state, core::WallMs at_ms)
+      : state_(state), at_ms_(at_ms), board_(state), done_(board_.slots().size()) {}
+
+  std::vector<Command> run() {
+    take_away();
+    for (std::uint32_t i = 0; i < board_.services().size(); ++i) settle_service(i);
+    return std::move(commands_);
+  }
+
+ private:
+  /// From nodes that cannot have anything, or shall not. What has completed stays.
+  void take_away() {
+    for (std::uint32_t i = 0; i < board_.services().size(); ++i) {
+      const ServiceSlots& service = board_.services()[i];
+      for (std::uint32_t slot = service.first; slot < service.end; ++slot) {
+        const Slot& at = board_.slots()[slot];
+        if (at.seat == kNowhere || is_completed(*at.row)) continue;
+        const NodeRow& node = *board_.seats()[at.seat].row;
+        // Its node has said that nothing of it runs, and cannot start it either.
+        const bool is_stranded = at.row->seen.state == RunState::stopped && !node.facts.has_engine;
+        const bool may_stay =
+            node.is_reachable && node.availability != Availability::drained && !is_stranded;
+        if (!may_stay && !drains_in_turn(state_, *at.key, *at.row)) withdraw({slot, i});
+      }
+    }
+  }
+
+  void settle_service(std::uint32_t index) {
+    const ServiceSlots& service = board_.services()[index];
+    spread_.reset();
+    for (std::uint32_t slot = service.first; slot < service.end; ++slot) {
+      if (done_[slot] || !is_wrong(board_.slots()[slot], *service.spec)) continue;
+      const Unit unit = unit_of(board_, {slot, index});
+      for (const Member& member : unit.waiting) done_[member.slot] = true;
+      for (const Member& member : unit.placed) done_[member.slot] = true;
+      for (const Member& member : unit.apart) done_[member.slot] = true;
+      if (!spread_) spread_.emplace(board_, service);
+      settle(unit, index);
+    }
+  }
+
+  /// It waits, or cannot run where it is.
+  bool is_wrong(const Slot& slot, const ServiceSpec& spec) const {
+    if (is_completed(*slot.row)) return false;
+    if (slot.seat == kNowhere) return true;
+    return is_misplaced(*board_.seats()[slot.seat].row, spec) || waits_for_image(slot, spec);
+  }
+
+  bool waits_for_image(const Slot& slot, const ServiceSpec& spec) const {
+    return slot.row->seen.state == RunState::waiting &&
+           lacks_image(*board_.seats()[slot.seat].row, spec);
+  }
+
+  /// A unit goes from a node that cannot get an image to one that has not failed at it. Not while
+  /// something of it runs: a name that is mistyped would stop that on one node after the other.
+  bool move_to_images(const Unit& unit, std::uint32_t service) {
+    bool waits = false;
+    Need need;
+    for (const Member& member : unit.placed) {
+      const Slot& slot = board_.slots()[member.slot];
+      if (!slot.row->seen.container.empty()) return false;
+      waits = waits || waits_for_image(slot, *board_.services()[member.service].spec);
+      add_to(need, member);
+    }
+    if (!waits || !unit.waiting.empty() || !unit.apart.empty()) return false;
+    const std::uint32_t other = find_best_seat(need, unit, unit.seat, true);
+    if (other != kNowhere) bring(unit.placed, other, service);
+    return other != kNowhere;
+  }
+
+  /// Gives a unit one node, the one that it has if that is possible.
+  void settle(const Unit& unit, std::uint32_t service) {
+    Need need;
+    for (const Member& member : unit.waiting) add_to(need, member);
+    if (unit.seat == kNowhere) {
+      place_all(unit.waiting, find_seat(need, unit, kNowhere), service);
+      return;
+    }
+    // What is wrong with a node as such may pass: those that wait go on waiting.
+    const Seat& seat = board_.seats()[unit.seat];
+    if (!takes_work(*seat.row) || move_to_images(unit, service)) return;
+    if (unit.waiting.empty() && unit.apart.empty() && !unit.is_misplaced) return;
+    for (const Member& member : unit.apart) add_to(need, member);
+    const bool fits_there = !unit.is_misplaced && fits(lasting_filters(), need, seat) &&
+                            fits(present_filters(), need, seat) && spread_->has_room(unit.seat);
+    if (fits_there) {
+      bring(unit.apart, unit.seat, service);
+      place_all(unit.waiting, unit.seat, service);
+      return;
+    }
+    // They can never be together where some of them are: all go elsewhere, if they can.
+    for (const Member& member : unit.placed) add_to(need, member);
+    const std::uint32_t other = find_seat(need, unit, unit.seat);
+    if (other == kNowhere) return;
+    bring(unit.placed, other, service);
+    bring(unit.apart, other, service);
+    place_all(unit.waiting, other, service);
+  }
+
+  /// Moves those that are elsewhere.
+  void bring(std::vector<Member> members, std::uint32_t seat, std::uint32_t service) {
+    std::erase_if(members, [&](Member member) { return board_.slots()[member.slot].seat == seat; });
+    for (const Member& member : members) withdraw(member);
+    place_all(members, seat, service);
+  }
+
+  void add_to(Need& need, Member member) const {
+    add(need, board_, *board_.services()[member.service].spec, board_.slots()[member.slot]);
+  }
+
+  /// The best seat for all of them but `except`; kNowhere if there is none.
+  std::uint32_t find_seat(const Need& need, const Unit& unit, std::uint32_t except) {
+    // An operator who wants it somewhere may have brought the image there.
+    const bool is_wanted = std::any_of(
+        unit.waiting.begin(), unit.waiting.end(),
+        [this](Member one) { return board_.slots()[one.slot].row->wanted != core::NodeId{}; });
+    const std::uint32_t seat = is_wanted ? kNowhere : find_best_seat(need, unit, except, true);
+    return seat != kNowhere ? seat : find_best_seat(need, unit, except, false);
+  }
+
+  std::uint32_t find_best_seat(const Need& need, const Unit& unit, std::uint32_t except,
+                               bool with_images) {
+    std::vector<Filter> present;  // Only those that matter here: this is asked for every node.
+    for (const Filter& filter : present_filters()) {
+      if (filter.applies(need)) present.push_back(filter);
+    }
+    const std::vector<std::uint32_t>& candidates = candidates_for(need.lasting);
+    const auto is_free = [&](std::uint32_t seat) {
+      const Seat& at = board_.seats()[seat];
+      return seat != except && spread_->has_room(seat) && fits(present, need, at) &&
+             (!with_images || may_have_images(need, at));
+    };
+    for (const std::uint32_t seat : asked_for(unit)) {
+      if (std::binary_search(candidates.begin(), candidates.end(), seat) && is_free(seat)) {
+        return seat;
+      }
+    }
+    std::uint32_t best = kNowhere;
+    for (const std::uint32_t seat : candidates) {
+      if ((best == kNowhere || spread_->is_better(seat, best)) && is_free(seat)) best = seat;
+    }
+    return best;
+  }
+
+  /// Where an operator wants them, then where they were, then who has fetched ahead: their images
+  /// are there.
+  std::vector<std::uint32_t> asked_for(const Unit& unit) const {
+    std::vector<std::uint32_t> seats;
+    const auto look_at = [&](core::NodeId InstanceRow::*field) {
+      for (const Member& member : unit.waiting) {
+        const std::uint32_t seat = board_.seat_of(board_.slots()[member.slot].row->*field);
+        if (seat != kNowhere) seats.push_back(seat);
+      }
+    };
+    look_at(&InstanceRow::wanted);
+    look_at(&InstanceRow::last);
+    for (const Member& member : unit.waiting) {
+      const Slot& slot = board_.slots()[member.slot];
+      if (slot.row->last == core::NodeId{}) continue;  // Nobody has fetched anything yet.
+      const auto standby = standby_of(state_, *slot.key, slot.row->last);
+      const std::uint32_t seat = standby ? board_.seat_of(*standby) : kNowhere;
+      if (seat != kNowhere) seats.push_back(seat);
+    }
+    return seats;
+  }
+
+  /// Seats that suit by what lasts, ascending. Most services ask for the same.
+  const std::vector<std::uint32_t>& candidates_for(const Need::Lasting& lasting) {
+    const auto known = std::find_if(candidates_.begin(), candidates_.end(),
+                                    [&](const auto& entry) { return entry.first == lasting; });
+    if (known != candidates_.end()) return known->second;
+    Need need;
+    need.lasting = lasting;
+    std::vector<std::uint32_t> seats;
+    for (std::uint32_t seat = 0; seat < board_.seats().size(); ++seat) {
+      if (fits(lasting_filters(), need, board_.seats()[seat])) seats.push_back(seat);
+    }
+    return candidates_.emplace_back(lasting, std::move(seats)).second;
+  }
+
+  void withdraw(Member member) {
+    const Slot& slot = board_.slots()[member.slot];
+    commands_.push_back(WithdrawInstance{.lead = state_.lead.index,
+                                         .instance = *slot.key,
+                                         .epoch = slot.row->epoch,
+                                         .at_ms = at_ms_});
+    board_.move(member.slot, *board_.services()[member.service].spec, kNowhere);
+  }
+
+  /// Those that somebody may still be writing beside come later, to where the others are.
+  void place_all(const std::vector<Member>& members, std::uint32_t seat, std::uint32_t service) {
+    if (seat == kNowhere) return;
+    for (const Member& member : members) {
+      const ServiceSpec& spec = *board_.services()[member.service].spec;
+      const Slot& slot = board_.slots()[member.slot];
+      const Seat& node = board_.seats()[seat];
+      const std::vector<Claim> claims = claims_of(spec, node.row->facts.drives);
+      if (find_contested_drive(state_, claims) != nullptr) continue;
+      if (find_writer(state_.writers, claims) || find_writer(planned_, claims)) continue;
+      for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, 0}});
+      commands_.push_back(PlaceInstance{.lead = state_.lead.index,
+                                        .instance = *slot.key,
+                                        .epoch = slot.row->epoch,
+                                        .node = node.id,
+                                        .at_ms = at_ms_});
+      board_.move(member.slot, spec, seat);
+      if (member.service == service) spread_->add(seat);
+    }
+  }
+
+  const State& state_;
+  const core::WallMs at_ms_;
+  Board board_;
+  std::vector<bool> done_;        // Slots that were looked at, with their units.
+  std::optional<Spread> spread_;  // Of the service that is settled.
+  std::vector<std::pair<Need::Lasting, std::vector<std::uint32_t>>> candidates_;
+  std::set<Writer> planned_;
+  std::vector<Command> commands_;
+};
+
+}  // namespace
+
+std::vector<Command> plan_schedule(const State& state, core::WallMs at_ms) {
+  return Scheduler(state, at_ms).run();
+}
+
+}  // namespace container

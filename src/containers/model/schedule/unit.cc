@@ -1,0 +1,51 @@
+#include "containers/model/schedule/unit.h"
+
+#include "containers/model/placement/constraints.h"
+#include "containers/model/spec/parts.h"
+
+namespace container {
+namespace {
+
+void add(Unit& unit, const Board& board, Member member) {
+  const Slot& slot = board.slots()[member.slot];
+  if (is_completed(*slot.row)) return;
+  if (slot.seat == kNowhere) {
+    unit.waiting.push_back(member);
+    return;
+  }
+  if (unit.seat == kNowhere) unit.seat = slot.seat;
+  if (slot.seat != unit.seat) {
+    unit.apart.push_back(member);
+    return;
+  }
+  unit.placed.push_back(member);
+  const NodeRow& node = *board.seats()[slot.seat].row;
+  if (is_misplaced(node, *board.services()[member.service].spec)) unit.is_misplaced = true;
+}
+
+}  // namespace
+
+bool is_misplaced(const NodeRow& node, const ServiceSpec& spec) {
+  return takes_work(node) && find_missing_drive(node, spec) != nullptr;
+}
+
+Unit unit_of(const Board& board, Member member) {
+  Unit unit;
+  const ServiceSlots& service = board.services()[member.service];
+  const bool is_alone = service.spec->is_global || board.slots()[member.slot].key->slot != 1;
+  if (is_alone) {
+    add(unit, board, member);
+    return unit;
+  }
+  for (const std::string& name : group_of(*service.of, *service.name)) {
+    const std::size_t found = board.service_at(*service.stack, name);
+    const ServiceSlots& other = board.services()[found];
+    // Its first instance is its first slot.
+    if (other.first != other.end) {
+      add(unit, board, {other.first, static_cast<std::uint32_t>(found)});
+    }
+  }
+  return unit;
+}
+
+}  // namespace container

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <vector>
+
+#include "containers/model/schedule/board.h"
+
+namespace container {
+
+struct Member {
+  std::uint32_t slot = 0;
+  std::uint32_t service = 0;  // Of Board::services.
+};
+
+/// Instances that go to one node together, or one that goes alone, and how they stand.
+struct Unit {
+  std::vector<Member> waiting;
+  std::vector<Member> placed;
+  std::uint32_t seat = kNowhere;  // Of those that are placed.
+  bool is_misplaced = false;      // One of those cannot run there.
+  std::vector<Member> apart;      // Placed elsewhere: they had no group before a service joined it.
+};
+
+/// Whether the node lost a drive that the service uses, and is well otherwise.
+bool is_misplaced(const NodeRow& node, const ServiceSpec& spec);
+
+/// The unit of that instance. What has completed is left out.
+Unit unit_of(const Board& board, Member member);
+
+}  // namespace container

@@ -1,0 +1,126 @@
+#include "containers/model/spec/parts.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string_view>
+
+namespace container {
+namespace {
+
+/// The spec without what its containers are not made of.
+ServiceSpec container_part(ServiceSpec spec) {
+  spec.depends_on.clear();
+  spec.restart = {};
+  spec.service_labels.clear();
+  spec.replicas = 1;
+  spec.constraints.clear();
+  spec.spread_over.clear();
+  spec.most_per_node = 0;
+  spec.reservations = {};
+  spec.pull_policy.clear();
+  spec.updates_at_once = 1;
+  for (Mount& mount : spec.mounts) drop_first_start_options(mount);
+  return spec;
+}
+
+bool is_local(const Mount& mount) {
+  if (mount.kind == MountKind::volume) return true;
+  return mount.kind == MountKind::bind && !mount.read_only && !is_of_the_machine(mount.source);
+}
+
+/// What ties services together: networks and local volumes, told apart by their first letter.
+std::set<std::string> ties_of(const ServiceSpec& spec) {
+  std::set<std::string> ties;
+  for (const NetworkUse& use : spec.networks) ties.insert("n" + use.network);
+  for (const Mount& mount : spec.mounts) {
+    if (is_local(mount) && !mount.source.empty()) ties.insert("v" + mount.source);
+  }
+  return ties;
+}
+
+}  // namespace
+
+bool is_of_the_machine(std::string_view path) {
+  const auto is_within = [path](std::string_view folder) { return path.starts_with(folder); };
+  constexpr std::string_view kFolders[] = {"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"};
+  return std::any_of(std::begin(kFolders), std::end(kFolders), is_within);
+}
+
+void drop_first_start_options(Mount& mount) {
+  mount.creates_source = false;
+  if (mount.kind == MountKind::drive) mount.is_uncopied = false;
+}
+
+bool makes_same_containers(const ServiceSpec& left, const ServiceSpec& right) {
+  return container_part(left) == container_part(right);
+}
+
+std::string image_of(const ServiceSpec& spec) {
+  return spec.digest.empty() ? spec.image : spec.image + "@" + spec.digest;
+}
+
+bool is_tied(const ServiceSpec& spec) {
+  return !spec.is_global && std::any_of(spec.mounts.begin(), spec.mounts.end(), is_local);
+}
+
+std::string volume_name(const StackSpec& stack, const std::string& stack_name,
+                        const std::string& key) {
+  const auto found = stack.volumes.find(key);
+  const bool is_named = found != stack.volumes.end() && !found->second.name.empty();
+  return is_named ? found->second.name : stack_name + "_" + key;
+}
+
+std::string network_name(const StackSpec& stack, const std::string& stack_name,
+                         const std::string& key) {
+  const auto found = stack.networks.find(key);
+  const bool is_named = found != stack.networks.end() && !found->second.name.empty();
+  return is_named ? found->second.name : stack_name + "_" + key;
+}
+
+std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
+                                    const ServiceSpec& spec) {
+  std::set<std::string> data;
+  for (const Mount& mount : spec.mounts) {
+    if (spec.is_global || !is_local(mount) || mount.source.empty()) continue;
+    const bool is_path = mount.kind == MountKind::bind;
+    data.insert(is_path ? mount.source : volume_name(stack, stack_name, mount.source));
+  }
+  return data;
+}
+
+std::vector<std::string> group_of(const StackSpec& stack, const std::string& service) {
+  const auto first = stack.services.find(service);
+  if (first == stack.services.end()) return {};
+  if (first->second.is_global) return {service};
+
+  std::set<std::string> group{service};
+  std::set<std::string> ties = ties_of(first->second);
+  for (bool grows = true; grows;) {
+    grows = false;
+    for (const auto& [name, spec] : stack.services) {
+      if (spec.is_global || spec.replicas == 0 || group.contains(name)) continue;
+      const std::set<std::string> more = ties_of(spec);
+      const auto is_tied = [&ties](const std::string& tie) { return ties.contains(tie); };
+      if (std::none_of(more.begin(), more.end(), is_tied)) continue;
+      group.insert(name);
+      ties.insert(more.begin(), more.end());
+      grows = true;
+    }
+  }
+  return {group.begin(), group.end()};
+}
+
+std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance) {
+  const auto service = stack.services.find(instance.service);
+  const bool is_alone =
+      service == stack.services.end() || service->second.is_global || instance.slot != 1;
+  if (is_alone) return {instance};
+  std::vector<InstanceKey> all;
+  for (std::string& name : group_of(stack, instance.service)) {
+    all.push_back({instance.stack, std::move(name), 1});
+  }
+  return all;
+}
+
+}  // namespace container

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "containers/model/spec/service_spec.h"
+#include "containers/model/state/instance_key.h"
+
+namespace container {
+
+// What follows from a stack's spec alone.
+
+/// Whether a host path is one of the system's own (devices, sockets of daemons) and so holds no
+/// data of a service.
+bool is_of_the_machine(std::string_view path);
+
+/// Clears the options that only control how a mount's missing source is created.
+void drop_first_start_options(Mount& mount);
+
+/// Whether containers made of one fit the other as they are: what differs is how many there are and
+/// where, when they are started, and what becomes of them when they end.
+bool makes_same_containers(const ServiceSpec& left, const ServiceSpec& right);
+
+/// What nodes fetch and run: exactly the image that was meant at the deployment, if that is known.
+std::string image_of(const ServiceSpec& spec);
+
+/// Whether an instance of it belongs to the node where it first ran, because its data is there: a
+/// volume, or a path that it writes to (rule Q13).
+bool is_tied(const ServiceSpec& spec);
+
+/// What Docker calls the stack's volume `key`.
+std::string volume_name(const StackSpec& stack, const std::string& stack_name,
+                        const std::string& key);
+
+/// Docker's name of the stack's network `key`.
+std::string network_name(const StackSpec& stack, const std::string& stack_name,
+                         const std::string& key);
+
+/// What ties it: Docker's names of volumes, and paths, which begin with a slash.
+std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
+                                    const ServiceSpec& spec);
+
+/// The services whose first instances must run on one node with that of `service`, itself included,
+/// by name: they share a network, so that they find each other as compose promises, or a volume
+/// (rules Q13, Q14). Alone if it is global.
+std::vector<std::string> group_of(const StackSpec& stack, const std::string& service);
+
+/// The instances that must run on one node with `instance`, itself included. Further ones of a
+/// service than its first go anywhere.
+std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance);
+
+}  // namespace container

@@ -1,0 +1,62 @@
+#include "containers/model/state/format.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace container {
+namespace {
+
+bool has_sealed_environment(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return !service.second.sealed_environment.empty();
+  });
+}
+
+bool has_digest(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(),
+                     [](const auto& service) { return !service.second.digest.empty(); });
+}
+
+bool has_exposed_or_uncopied(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return !service.second.engine.exposed.empty() ||
+           std::ranges::any_of(service.second.mounts, &Mount::is_uncopied);
+  });
+}
+
+bool has_first_start_options(const StackSpec& spec) {
+  return std::any_of(spec.services.begin(), spec.services.end(), [](const auto& service) {
+    return std::ranges::any_of(service.second.mounts, [](const Mount& mount) {
+      return mount.creates_source || (mount.kind == MountKind::drive && mount.is_uncopied);
+    });
+  });
+}
+
+}  // namespace
+
+void drop_exposed_and_uncopied(StackSpec& spec) {
+  for (auto& [name, service] : spec.services) {
+    service.engine.exposed.clear();
+    for (Mount& mount : service.mounts) mount.is_uncopied = false;
+  }
+}
+
+std::uint32_t format_of(const Command& command) {
+  // Raises the level itself, once all nodes read it.
+  if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
+  if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    if (has_first_start_options(deploy->spec)) return kFormatOfInstanceVolumes;
+    if (deploy->is_new) return kFormatOfDefaultDrive;
+    if (has_exposed_or_uncopied(deploy->spec)) return kFormatOfExposedPorts;
+    if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;
+    return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
+  }
+  constexpr std::size_t kCommandsOf1 = 25;
+  constexpr std::size_t kCommandsOf2 = 32;
+  constexpr std::size_t kCommandsOf3 = 34;
+  if (command.index() >= kCommandsOf3) return 4;
+  if (command.index() >= kCommandsOf2) return 3;
+  return command.index() < kCommandsOf1 ? 1 : 2;
+}
+
+}  // namespace container

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "base/core/time.h"
+#include "containers/model/state/seen.h"
+
+namespace container {
+
+// Conclusions drawn from a node's report of a run. They use only fields that every format level
+// has, so they also work in a cluster of mixed releases.
+
+/// A container is stable once its node has seen it run for this long.
+inline constexpr core::Time kStablePeriod = std::chrono::seconds(5);
+
+/// Seen::why of a running container that is not stable yet.
+inline constexpr const char* kNotStableYet = "it has just started";
+
+/// The limit of start_failures(). Later failures do not add entries to the command log.
+inline constexpr std::uint32_t kMaxStartFailures = 16;
+
+/// Whether the node has confirmed that the container ran for kStablePeriod. Nodes of earlier
+/// releases report every running container as stable.
+inline bool is_stable(const Seen& seen) {
+  return seen.state == RunState::running && seen.why.empty();
+}
+
+/// How many times in a row the node failed to pull the image or to create or start the container.
+/// A report without a container carries this count in Seen::restarts.
+inline std::uint32_t start_failures(const Seen& seen) {
+  return seen.state == RunState::waiting && seen.container.empty() ? seen.restarts : 0;
+}
+
+}  // namespace container

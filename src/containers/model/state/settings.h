@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/core/result.h"
+
+namespace container {
+
+/// What an instance with a writable replicated drive waits for before it starts elsewhere.
+enum class Handover : std::uint8_t {
+  safe,    // Until the old copy cannot be running any more (rule Q26).
+  prompt,  // For nothing: two copies may write for a while. Warned of as long as it is set.
+};
+
+const char* name_of(Handover handover);
+std::optional<Handover> parse_handover(std::string_view text);
+
+/// `failover.*`, for the whole cluster, in force at once (C13, C17).
+struct FailoverSettings {
+  std::uint64_t node_timeout_ms = 30'000;   // Unreachable for so long: its work goes elsewhere.
+  std::uint64_t fence_timeout_ms = 15'000;  // Without a quorum for so long: a node stops its own.
+  std::uint64_t probe_interval_ms = 5'000;
+  std::uint64_t stop_grace_ms = 30'000;  // For services that have no stop_grace_period (C15).
+  Handover handover = Handover::safe;
+  bool operator==(const FailoverSettings&) const = default;
+};
+
+/// As people write them: `node_timeout` `30s`, in the order in which they are listed.
+std::vector<std::pair<const char*, std::string>> named_values(const FailoverSettings& settings);
+
+/// invalid: names the value and the rule that it breaks (C14).
+core::Result<void> check(const FailoverSettings& settings);
+
+}  // namespace container

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "containers/model/spec/service_spec.h"
+
+namespace container {
+
+/// A file that lay beside a compose file and travelled with it.
+struct StackFile {
+  std::string content;
+  bool is_sealed = false;  // At place_of_file(). All are but those that the stack shows anyway.
+  bool is_executable = false;
+  bool operator==(const StackFile&) const = default;
+};
+
+/// All that a stack was deployed with beside its compose file: with both the same deployment can be
+/// made again.
+struct StackInputs {
+  Texts variables;                         // Sealed, at place_of_variable().
+  std::map<std::string, StackFile> files;  // By path beside the compose file.
+  bool operator==(const StackInputs&) const = default;
+};
+
+}  // namespace container

@@ -1,0 +1,50 @@
+#include "containers/model/state/timing_warnings.h"
+
+#include <fmt/format.h>
+
+#include "base/core/encoding/duration.h"
+
+namespace container {
+namespace {
+
+std::string outlasts(const FailoverSettings& settings, const std::string& whose,
+                     std::uint64_t grace_ms) {
+  return fmt::format(
+      "failover.fence_timeout {} and {} {} are together not shorter than failover.node_timeout {}: "
+      "a container may still be stopping on a node that was cut off when its work is placed "
+      "elsewhere{}",
+      core::duration_text(settings.fence_timeout_ms), whose, core::duration_text(grace_ms),
+      core::duration_text(settings.node_timeout_ms),
+      settings.handover == Handover::safe
+          ? "; one that writes to a replicated drive starts there only after that"
+          : "");
+}
+
+}  // namespace
+
+std::vector<std::string> timing_warnings(const FailoverSettings& settings,
+                                         const std::map<std::string, StackRow>& stacks) {
+  std::vector<std::string> found;
+  const auto is_long = [&](std::uint64_t grace_ms) {
+    return settings.fence_timeout_ms + grace_ms >= settings.node_timeout_ms;
+  };
+  if (is_long(settings.stop_grace_ms)) {
+    found.push_back(outlasts(settings, "failover.stop_grace", settings.stop_grace_ms));
+  }
+  for (const auto& [stack, row] : stacks) {
+    for (const auto& [name, service] : row.spec.services) {
+      if (service.stop_grace_ms.value_or(0) <= settings.stop_grace_ms) continue;
+      if (!is_long(*service.stop_grace_ms)) continue;
+      found.push_back(outlasts(settings, fmt::format("the stop_grace_period of {}.{}", stack, name),
+                               *service.stop_grace_ms));
+    }
+  }
+  if (settings.handover == Handover::prompt) {
+    found.push_back(
+        "failover.handover is prompt: when a node is cut off, two copies of a service may write to "
+        "the same replicated drive for a while");
+  }
+  return found;
+}
+
+}  // namespace container

@@ -1,0 +1,47 @@
+#include "containers/model/state/voters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace container {
+namespace {
+
+struct OtherVoters {
+  std::size_t all = 0;
+  std::size_t answering = 0;
+};
+
+OtherVoters count_other_voters(const State& state, core::NodeId node) {
+  OtherVoters others;
+  for (const auto& [id, row] : state.nodes) {
+    if (id == node || row.role != NodeRole::voter || row.epoch == core::Epoch{}) continue;
+    others.all += 1;
+    others.answering += row.is_reachable ? 1 : 0;
+  }
+  return others;
+}
+
+}  // namespace
+
+bool can_decide_without(const State& state, core::NodeId node) {
+  const OtherVoters others = count_other_voters(state, node);
+  return 2 * others.answering > others.all;
+}
+
+bool can_elect_without(const State& state, core::NodeId node) {
+  const OtherVoters others = count_other_voters(state, node);
+  return 2 * others.answering > others.all + 1;
+}
+
+std::vector<std::string> voter_warnings(const State& state) {
+  const auto votes = [](const auto& node) { return node.second.role == NodeRole::voter; };
+  const auto voters = std::count_if(state.nodes.begin(), state.nodes.end(), votes);
+  if (voters == 0 || voters % 2 == 1) return {};
+  return {fmt::format(
+      "there are {} voters, an even number: with {} of them gone there is no quorum and all "
+      "containers stop, as with {}; add a voter, or demote one",
+      voters, voters / 2, voters - 1)};
+}
+
+}  // namespace container

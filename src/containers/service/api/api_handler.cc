@@ -1,0 +1,356 @@
+#include "containers/service/api/api_handler.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
+#include "base/core/encoding/duration.h"
+#include "base/core/encoding/number.h"
+#include "base/drivers/http/json_answer.h"
+#include "base/drivers/metrics_text.h"
+#include "base/http/target.h"
+#include "containers/service/api/asked.h"
+#include "containers/service/api/deploy_request.h"
+#include "containers/service/api/file_request.h"
+#include "containers/service/api/json/metrics.h"
+#include "containers/service/api/json/rehearsal_json.h"
+
+namespace drivers {
+namespace {
+
+namespace asio = boost::asio;
+
+constexpr std::uint64_t kUsualEvents = 100;
+constexpr std::uint64_t kMostEvents = 10'000;
+constexpr std::uint64_t kUsualLines = 100;
+constexpr std::uint64_t kMostLines = 100'000;
+constexpr std::uint64_t kMaxPullWaitMs = 600'000;
+
+unsigned status_of(core::Errc code) {
+  switch (code) {
+    case core::Errc::invalid: return 400;
+    case core::Errc::not_found: return 404;
+    case core::Errc::conflict: return 409;
+    case core::Errc::full: return 507;
+    default: return 503;
+  }
+}
+
+core::HttpResponse refused(const core::Error& error) {
+  return error_answer(status_of(error.code), core::name_of(error.code), error.context);
+}
+
+core::HttpResponse answered(core::Result<ApiJson> json) {
+  return json ? json_answer(200, *json) : refused(json.error());
+}
+
+core::HttpResponse found(const std::optional<ApiJson>& json, const char* kind,
+                         const std::string& name) {
+  if (json) return json_answer(200, *json);
+  return error_answer(404, "not_found", fmt::format("there is no {} '{}'", kind, name));
+}
+
+core::HttpResponse nothing_here(const ApiPath& path) {
+  std::string text;
+  for (const std::string& part : path) text += "/" + part;
+  return error_answer(404, "not_found", fmt::format("there is nothing at {}", text));
+}
+
+tl::unexpected<core::Error> nothing_to_change() {
+  return core::fail(core::Errc::not_found, "there is nothing here that can be changed like this");
+}
+
+/// None: the path is not that of a config or secret.
+std::optional<container::FileKey> file_at(const ApiPath& path) {
+  const bool is_file =
+      path.size() == 3 && path[0] == "v1" && (path[1] == "configs" || path[1] == "secrets");
+  if (!is_file) return std::nullopt;
+  return container::FileKey{.is_secret = path[1] == "secrets", .name = path[2]};
+}
+
+/// Whether only the difference is asked for.
+bool take_dry_run(ApiJson& asked) {
+  const bool is_dry = asked.value("dry_run", ApiJson(false)) == true;
+  asked.erase("dry_run");
+  return is_dry;
+}
+
+/// How long a deploy may wait for its images; none if the request does not specify it.
+core::Result<std::optional<core::Time>> pull_wait_in(const ApiJson& asked) {
+  TRY(const auto text, text_in(asked, "pull_wait"));
+  if (!text) return std::nullopt;
+  const auto ms = core::parse_duration_ms(*text);
+  if (ms && *ms <= kMaxPullWaitMs) return core::Time(std::chrono::milliseconds(*ms));
+  return core::fail(core::Errc::invalid,
+                    fmt::format("pull_wait '{}' must be a duration such as 30s, at most {}", *text,
+                                core::duration_text(kMaxPullWaitMs)));
+}
+
+/// A number in a query; none if it is not there. invalid: it is something else, or above `most`.
+core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
+                                                     std::uint64_t most) {
+  const auto parsed = http::Query::parse(query);
+  const std::string text = parsed ? parsed->first(name) : "?";
+  if (text.empty()) return std::nullopt;
+  const auto value = core::parse_number<std::uint64_t>(text);
+  if (value && *value <= most) return value;
+  return core::fail(core::Errc::invalid,
+                    fmt::format("{} must be a number of at most {}", name, most));
+}
+
+}  // namespace
+
+ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
+                           asio::any_io_executor logic, ContainerApiOptions options)
+    : service_(service),
+      timers_(timers),
+      logic_(std::move(logic)),
+      options_(std::move(options)),
+      secrets_(options_.secrets),
+      changes_(service, timers, secrets_, options_.new_token),
+      backup_(service, timers, secrets_, options_.seal_keys) {}
+
+ports::Task<void> ContainerApi::handle(ports::HttpExchange& exchange) {
+  const core::HttpRequest& request = exchange.request();
+  const http::Target target = http::split_target(request.target);
+  auto path = parse_api_path(request.target);
+  if (!path) co_return exchange.respond(error_answer(400, "invalid", "a badly encoded path"));
+  if (path->size() == 1 && path->front() == "health") {
+    // Without the logic thread: the process is up, whatever it is busy with.
+    co_return exchange.respond(json_answer(200, ApiJson{{"status", "up"}}));
+  }
+  auto answering =
+      answer(request.method, std::move(*path), std::string(target.query), request.body);
+  auto response = co_await std::move(answering);
+  exchange.respond(std::move(response));
+}
+
+/// On the connection's thread.
+ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Path path,
+                                                     std::string query, std::string body) {
+  using core::HttpMethod;
+  if (method == HttpMethod::get || method == HttpMethod::head) {
+    const bool is_rehearsal =
+        path.size() == 4 && path[0] == "v1" && path[1] == "nodes" && path[3] == "rehearsal";
+    if (is_rehearsal) co_return co_await rehearse(std::move(path[2]));
+    auto reading = read(std::move(path), std::move(query));
+    co_return co_await asio::co_spawn(logic_, std::move(reading), asio::use_awaitable);
+  }
+  if (method != HttpMethod::put && method != HttpMethod::post && method != HttpMethod::remove) {
+    core::HttpResponse response =
+        error_answer(405, "method_not_allowed", "GET, HEAD, PUT, POST and DELETE are understood");
+    response.headers.add("Allow", "GET, HEAD, PUT, POST, DELETE");
+    co_return response;
+  }
+  ApiJson asked = body.empty() ? ApiJson::object() : ApiJson::parse(body, nullptr, false);
+  if (!asked.is_object()) {
+    co_return error_answer(400, "invalid", "the body must be a JSON object");
+  }
+  const bool is_dry = take_dry_run(asked);
+  const bool is_stack = path.size() >= 2 && path[0] == "v1" && path[1] == "stacks";
+  if (is_stack && method != HttpMethod::remove && path.size() <= 3) {
+    std::string name = path.size() == 3 ? path[2] : "";
+    co_return co_await deploy(std::move(name), std::move(asked), is_dry);
+  }
+  if (const auto file = file_at(path); file && method != HttpMethod::remove) {
+    co_return co_await put_file(*file, std::move(asked), method == HttpMethod::post, is_dry);
+  }
+  if (is_dry)
+    co_return error_answer(400, "invalid", "'dry_run' is for stacks, configs and secrets");
+  auto changing = change(method, std::move(path), std::move(asked));
+  auto done = co_await asio::co_spawn(logic_, std::move(changing), asio::use_awaitable);
+  co_return answered(std::move(done));
+}
+
+ApiMoment ContainerApi::moment() const {
+  return ApiMoment{.view = service_.view(),
+                   .status = service_.status(),
+                   .now = timers_.now(),
+                   .wall_ms = timers_.wall_now()};
+}
+
+ports::Task<ApiMoment> ContainerApi::look() const {
+  co_return moment();
+}
+
+/// On the logic thread, as are the rest.
+ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query) {
+  const ApiMoment now = moment();
+  if (path.size() == 1 && path[0] == "ready") {
+    const ApiJson ready = ready_json(now);
+    co_return json_answer(ready["ready"].get<bool>() ? 200 : 503, ready);
+  }
+  if (path.size() == 1 && path[0] == "metrics") {
+    std::vector<Sample> samples = container_samples(now);
+    if (options_.process_samples) {
+      for (Sample& one : options_.process_samples()) samples.push_back(std::move(one));
+    }
+    co_return text_answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(samples));
+  }
+  if (path.size() < 2 || path.size() > 4 || path[0] != "v1") co_return nothing_here(path);
+  const std::string& kind = path[1];
+  if (path.size() == 2) {
+    if (kind == "nodes") co_return json_answer(200, nodes_json(now));
+    if (kind == "stacks") co_return json_answer(200, stacks_json(now));
+    if (kind == "instances") {
+      const auto asked = http::Query::parse(query);
+      co_return json_answer(200, instances_json(now, asked ? asked->first("stack") : ""));
+    }
+    if (kind == "settings") co_return json_answer(200, settings_json(*now.view));
+    if (kind == "cluster") co_return json_answer(200, cluster_json(*now.view));
+    if (kind == "failovers") co_return json_answer(200, failovers_json(now));
+    if (kind == "tokens") co_return json_answer(200, tokens_json(now));
+    if (kind == "backup") co_return json_answer(200, backup_json(*now.view));
+    if (kind == "configs") co_return json_answer(200, kept_files_json(now, false));
+    if (kind == "secrets") co_return json_answer(200, kept_files_json(now, true));
+    if (kind == "events") {
+      const auto after = number_in(query, "after", ~std::uint64_t{0});
+      const auto limit = number_in(query, "limit", kMostEvents);
+      if (!after) co_return refused(after.error());
+      if (!limit) co_return refused(limit.error());
+      std::optional<core::Index> from;
+      if (*after) from = core::Index{**after};
+      co_return json_answer(200, events_json(now, from, limit->value_or(kUsualEvents)));
+    }
+  }
+  if (const auto file = file_at(path)) {
+    co_return found(kept_file_json(now, *file), file->is_secret ? "secret" : "config", file->name);
+  }
+  if (path.size() == 3) {
+    const std::string& name = path[2];
+    if (kind == "nodes") co_return found(node_json(now, name), "node", name);
+    if (kind == "stacks") co_return found(stack_json(now, name), "stack", name);
+    if (kind == "settings" && name == "failover") {
+      co_return json_answer(200, failover_settings_json(*now.view));
+    }
+    if (kind == "settings" && name == "volumes") {
+      co_return json_answer(200, volume_settings_json(*now.view));
+    }
+    if (kind == "instances") {
+      const auto key = container::parse_instance_key(name);
+      co_return found(key ? instance_json(now, *key) : std::nullopt, "instance", name);
+    }
+  }
+  if (path.size() == 4 && kind == "instances" && path[3] == "logs") {
+    co_return co_await logs(path[2], std::move(query));
+  }
+  co_return nothing_here(path);
+}
+
+/// On the connection's thread: it may take many looks of the scheduler.
+ports::Task<core::HttpResponse> ContainerApi::rehearse(std::string node) {
+  auto looking = look();
+  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  co_return found(rehearsal_json(now, node), "node", node);
+}
+
+/// On the connection's thread: a compose file may take its time to read (rule Q45).
+ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson asked, bool is_dry) {
+  auto looking = look();
+  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  auto request = read_deploy_request(*now.view, name, asked, secrets_);
+  if (!request) co_return refused(request.error());
+  const auto pull_wait = pull_wait_in(asked);
+  if (!pull_wait) co_return refused(pull_wait.error());
+  if (is_dry) co_return co_await compare(std::move(request->command), std::move(request->warnings));
+  auto deploying =
+      changes_.deploy(std::move(request->command), std::move(request->warnings), *pull_wait);
+  auto done = co_await asio::co_spawn(logic_, std::move(deploying), asio::use_awaitable);
+  co_return answered(std::move(done));
+}
+
+/// On the connection's thread, as is what seals a secret.
+ports::Task<core::HttpResponse> ContainerApi::put_file(container::FileKey file, ApiJson asked,
+                                                       bool is_new, bool is_dry) {
+  auto command = read_file_request(std::move(file), asked, secrets_);
+  if (!command) co_return refused(command.error());
+  if (is_dry) co_return co_await compare(std::move(*command), std::vector<std::string>());
+  auto putting = changes_.put_file(std::move(*command), is_new);
+  auto done = co_await asio::co_spawn(logic_, std::move(putting), asio::use_awaitable);
+  co_return answered(std::move(done));
+}
+
+ports::Task<core::HttpResponse> ContainerApi::compare(container::Command command,
+                                                      std::vector<std::string> warnings) {
+  auto comparing = changes_.compare(std::move(command), std::move(warnings));
+  auto done = co_await asio::co_spawn(logic_, std::move(comparing), asio::use_awaitable);
+  co_return answered(std::move(done));
+}
+
+ports::Task<core::HttpResponse> ContainerApi::logs(std::string id, std::string query) {
+  const auto key = container::parse_instance_key(id);
+  if (!key || !service_.view()->instances.contains(*key)) {
+    co_return error_answer(404, "not_found", fmt::format("there is no instance '{}'", id));
+  }
+  const auto lines = number_in(query, "lines", kMostLines);
+  if (!lines) co_return refused(lines.error());
+  const auto exited = number_in(query, "exited", 1);
+  if (!exited) co_return refused(exited.error());
+  const auto count = static_cast<std::uint32_t>(lines->value_or(kUsualLines));
+  auto text = co_await service_.logs(*key, count, exited->value_or(0) == 1);
+  if (!text) co_return refused(text.error());
+  co_return text_answer(200, "text/plain; charset=utf-8", std::move(*text));
+}
+
+ContainerChanges::Answer ContainerApi::change(core::HttpMethod method, Path path, ApiJson asked) {
+  using core::HttpMethod;
+  const std::string kind = path.size() >= 3 && path[0] == "v1" ? path[1] : "";
+  const bool removes = method == HttpMethod::remove;
+  if (const auto file = file_at(path)) co_return co_await changes_.remove_file(*file);
+  const bool is_backup = path.size() > 1 && (path[1] == "backup" || path[1] == "recovery-key");
+  if (is_backup) co_return co_await change_backup(method, std::move(path), std::move(asked));
+  if (path.size() == 3) {
+    const std::string& name = path[2];
+    if (kind == "stacks" && removes) co_return co_await changes_.remove_stack(name);
+    if (kind == "nodes" && removes) co_return co_await changes_.remove_node(name);
+    if (kind == "nodes") co_return co_await changes_.change_node(name, std::move(asked));
+    if (kind == "tokens" && removes) co_return co_await changes_.revoke_token(name);
+    if (kind == "settings" && name == "failover" && !removes) {
+      co_return co_await changes_.set_failover(std::move(asked));
+    }
+    if (kind == "settings" && name == "volumes" && !removes) {
+      co_return co_await changes_.set_volumes(std::move(asked));
+    }
+  }
+  if (path.size() == 4 && method == HttpMethod::post) {
+    if (kind == "instances" && path[3] == "move") {
+      co_return co_await changes_.move_instance(path[2], std::move(asked));
+    }
+    if (kind == "nodes" && path[3] == "confirm-down") {
+      co_return co_await changes_.confirm_down(path[2], std::move(asked));
+    }
+  }
+  if (path == Path{"v1", "cluster", "finalize-upgrade"} && method == HttpMethod::post) {
+    co_return co_await changes_.finalize_upgrade();
+  }
+  if (path == Path{"v1", "cluster", "rotate-keys"} && method == HttpMethod::post) {
+    CO_TRY_VOID(co_await options_.rotate_keys());
+    co_return cluster_json(*service_.view());
+  }
+  if (path == Path{"v1", "tokens"} && method == HttpMethod::post) {
+    co_return co_await changes_.make_token(std::move(asked));
+  }
+  co_return nothing_to_change();
+}
+
+ContainerChanges::Answer ContainerApi::change_backup(core::HttpMethod method, Path path,
+                                                     ApiJson asked) {
+  using core::HttpMethod;
+  const bool sets = method == HttpMethod::put;
+  if (path == Path{"v1", "recovery-key"} && sets) {
+    co_return co_await backup_.set_recovery_key(std::move(asked));
+  }
+  if (path == Path{"v1", "backup"} && sets) co_return co_await backup_.set(std::move(asked));
+  if (path == Path{"v1", "backup"} && method == HttpMethod::remove) {
+    co_return co_await backup_.turn_off();
+  }
+  if (path == Path{"v1", "backup", "now"} && method == HttpMethod::post) {
+    co_return co_await backup_.look_now();
+  }
+  co_return nothing_to_change();
+}
+
+}  // namespace drivers

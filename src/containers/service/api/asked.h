@@ -1,0 +1,24 @@
+#pragma once
+
+#include <initializer_list>
+#include <optional>
+#include <string>
+
+#include "base/core/result.h"
+#include "base/log/verdict.h"
+#include "containers/service/api/json/view_json.h"
+
+namespace drivers {
+
+// What the bodies of requests have in common.
+
+/// The text at `name`; none if it is not given. invalid: it is no text.
+core::Result<std::optional<std::string>> text_in(const ApiJson& asked, const std::string& name);
+
+/// invalid: something else than `names` is given. Nobody may believe that it had an effect.
+core::Result<void> check_names(const ApiJson& asked, std::initializer_list<const char*> names);
+
+/// A refusal of the log in words. `what` begins them.
+core::Error refusal(cmdlog::Verdict verdict, const std::string& what);
+
+}  // namespace drivers

@@ -1,0 +1,241 @@
+#include "containers/service/api/deploy_request.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <utility>
+
+#include "base/core/encoding/base64.h"
+#include "containers/model/compose/compose.h"
+#include "containers/model/placement/homes.h"
+#include "containers/model/reconcile/network_change.h"
+#include "containers/model/state/first_start.h"
+#include "containers/model/state/format.h"
+#include "containers/service/api/redeploy.h"
+
+namespace drivers {
+namespace {
+
+using container::compose::kProjectVariable;
+using container::compose::kVolumesVariable;
+using container::compose::NearbyFile;
+using core::Errc;
+using core::fail;
+
+core::Result<container::Texts> variables_in(const ApiJson& asked) {
+  container::Texts variables;
+  const ApiJson given = asked.value("variables", ApiJson::object());
+  if (!given.is_object()) return fail(Errc::invalid, "'variables' must be an object of texts");
+  for (const auto& [name, value] : given.items()) {
+    if (!value.is_string()) {
+      return fail(Errc::invalid, fmt::format("the variable '{}' must be a text", name));
+    }
+    variables[name] = value.get<std::string>();
+  }
+  return variables;
+}
+
+core::Result<std::map<std::string, NearbyFile>> files_in(const ApiJson& asked) {
+  std::map<std::string, NearbyFile> files;
+  const ApiJson given = asked.value("files", ApiJson::object());
+  if (!given.is_object()) return fail(Errc::invalid, "'files' must be an object");
+  for (const auto& [path, file] : given.items()) {
+    const bool is_sound = file.is_object() && file.contains("base64") && file["base64"].is_string();
+    auto content = is_sound ? core::decode_base64(file["base64"].get<std::string>())
+                            : std::optional<std::string>();
+    if (!content) {
+      return fail(Errc::invalid, fmt::format("the file '{}' must be {{\"base64\": ...}}", path));
+    }
+    const ApiJson executable = file.value("executable", ApiJson(false));
+    files[path] = {.content = std::move(*content), .is_executable = executable == true};
+  }
+  return files;
+}
+
+/// A path that lies below another one that is a file: no folder, and no backup, could hold both.
+core::Result<void> check_paths(const std::map<std::string, NearbyFile>& files) {
+  for (const auto& [path, file] : files) {
+    for (std::size_t slash = path.find('/'); slash != std::string::npos;
+         slash = path.find('/', slash + 1)) {
+      const std::string above = path.substr(0, slash);
+      if (!files.contains(above)) continue;
+      return fail(Errc::invalid, fmt::format("'{}' and '{}' cannot both be files", above, path));
+    }
+  }
+  return {};
+}
+
+/// Where the stack has its named volumes, unless it says so; empty: on a node. They stay where they
+/// were, whatever has become of the setting since (rule Q13).
+core::Result<std::string> volumes_folder(const container::State& state, const std::string& stack,
+                                         const container::SecretBox& secrets) {
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto& inputs = row->second.inputs;
+    if (!inputs || !inputs->variables.contains(kVolumesVariable)) return "";
+    return secrets.open(container::place_of_variable(stack, kVolumesVariable),
+                        inputs->variables.at(kVolumesVariable));
+  }
+  return state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
+}
+
+/// A stack that was removed has left something on a node, and nobody knows any more whether its
+/// named volumes are among that.
+core::Result<void> check_is_new(const container::State& state, const std::string& stack,
+                                const container::StackSpec& spec) {
+  const auto home = state.homes.lower_bound({stack, "", 0});
+  const bool has_left_data = home != state.homes.end() && home->first.stack == stack;
+  if (!has_left_data || state.default_drive.empty()) return {};
+  for (const auto& [name, service] : spec.services) {
+    for (const container::Mount& mount : service.mounts) {
+      if (mount.source != state.default_drive || !mount.path.starts_with(stack + "/")) continue;
+      return fail(
+          Errc::invalid,
+          fmt::format("stack {0} was here before, and has left data on a node: say where its "
+                      "named volumes are, with the variable {1}={2}/{0}, or with {1}= for "
+                      "those of the node",
+                      stack, kVolumesVariable, state.default_drive));
+    }
+  }
+  return {};
+}
+
+/// What is needed to deploy the same again, of all that came along.
+container::StackInputs inputs_of(const std::string& stack,
+                                 const container::compose::ParsedStack& parsed,
+                                 const std::map<std::string, NearbyFile>& files,
+                                 const container::SecretBox& secrets) {
+  container::StackInputs inputs;
+  for (const auto* variables : {&parsed.variables, &parsed.secret_variables}) {
+    for (const auto& [name, value] : *variables) {
+      inputs.variables[name] = secrets.seal(container::place_of_variable(stack, name), value);
+    }
+  }
+  for (const auto& [path, file] : files) {
+    const bool is_sealed = !parsed.shown_files.contains(path);
+    inputs.files[path] = {
+        .content = is_sealed ? secrets.seal(container::place_of_file(stack, path), file.content)
+                             : file.content,
+        .is_sealed = is_sealed,
+        .is_executable = file.is_executable};
+  }
+  return inputs;
+}
+
+/// Returns the default of COMPOSE_PROJECT_NAME; empty: the variable has no default. A caller that
+/// sets the variable to the empty text unsets it.
+std::string default_project_name(const container::State& state, const std::string& stack,
+                                 const container::SecretBox& secrets, container::Texts& variables) {
+  if (const auto given = variables.find(kProjectVariable); given != variables.end()) {
+    if (given->second.empty()) variables.erase(given);
+    return "";
+  }
+  const auto before = state.stacks.find(stack);
+  const bool stays_unset = before != state.stacks.end() &&
+                           was_deployed_without_project_name(stack, before->second, secrets);
+  return stays_unset ? "" : stack;
+}
+
+std::string unset_project_warning(const std::string& stack) {
+  return fmt::format(
+      "warning: {0} stays unset for stack {1}, so that its names and paths do not change; set "
+      "{0}={1} to use the stack's name",
+      kProjectVariable, stack);
+}
+
+/// Removes what the cluster's format level cannot store, with a warning.
+void fit_format_level(const container::State& state, const std::string& stack,
+                      container::StackSpec& spec, std::vector<std::string>& warnings) {
+  for (std::string& warning : restrict_first_start_options(state, stack, spec)) {
+    warnings.push_back(std::move(warning));
+  }
+  if (state.cluster.format_level >= container::kFormatOfExposedPorts) return;
+  const container::StackSpec whole = spec;
+  drop_exposed_and_uncopied(spec);
+  if (spec == whole) return;
+  warnings.emplace_back(
+      "warning: `expose` and `nocopy` are ignored until `clouduler node finalize-upgrade` has "
+      "run; deploy again afterwards");
+}
+
+}  // namespace
+
+core::Result<DeployRequest> read_deploy_request(const container::State& state,
+                                                const std::string& name, const ApiJson& asked,
+                                                const container::SecretBox& secrets) {
+  const ApiJson own_name = asked.value("name", ApiJson(name));
+  if (!own_name.is_string() || own_name.get<std::string>().empty()) {
+    return fail(Errc::invalid, "the stack needs a 'name'");
+  }
+  if (!name.empty() && own_name != name) {
+    return fail(Errc::invalid, fmt::format("the path says '{}' and the body '{}'", name,
+                                           own_name.get<std::string>()));
+  }
+  const ApiJson text = asked.value("compose", ApiJson());
+  if (!text.is_string()) return fail(Errc::invalid, "'compose' must be the text of a compose file");
+  const auto stack = own_name.get<std::string>();
+  TRY(container::Texts variables, variables_in(asked));
+  const bool is_new = !variables.contains(kVolumesVariable) && !state.stacks.contains(stack);
+  TRY(const std::string folder, volumes_folder(state, stack, secrets));
+  if (variables.try_emplace(kVolumesVariable, folder).first->second.empty()) {
+    variables.erase(kVolumesVariable);
+  }
+  TRY(const auto files, files_in(asked));
+  TRY_VOID(check_paths(files));
+
+  std::map<std::string, NearbyFile> used;
+  const auto read_file = [&](const std::string& path) -> core::Result<NearbyFile> {
+    const auto found = files.find(path);
+    if (found == files.end()) return fail(Errc::not_found, path + " did not come along");
+    used.insert(*found);
+    return found->second;
+  };
+  auto source = text.get<std::string>();
+  const std::string project = default_project_name(state, stack, secrets, variables);
+  auto parsed = container::compose::parse_compose(source, variables, read_file, project);
+  std::string errors;
+  DeployRequest request;
+  for (const auto& message : parsed.messages) {
+    if (message.severity == container::compose::Severity::warning) {
+      request.warnings.push_back(text_of(message));
+    } else {
+      errors += (errors.empty() ? "" : "\n") + text_of(message);
+    }
+  }
+  if (parsed.has_errors()) return fail(Errc::invalid, errors);
+  if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
+  request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
+  for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
+    request.warnings.push_back(std::move(warning));
+  }
+  TRY_VOID(check_network_changes(state, stack, parsed.spec));
+  if (parsed.unset_variables.contains(kProjectVariable)) {
+    request.warnings.push_back(unset_project_warning(stack));
+  }
+  fit_format_level(state, stack, parsed.spec, request.warnings);
+  request.command.inputs = inputs_of(stack, parsed, used, secrets);  // Before `used` grows below.
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto parse_before = [&] {
+      return container::compose::parse_compose(row->second.source, variables, read_file, project)
+          .spec;
+    };
+    keep_health_defaults(stack, row->second, secrets, parse_before, parsed.spec);
+    for (std::string& one : deferred_change_warnings(stack, row->second, secrets, parsed.spec)) {
+      request.warnings.push_back(std::move(one));
+    }
+  }
+  for (const auto& [key, secret] : parsed.secrets) {
+    parsed.spec.secrets.at(key).sealed = secrets.seal(container::place_of(stack, key), secret);
+  }
+  request.command.name = stack;
+  request.command.spec = std::move(parsed.spec);
+  request.command.source = std::move(source);
+  return request;
+}
+
+ApiJson file_json(const NearbyFile& file) {
+  std::string content;
+  core::append_base64(file.content, content);
+  return ApiJson{{"base64", std::move(content)}, {"executable", file.is_executable}};
+}
+
+}  // namespace drivers

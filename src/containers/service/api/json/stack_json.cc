@@ -1,0 +1,184 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/core/encoding/duration.h"
+#include "containers/model/schedule/explain.h"
+#include "containers/model/spec/parts.h"
+#include "containers/model/state/run_status.h"
+#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/json/volumes_json.h"
+#include "containers/service/api/json/why.h"
+#include "containers/service/api/names.h"
+
+namespace drivers {
+namespace {
+
+using container::InstanceKey;
+using container::InstanceRow;
+using container::RunState;
+
+/// Nothing is to be awaited of it any more.
+bool is_up(const InstanceRow& row) {
+  return container::is_completed(row) ||
+         (row.node != core::NodeId{} && !row.is_outdated && row.seen.state == RunState::running);
+}
+
+/// Its last exit says something only while it does not run.
+bool has_exit_code(RunState state) {
+  return state == RunState::waiting || state == RunState::failed || state == RunState::completed;
+}
+
+/// `8080:80/tcp` each, on its node; without the first number Docker chooses one.
+ApiJson published_ports(const container::State& state, const InstanceKey& key) {
+  ApiJson ports = ApiJson::array();
+  for (const container::PublishedPort& port : find_spec(state, key)->ports) {
+    const std::string host = port.host_port == 0 ? "" : std::to_string(port.host_port);
+    ports.push_back(fmt::format("{}{}{}:{}/{}", port.host_ip, port.host_ip.empty() ? "" : ":", host,
+                                port.container_port, port.protocol));
+  }
+  return ports;
+}
+
+ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKey& key,
+                     const InstanceRow& row) {
+  const container::Seen& seen = row.seen;
+  const bool is_placed = row.node != core::NodeId{};
+  const std::string why = reasons.why(key);
+  return ApiJson{
+      {"id", text_of(key)},
+      {"stack", key.stack},
+      {"service", key.service},
+      {"slot", key.slot},
+      {"node", is_placed ? ApiJson(node_name(*moment.view, row.node)) : ApiJson(nullptr)},
+      {"epoch", row.epoch},
+      {"desired", container::is_completed(row) ? "completed" : "running"},
+      {"state", is_unknown(*moment.view, row) ? "unknown" : name_of(seen.state)},
+      {"ports", published_ports(*moment.view, key)},
+      {"outdated", row.is_outdated},
+      {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
+      {"why", why.empty() ? ApiJson(nullptr) : ApiJson(why)},
+      {"restarts", start_failures(seen) > 0 ? 0 : seen.restarts},
+      {"exit_code", has_exit_code(seen.state) ? ApiJson(seen.exit_code) : ApiJson(nullptr)},
+      {"seen_at", time_json(seen.at_ms)},
+      {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
+      {"start_failures", start_failures(seen)},
+      {"unschedulable", !is_placed && container::means_no_node_fits(why)}};
+}
+
+ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,
+                    const container::LeavingRow& row) {
+  const auto handover = moment.status.handovers.find(run);
+  ApiJson json{{"id", text_of(run.instance)},
+               {"node", node_name(*moment.view, row.node)},
+               {"epoch", run.epoch},
+               {"writes", !row.claims.empty()}};
+  const bool is_awaited = handover != moment.status.handovers.end();
+  json["safe_in"] =
+      is_awaited ? ApiJson(core::duration_text(static_cast<std::uint64_t>(
+                       std::max<core::Time::rep>(handover->second.safe_in.count(), 0) / 1000)))
+                 : ApiJson(nullptr);
+  json["why"] = is_awaited ? ApiJson(handover->second.why) : ApiJson(nullptr);
+  return json;
+}
+
+/// The stack's instances, in order.
+auto instances_of(const container::State& state, const std::string& stack) {
+  const auto first = state.instances.lower_bound(InstanceKey{stack, "", 0});
+  auto last = first;
+  while (last != state.instances.end() && last->first.stack == stack) ++last;
+  return std::pair(first, last);
+}
+
+ApiJson stack_row(const container::State& state, const std::string& name,
+                  const container::StackRow& row) {
+  const auto [first, last] = instances_of(state, name);
+  return ApiJson{
+      {"name", name},
+      {"version", core::raw(row.version)},
+      {"deployed_at", time_json(row.deployed_ms)},
+      {"service_count", row.spec.services.size()},
+      {"instance_count", std::distance(first, last)},
+      {"up", std::count_if(first, last, [](const auto& entry) { return is_up(entry.second); })}};
+}
+
+ApiJson ports_json(const container::ServiceSpec& service) {
+  ApiJson ports = ApiJson::array();
+  for (const container::PublishedPort& port : service.ports) {
+    ports.push_back(ApiJson{{"address", port.host_ip},
+                            {"published", port.host_port},
+                            {"container", port.container_port},
+                            {"protocol", port.protocol}});
+  }
+  return ports;
+}
+
+}  // namespace
+
+ApiJson instances_json(const ApiMoment& moment, const std::string& stack) {
+  ApiJson list = ApiJson::array();
+  Reasons reasons(moment);
+  for (const auto& [key, row] : moment.view->instances) {
+    if (stack.empty() || key.stack == stack)
+      list.push_back(instance_row(moment, reasons, key, row));
+  }
+  ApiJson leaving = ApiJson::array();
+  for (const auto& [run, row] : moment.view->leaving) {
+    if (stack.empty() || run.instance.stack == stack) {
+      leaving.push_back(leaving_row(moment, run, row));
+    }
+  }
+  return ApiJson{{"instances", std::move(list)},
+                 {"leaving", std::move(leaving)},
+                 {"volumes", volumes_json(*moment.view, stack)}};
+}
+
+std::optional<ApiJson> instance_json(const ApiMoment& moment, const InstanceKey& key) {
+  const auto row = moment.view->instances.find(key);
+  if (row == moment.view->instances.end()) return std::nullopt;
+  Reasons reasons(moment);
+  ApiJson json = instance_row(moment, reasons, key, row->second);
+  ApiJson others = ApiJson::array();
+  for (const InstanceKey& one : beside(moment.view->stacks.at(key.stack).spec, key)) {
+    others.push_back(text_of(one));
+  }
+  json["moves_with"] = std::move(others);
+  return json;
+}
+
+ApiJson stacks_json(const ApiMoment& moment) {
+  ApiJson list = ApiJson::array();
+  for (const auto& [name, row] : moment.view->stacks) {
+    list.push_back(stack_row(*moment.view, name, row));
+  }
+  return ApiJson{{"stacks", std::move(list)}};
+}
+
+std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& name) {
+  const auto found = moment.view->stacks.find(name);
+  if (found == moment.view->stacks.end()) return std::nullopt;
+  const container::StackRow& row = found->second;
+  ApiJson json = stack_row(*moment.view, name, row);
+  ApiJson services = ApiJson::array();
+  for (const auto& [key, service] : row.spec.services) {
+    services.push_back(
+        ApiJson{{"name", key},
+                {"image", service.image},
+                {"digest", service.digest.empty() ? ApiJson(nullptr) : ApiJson(service.digest)},
+                {"replicas", service.is_global ? ApiJson("global") : ApiJson(service.replicas)},
+                {"ports", ports_json(service)}});
+  }
+  json["services"] = std::move(services);
+  json.update(instances_json(moment, name));
+  json["warnings"] = volume_warnings_json(*moment.view, name);
+  json["compose"] = row.source;
+  ApiJson variables = ApiJson::array();  // Their values may be secrets.
+  for (const auto& [name_of_one, value] : row.inputs ? row.inputs->variables : row.variables) {
+    variables.push_back(name_of_one);
+  }
+  json["variables"] = std::move(variables);
+  return json;
+}
+
+}  // namespace drivers

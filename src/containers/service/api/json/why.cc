@@ -1,0 +1,65 @@
+#include "containers/service/api/json/why.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "containers/model/placement/claim.h"
+#include "containers/model/schedule/explain.h"
+#include "containers/model/schedule/updates.h"
+
+namespace drivers {
+namespace {
+
+using container::Claim;
+
+bool exclude(const std::vector<Claim>& left, const std::vector<Claim>& right) {
+  return std::any_of(left.begin(), left.end(), [&](const Claim& one) {
+    return std::any_of(right.begin(), right.end(),
+                       [&](const Claim& other) { return container::excludes(one, other); });
+  });
+}
+
+}  // namespace
+
+bool is_unknown(const container::State& state, const container::InstanceRow& row) {
+  using container::RunState;
+  const RunState seen = row.seen.state;
+  const bool was_up =
+      seen == RunState::starting || seen == RunState::running || seen == RunState::unhealthy;
+  const auto node = state.nodes.find(row.node);
+  return was_up && node != state.nodes.end() && !node->second.facts.has_engine;
+}
+
+/// When the old copy that it waits for must have stopped, as the leader counts it (rule Q26).
+std::string Reasons::why_not_yet(const container::InstanceKey& key) const {
+  const container::State& state = *moment_.view;
+  const container::ServiceSpec* spec = container::find_spec(state, key);
+  for (const auto& [run, handover] : moment_.status.handovers) {
+    const auto leaving = state.leaving.find(run);
+    const bool is_there = spec != nullptr && leaving != state.leaving.end();
+    const container::NodeRow* node =
+        is_there ? container::find_node(state, leaving->second.node) : nullptr;
+    if (node == nullptr) continue;
+    if (!exclude(container::claims_of(*spec, node->facts.drives), leaving->second.claims)) continue;
+    return "; " + handover.why;
+  }
+  return "";
+}
+
+std::string Reasons::why(const container::InstanceKey& key) {
+  const auto found = moment_.view->instances.find(key);
+  if (found == moment_.view->instances.end()) return "";
+  const container::InstanceRow& row = found->second;
+  if (is_unknown(*moment_.view, row)) {
+    return std::string("its node's Docker does not answer; it was ") + name_of(row.seen.state);
+  }
+  if (drains_in_turn(*moment_.view, key, row)) {
+    return "its node is drained; it moves when the other replicas are up";
+  }
+  if (row.seen.state == container::RunState::running) return "";
+  if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
+  if (!board_) board_.emplace(*moment_.view);
+  return container::explain(*board_, key) + why_not_yet(key);
+}
+
+}  // namespace drivers

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "containers/model/schedule/board.h"
+#include "containers/service/api/moment.h"
+
+namespace drivers {
+
+/// It was up when its node's Docker last answered, and that does not any more (rule Q43).
+bool is_unknown(const container::State& state, const container::InstanceRow& row);
+
+/// Why instances are not running as they should, at one moment.
+class Reasons {
+ public:
+  /// `moment` outlives it.
+  explicit Reasons(const ApiMoment& moment) : moment_(moment) {}
+
+  /// What holds its placement up, or what its node says of it. Empty: there is nothing to tell.
+  std::string why(const container::InstanceKey& key);
+
+ private:
+  std::string why_not_yet(const container::InstanceKey& key) const;
+
+  const ApiMoment& moment_;
+  std::optional<container::Board> board_;  // Made when it is first needed: most instances run.
+};
+
+}  // namespace drivers

@@ -1,0 +1,62 @@
+#include "containers/service/api/move_check.h"
+
+#include <fmt/format.h>
+
+#include "containers/model/placement/constraints.h"
+#include "containers/model/spec/parts.h"
+#include "containers/service/api/names.h"
+
+namespace drivers {
+
+using core::Errc;
+using core::fail;
+
+namespace {
+
+std::string why_idle(const container::NodeRow& node) {
+  if (!node.is_reachable) return "it is unreachable";
+  if (node.epoch == core::Epoch{}) return "its daemon has never started";
+  if (!node.facts.has_engine) return "its Docker does not answer";
+  return fmt::format("it is {}", name_of(node.availability));
+}
+
+}  // namespace
+
+core::Result<void> check_move(const container::State& state, const container::InstanceKey& instance,
+                              core::NodeId to, bool leaves_volumes) {
+  const container::NodeRow& node = state.nodes.at(to);
+  const container::InstanceRow& row = state.instances.at(instance);
+  const container::StackSpec& stack = state.stacks.at(instance.stack).spec;
+  if (stack.services.at(instance.service).is_global) {
+    return fail(Errc::invalid, fmt::format("{} is one of a global service, which has one on every "
+                                           "node: it cannot be moved",
+                                           text_of(instance)));
+  }
+  if (is_completed(row)) {
+    return fail(Errc::conflict,
+                fmt::format("{} has completed and does not run again", text_of(instance)));
+  }
+  if (!takes_work(node)) {
+    return fail(Errc::conflict,
+                fmt::format("node {} takes no work: {}", node.name, why_idle(node)));
+  }
+  for (const container::InstanceKey& key : beside(stack, instance)) {
+    const container::ServiceSpec& service = stack.services.at(key.service);
+    if (const std::string* drive = find_missing_drive(node, service)) {
+      return fail(Errc::conflict,
+                  fmt::format("{} needs the drive '{}', which node {} does not have", text_of(key),
+                              *drive, node.name));
+    }
+    const auto home = state.homes.find(key);
+    const bool has_data = home != state.homes.end() && container::is_tied(service);
+    if (!has_data || home->second == to || leaves_volumes) continue;
+    return fail(
+        Errc::conflict,
+        fmt::format("the data of {} is in volumes of node {}, which do not move with it; to "
+                    "start with empty ones, leave them behind (--leave-volumes)",
+                    text_of(key), node_name(state, home->second)));
+  }
+  return {};
+}
+
+}  // namespace drivers

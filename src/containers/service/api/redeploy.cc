@@ -1,0 +1,111 @@
+#include "containers/service/api/redeploy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "containers/model/compose/compose.h"
+#include "containers/model/secret/environment.h"
+#include "containers/model/spec/memory_reservation.h"
+#include "containers/model/spec/parts.h"
+
+namespace drivers {
+namespace {
+
+using container::HealthCheck;
+using container::ServiceSpec;
+using container::StackRow;
+using container::StackSpec;
+using container::compose::kProjectVariable;
+
+/// The stored service as the parser returns one: with a plain environment and no image digest.
+std::optional<ServiceSpec> stored_service(const std::string& stack, const StackRow& before,
+                                          const container::SecretBox& secrets,
+                                          const std::string& name) {
+  const auto found = before.spec.services.find(name);
+  if (found == before.spec.services.end()) return std::nullopt;
+  auto environment = environment_of(secrets, stack, found->second);
+  if (!environment) return std::nullopt;
+  ServiceSpec service = found->second;
+  service.environment = std::move(*environment);
+  service.sealed_environment.clear();
+  service.digest.clear();
+  return service;
+}
+
+HealthCheck with_old_defaults(HealthCheck health) {
+  if (health.test.empty()) return health;
+  if (health.interval_ms == 0) health.interval_ms = 30'000;
+  if (health.timeout_ms == 0) health.timeout_ms = 30'000;
+  if (health.retries == 0) health.retries = 3;
+  return health;
+}
+
+bool mentions_project_name(const std::string& text) {
+  return text.find(kProjectVariable) != std::string::npos;
+}
+
+}  // namespace
+
+bool was_deployed_without_project_name(const std::string& stack, const StackRow& before,
+                                       const container::SecretBox& secrets) {
+  const container::Texts& variables = before.inputs ? before.inputs->variables : before.variables;
+  if (variables.contains(kProjectVariable)) return false;
+  if (mentions_project_name(before.source)) return true;
+  if (!before.inputs) return false;
+  return std::ranges::any_of(before.inputs->files, [&](const auto& entry) {
+    const auto& [path, file] = entry;
+    if (!file.is_sealed) return false;  // Files with variables (env_file) are always sealed.
+    const auto text = secrets.open(container::place_of_file(stack, path), file.content);
+    return !text || mentions_project_name(*text);
+  });
+}
+
+void keep_health_defaults(const std::string& stack, const StackRow& before,
+                          const container::SecretBox& secrets,
+                          const std::function<StackSpec()>& parse_before, StackSpec& spec) {
+  std::optional<StackSpec> written;
+  for (auto& [name, service] : spec.services) {
+    if (!service.health) continue;
+    ServiceSpec kept = service;
+    kept.health = with_old_defaults(*service.health);
+    if (kept.health == service.health) continue;
+    const auto stored = stored_service(stack, before, secrets, name);
+    if (!stored || !makes_same_containers(*stored, kept)) continue;
+    if (!written) written = parse_before();
+    const auto found = written->services.find(name);
+    const bool is_edited =
+        found != written->services.end() && found->second.health != service.health;
+    if (!is_edited) service.health = kept.health;
+  }
+}
+
+std::vector<std::string> deferred_change_warnings(const std::string& stack, const StackRow& before,
+                                                  const container::SecretBox& secrets,
+                                                  const StackSpec& spec) {
+  std::vector<std::string> warnings;
+  const auto warn = [&](const std::string& service, const std::string& change) {
+    warnings.push_back(fmt::format(
+        "warning: services.{}: {} applies only to containers that are created from now on; to "
+        "replace the running ones, also change a label of the service",
+        service, change));
+  };
+  for (const auto& [name, service] : spec.services) {
+    const auto stored = stored_service(stack, before, secrets, name);
+    if (!stored || !makes_same_containers(*stored, service)) continue;
+    if (docker_memory_reservation(*stored) != docker_memory_reservation(service)) {
+      warn(name, "the changed memory reservation");
+    }
+    for (const container::Mount& mount : service.mounts) {
+      if (mount.kind != container::MountKind::volume) continue;
+      const std::string volume = volume_name(spec, stack, mount.source);
+      if (volume == volume_name(before.spec, stack, mount.source)) continue;
+      warn(name, fmt::format("the new name {} of volume {}", volume, mount.source));
+    }
+  }
+  return warnings;
+}
+
+}  // namespace drivers

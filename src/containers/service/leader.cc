@@ -1,0 +1,275 @@
+#include "containers/service/leader.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <chrono>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "base/core/encoding/duration.h"
+#include "containers/model/handover/handover.h"
+#include "containers/model/quorum/timing.h"
+#include "containers/model/schedule/schedule.h"
+#include "containers/model/state/format.h"
+
+namespace drivers {
+
+using container::Command;
+using container::ProbeAnswer;
+using container::StatePtr;
+using ports::PeerTopic;
+using ports::Task;
+using std::chrono::milliseconds;
+
+namespace {
+
+// In one go; the next look goes on.
+constexpr std::size_t kMostCommands = 1000;
+constexpr core::Time kGroupAgain = std::chrono::seconds(1);
+
+}  // namespace
+
+Leader::Leader(const ContainerNodePorts& ports, ContainerProposer& proposer, const Pulse& pulse,
+               Options options)
+    : ports_(ports),
+      proposer_(proposer),
+      pulse_(pulse),
+      options_(std::move(options)),
+      woken_(ports.executor) {}
+
+bool Leader::is_leader(std::uint64_t term) const {
+  const ports::Standing standing = ports_.consensus.standing();
+  return standing.is_leader && standing.term == term;
+}
+
+Task<void> Leader::run() {
+  using namespace ports::asio::experimental::awaitable_operators;
+  for (;;) {
+    const ports::Standing standing = ports_.consensus.standing();
+    if (standing.is_leader && was_removed(*proposer_.view(), options_.node)) {
+      // The log takes no lead of its own any more, and nobody else can have one before it goes.
+      if (auto change = next_change()) co_await carry_out(std::move(*change));
+    } else if (standing.is_leader && options_.life()) {
+      co_await lead(standing.term);
+      lead_.reset();
+      handovers_.clear();
+    }
+    co_await (woken_.wait() ||
+              ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
+  }
+}
+
+Task<void> Leader::lead(std::uint64_t term) {
+  using namespace ports::asio::experimental::awaitable_operators;
+  if (!co_await take_lead(term)) co_return;
+  log_line(fmt::format("leads, in term {}", term));
+  lead_ = std::make_shared<Lead>(term, ports_);
+  co_await (listen(lead_) || rule(lead_));
+  log_line(fmt::format("leads no more, after term {}", term));
+}
+
+/// However long the log takes for what follows from it.
+Task<void> Leader::listen(LeadPtr lead) {
+  for (;;) {
+    lead->tracker.look(ports_.timers.now());
+    probe_all(lead);
+    co_await ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval);
+  }
+}
+
+/// Until another one leads.
+Task<void> Leader::rule(LeadPtr lead) {
+  using namespace ports::asio::experimental::awaitable_operators;
+  while (is_leader(lead->term) && proposer_.view()->lead.term == lead->term) {
+    // The wake-up that its own commands bring comes before it waits.
+    const bool has_changed = co_await decide(lead);
+    if (has_changed) continue;
+    co_await (woken_.wait() ||
+              ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
+  }
+}
+
+/// The first entry of a lead; what the leader says after it names its index.
+Task<bool> Leader::take_lead(std::uint64_t term) {
+  while (is_leader(term)) {
+    Command take = container::TakeLead{.life = *options_.life(), .term = term};
+    const auto outcome = co_await proposer_.propose(std::move(take));
+    if (outcome) co_return outcome->holds();
+    co_await ports_.timers.sleep_until(ports_.timers.now() + container::kBeatInterval);
+  }
+  co_return false;
+}
+
+// ---- who is silent ---------------------------------------------------------------------------
+
+/// C01. Each probe by itself: one that is not answered holds up no other.
+void Leader::probe_all(const LeadPtr& lead) {
+  const StatePtr view = proposer_.view();
+  const core::Time now = ports_.timers.now();
+  const core::Time interval = milliseconds(view->settings.probe_interval_ms);
+  if (lead->probed && now - *lead->probed < interval) return;
+  lead->probed = now;
+  // An answer that comes later than this could not clear anybody any more.
+  const core::Time patience = milliseconds(view->settings.node_timeout_ms);
+  for (const auto& [node, row] : view->nodes) {
+    ports::asio::co_spawn(ports_.executor, probe(lead, node, patience), ports::asio::detached);
+  }
+}
+
+Task<void> Leader::probe(LeadPtr lead, core::NodeId node, core::Time patience) {
+  const auto sent = lead->tracker.begin_probe(node, proposer_.view()->applied);
+  core::Result<ProbeAnswer> answer = core::fail(core::Errc::unknown, "");
+  if (node == options_.node) {
+    answer = options_.probe();
+  } else {
+    const auto text = co_await ports_.peers.ask(node, PeerTopic::probe, std::string(), patience);
+    answer = text ? core::decoded<ProbeAnswer>(*text) : tl::unexpected(text.error());
+  }
+  if (answer) {
+    lead->tracker.on_answer(node, sent, *answer);
+  } else {
+    lead->tracker.on_silence(node, answer.error().context);
+  }
+}
+
+// ---- what follows from it --------------------------------------------------------------------
+
+/// One look at the view and all that follows from it now. What the log does not take is found
+/// missing with the next look. True: something was applied, from which more may follow.
+Task<bool> Leader::decide(LeadPtr lead) {
+  const StatePtr view = proposer_.view();
+  const core::WallMs at_ms = ports_.timers.wall_now();
+  std::vector<Command> commands;
+  for (container::SetReachable& flag : plan_reachability(*view, lead->tracker, at_ms)) {
+    log_line(fmt::format("node {} {}", core::raw(flag.node),
+                         flag.reachable ? "answers again" : "is silent"));
+    commands.emplace_back(std::move(flag));
+  }
+  // What is planned from a view is planned from it once.
+  if (commands.empty() && lead->scheduled != view->applied) {
+    lead->scheduled = view->applied;
+    commands = plan_schedule(*view, at_ms);
+    lead->is_updating = needs_updates(*view);
+  }
+  if (commands.empty() && lead->is_updating) {
+    commands = lead->updates.plan(*view, ports_.timers.now(), at_ms);
+  }
+  for (Command& giving_up : plan_handovers(*view, *lead)) {
+    commands.push_back(std::move(giving_up));
+  }
+  for (Command& reclaiming : lead->drives.look(*view, ports_.timers.now(), at_ms)) {
+    commands.push_back(std::move(reclaiming));
+  }
+  for (container::RemoveNode& removal : lead->joins.look(*view, ports_.timers.now(), at_ms)) {
+    log_line(fmt::format("node {} has joined and never started: it goes", core::raw(removal.node)));
+    commands.emplace_back(removal);
+  }
+  // The rest follows from the view that has these.
+  if (commands.size() > kMostCommands) commands.resize(kMostCommands);
+  if (auto change = next_change(); change && !std::exchange(lead->is_changing_group, true)) {
+    ports::asio::co_spawn(ports_.executor, change_group(std::move(*change), lead),
+                          ports::asio::detached);
+  }
+  const auto outcomes = co_await proposer_.propose_all(std::move(commands));
+  if (!outcomes) lead->scheduled = {};
+  const auto is_applied = [](const cmdlog::Outcome& outcome) {
+    return outcome.verdict == cmdlog::Verdict::applied;
+  };
+  co_return outcomes&& std::any_of(outcomes->begin(), outcomes->end(), is_applied);
+}
+
+/// Rules Q26 and Q30. Without this term's own evidence nobody knows who was heard of.
+std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& lead) {
+  handovers_.clear();
+  const container::LeaderEvidence* evidence = pulse_.leading();
+  if (evidence == nullptr || evidence->term() != lead.term) return {};
+  container::Contacts contacts{
+      .began = evidence->began(), .heard = evidence->contacts(), .unsure = {}};
+  // It hears itself: what a leader whose machine goes off still runs is not over yet.
+  contacts.heard[options_.node] = ports_.timers.now();
+  for (const auto* nodes : {&view.nodes, &view.removed}) {
+    for (const auto& [node, row] : *nodes) {
+      if (row.facts.has_stuck_run) contacts.unsure.insert(node);
+    }
+  }
+  container::HandoverPlan plan =
+      plan_handover(view, contacts, ports_.timers.now(), ports_.timers.wall_now());
+  for (auto& [run, wait] : plan.waits) {
+    handovers_[run] = {.safe_in = wait.safe_in, .why = std::move(wait.why)};
+  }
+  std::erase_if(plan.commands, [&](const Command& command) {
+    const auto& giving_up = std::get<container::GiveUpRun>(command);
+    auto obstacle = lead.fences.find_obstacle(view, giving_up);
+    if (obstacle) handovers_[giving_up.run] = {.safe_in = {}, .why = std::move(*obstacle)};
+    return obstacle.has_value();
+  });
+  return std::move(plan.commands);
+}
+
+// ---- the log's group -------------------------------------------------------------------------
+
+std::optional<container::GroupChange> Leader::next_change() const {
+  std::vector<container::GroupMember> members;
+  const auto progress = ports_.consensus.progress();
+  for (const ports::Member& member : ports_.consensus.standing().members) {
+    container::GroupMember known{.node = member.node, .is_voter = member.is_voter};
+    for (const auto& one : progress) {
+      if (one.node == member.node) known.behind = one.behind;
+    }
+    members.push_back(known);
+  }
+  return plan_membership(*proposer_.view(), members, options_.node);
+}
+
+/// One change at a time, and beside all else: a promotion may take long (rule Q47).
+Task<void> Leader::change_group(container::GroupChange change, LeadPtr lead) {
+  co_await carry_out(std::move(change));
+  lead->is_changing_group = false;
+}
+
+Task<void> Leader::carry_out(container::GroupChange change) {
+  using Kind = container::GroupChange::Kind;
+  core::Result<void> done;
+  switch (change.kind) {
+    case Kind::add: done = co_await ports_.consensus.add(change.node, change.address); break;
+    case Kind::promote: done = co_await ports_.consensus.set_vote(change.node, true); break;
+    case Kind::demote: done = co_await ports_.consensus.set_vote(change.node, false); break;
+    case Kind::remove: done = co_await ports_.consensus.remove(change.node); break;
+  }
+  if (!done) {
+    log_line(fmt::format("the log's group keeps node {} as it is: {}", core::raw(change.node),
+                         done.error().context));
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kGroupAgain);
+  } else if (change.kind == Kind::promote) {
+    log_line(fmt::format("node {} has caught up and votes", core::raw(change.node)));
+  }
+}
+
+// ---- what others are told --------------------------------------------------------------------
+
+container::News Leader::news() const {
+  constexpr std::size_t kMostHandovers = 200;  // A beat has to be quick.
+  container::News all;
+  if (!lead_) return all;
+  const StatePtr view = proposer_.view();
+  const bool is_full = view->cluster.format_level >= container::kFormatOfFullNews;
+  for (const auto& [node, row] : view->nodes) {
+    all.probes.push_back({.node = node,
+                          .answered_ago_ms = core::ms_of(lead_->tracker.silence(node)),
+                          .problem = lead_->tracker.problem(node),
+                          .is_fenced = lead_->tracker.is_fenced(node),
+                          .is_unheard = is_full && !lead_->tracker.has_answered(node)});
+  }
+  for (const auto& [run, handover] : handovers_) {
+    if (!is_full || all.handovers.size() == kMostHandovers) break;
+    all.handovers.push_back(
+        {.run = run, .safe_in_ms = core::ms_of(handover.safe_in), .why = handover.why});
+  }
+  return all;
+}
+
+}  // namespace drivers

@@ -1,0 +1,412 @@
+#include "containers/service/node.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "base/core/encoding/duration.h"
+#include "containers/model/placement/drives.h"
+#include "containers/model/state/format.h"
+
+namespace drivers {
+
+using container::Command;
+using container::FenceState;
+using container::StatePtr;
+using core::Errc;
+using core::Result;
+using ports::PeerTopic;
+using ports::Task;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+namespace {
+
+constexpr core::Time kLogsPatience = seconds(10);
+constexpr core::Time kPullPollTimeout = seconds(5);
+constexpr core::Time kAskEngineAgain = seconds(1);
+constexpr core::Time kReportAgain = milliseconds(500);
+
+// A machine that goes off waits for so long for a leader, and beyond the graces of what runs on it.
+constexpr core::Time kStepDownPatience = seconds(5);
+constexpr core::Time kStepDownLook = milliseconds(50);
+
+/// What only the node that runs an instance can tell. Sent: fields are only ever appended.
+struct LogsQuestion {
+  container::InstanceKey instance;
+  std::uint32_t lines = 0;
+  bool exited = false;  // Earlier releases refuse a request in which this is set.
+  static constexpr std::size_t kFieldsAtFirst = 2;
+};
+
+}  // namespace
+
+ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions options)
+    : ports_(std::move(ports)),
+      options_(std::move(options)),
+      proposer_(ports_.executor, ports_.log, ports_.timers, options_.proposer),
+      pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
+      images_(ports_.engine),
+      reconciler_(
+          ports_, images_,
+          {.node = options_.node, .cluster = options_.cluster, .generation = options_.generation},
+          [this] { return proposer_.view(); }),
+      registration_(ports_, proposer_,
+                    {.node = options_.node,
+                     .founding = options_.founding,
+                     .facts = [this] { return facts(); },
+                     .is_ready = [this] { return reconciler_.has_engine(); },
+                     .keeps_to_settings = [this] { return reconciler_.keeps_to_settings(); }}),
+      leader_(ports_, proposer_, pulse_,
+              {.node = options_.node,
+               .life = [this] { return registration_.life(); },
+               .probe = [this] { return answer_probe(); }}),
+      backup_keeper_(ports_, proposer_, {.life = [this] { return registration_.life(); }}),
+      images_ahead_(ports_, images_, options_.node, [this] { return proposer_.view(); }),
+      prefetch_(ports_),
+      loops_(ports_.executor) {
+  wire();
+}
+
+ContainerNode::~ContainerNode() {
+  ports_.peers.on_ask(PeerTopic::probe, {});
+  ports_.peers.on_ask(PeerTopic::node, {});
+  ports_.consensus.on_change([] {});
+}
+
+void ContainerNode::wire() {
+  const auto tell = [this](const std::string& line) { log_line(line); };
+  reconciler_.log_line = tell;
+  leader_.log_line = tell;
+  backup_keeper_.log_line = tell;
+  pulse_.on_quorum = [this](const container::Quorum& quorum) { reconciler_.see(quorum); };
+  pulse_.tell = [this] { return leader_.news(); };
+  reconciler_.report = [this](auto reports, auto stopped) {
+    return report(std::move(reports), std::move(stopped));
+  };
+  proposer_.on_change([this](const StatePtr& view) { on_view(*view); });
+  ports_.consensus.on_change([this] {
+    update_members();
+    leader_.wake();
+  });
+  ports_.peers.on_ask(PeerTopic::probe, [this](core::NodeId, std::string) { return on_probe(); });
+  ports_.peers.on_ask(PeerTopic::node, [this](core::NodeId, std::string question) {
+    return on_question(std::move(question));
+  });
+}
+
+Task<Result<void>> ContainerNode::start() {
+  update_members();
+  CO_TRY_VOID(co_await proposer_.start());
+  co_await reconciler_.start();
+  loops_.spawn(run_proposer());
+  loops_.spawn(pulse_.run());
+  loops_.spawn(reconciler_.run());
+  loops_.spawn(reconciler_.run_engine());
+  loops_.spawn(reconciler_.volumes().run());
+  loops_.spawn(run_registration());
+  loops_.spawn(leader_.run());
+  loops_.spawn(backup_keeper_.run());
+  loops_.spawn(images_ahead_.run());
+  loops_.spawn(learn_capacity());
+  co_return Result<void>();
+}
+
+Task<void> ContainerNode::stop() {
+  is_stopping_ = true;
+  co_await loops_.end();
+}
+
+// ---- when its machine goes off ---------------------------------------------------------------
+
+Task<void> ContainerNode::step_down() {
+  const std::uint32_t level = proposer_.view()->cluster.format_level;
+  if (level != 0 && level < format_of(container::StopNode())) co_return;  // Silence has to say it.
+  is_stepping_down_ = true;
+  const core::Time began = ports_.timers.now();
+  while (!co_await tell_stop()) {
+    if (ports_.timers.now() > began + kStepDownPatience) co_return;  // There is nobody to take it.
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kReportAgain);
+  }
+  // As unreachable, it stops all that it runs by itself, and confirms that.
+  const core::Time until = ports_.timers.now() + longest_grace() + kStepDownPatience;
+  while (has_work() && ports_.timers.now() < until) {
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kStepDownLook);
+  }
+}
+
+/// False: not yet. It may have started just now.
+Task<bool> ContainerNode::tell_stop() {
+  const std::optional<core::Life> life = registration_.life();
+  if (!life) co_return false;
+  Command stop = container::StopNode{.life = *life, .at_ms = ports_.timers.wall_now()};
+  const auto told = co_await proposer_.propose(std::move(stop));
+  co_return told.has_value();
+}
+
+core::Time ContainerNode::longest_grace() const {
+  core::Time longest{0};
+  for (const container::Found& found : reconciler_.found()) {
+    if (found.may_run()) longest = std::max(longest, grace_of(*proposer_.view(), found.run));
+  }
+  return longest;
+}
+
+/// Something runs here, or others may still wait for it.
+bool ContainerNode::has_work() const {
+  const StatePtr view = proposer_.view();
+  const auto& found = reconciler_.found();
+  const auto may_run = [](const container::Found& one) { return one.may_run(); };
+  const auto is_here = [this](const auto& row) { return row.second.node == options_.node; };
+  const auto has_run = [&](const auto& row) { return is_here(row) && !is_completed(row.second); };
+  return std::any_of(found.begin(), found.end(), may_run) ||
+         std::any_of(view->instances.begin(), view->instances.end(), has_run) ||
+         std::any_of(view->leaving.begin(), view->leaving.end(), is_here);
+}
+
+// ---- loops -----------------------------------------------------------------------------------
+
+Task<void> ContainerNode::run_proposer() {
+  const auto ended = co_await proposer_.run();
+  if (!ended && !is_stopping_) on_fatal(ended.error());
+}
+
+Task<void> ContainerNode::run_registration() {
+  const core::Error error = co_await registration_.run();
+  if (!is_stopping_) on_fatal(error);
+}
+
+/// What there is to give to containers, as the engine counts it.
+Task<void> ContainerNode::learn_capacity() {
+  for (;;) {
+    const auto engine = co_await ports_.engine.facts();
+    if (engine) {
+      options_.facts.capacity.nano_cpus = engine->cpus * 1'000'000'000;
+      options_.facts.capacity.memory_bytes = engine->memory_bytes;
+      co_return;
+    }
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kAskEngineAgain);
+  }
+}
+
+// ---- what others are told --------------------------------------------------------------------
+
+void ContainerNode::on_view(const container::State&) {
+  update_members();
+  reconciler_.wake();
+  leader_.wake();
+}
+
+/// The roster says who belongs to the cluster; the log's group, whom this node needs to learn of
+/// it.
+void ContainerNode::update_members() {
+  const StatePtr view = proposer_.view();
+  std::map<core::NodeId, std::string> members;
+  if (view->nodes.empty()) members = options_.first_peers;
+  for (const ports::Member& member : ports_.consensus.standing().members) {
+    members[member.node] = member.address;
+  }
+  for (const auto& [node, row] : view->nodes) members[node] = row.facts.address;
+  members.erase(options_.node);
+  const core::NodeId newest{view->last_node};
+  if (members == members_ && newest == newest_) return;
+  members_ = members;
+  newest_ = newest;
+  ports_.peers.set_members(std::move(members));
+  ports_.peers.set_newest(newest);
+}
+
+container::NodeFacts ContainerNode::facts() const {
+  container::NodeFacts facts = options_.facts;
+  facts.drives = reconciler_.lasting_drives();
+  const StatePtr view = proposer_.view();
+  std::erase_if(facts.drives, [&](const auto& one) {
+    return !is_the_drive(*view, options_.node, one.first, one.second);
+  });
+  for (const auto& [name, id] : view->drive_ids) {
+    if (ports_.storage != nullptr && ports_.storage->covers(name)) facts.fences.push_back(name);
+  }
+  if (view->cluster.format_level >= container::kFormatOfLackedImages) {
+    facts.lacked_images = images_.lacked(*view);
+  }
+  if (view->cluster.format_level >= container::kFormatOfInstanceVolumes) {
+    facts.volumes = reconciler_.volumes().report(*view, options_.node);
+  }
+  facts.has_guard = reconciler_.has_guard();
+  facts.has_engine = reconciler_.has_engine();
+  facts.has_stuck_run = reconciler_.has_stuck_run();
+  facts.oldest_format = container::kOldestFormat;
+  facts.newest_format = container::kNewestFormat;
+  return facts;
+}
+
+/// Rule Q42: what is wrong with a drive that others mean something else by; empty: nothing.
+std::string ContainerNode::foreign_drive() const {
+  const StatePtr view = proposer_.view();
+  for (const auto& [name, drive] : ports_.files.drives()) {
+    const container::Drive found{.is_replicated = drive.is_replicated, .id = drive.id};
+    if (is_the_drive(*view, options_.node, name, found)) continue;
+    const auto known = view->drive_ids.find(name);
+    if (known == view->drive_ids.end() || known->second == drive.id) {
+      return fmt::format(
+          "it does not use the drive {}: on some nodes it is replicated, on others not", name);
+    }
+    return fmt::format(
+        "it does not use the drive {}: that is other storage, with the id {} instead "
+        "of {}",
+        name, drive.id, known->second);
+  }
+  return "";
+}
+
+std::string ContainerNode::problem() const {
+  if (is_stepping_down_) return "its machine is going off";
+  if (!reconciler_.has_engine()) return "its Docker does not answer";
+  if (reconciler_.has_stuck_run()) return "something did not stop when it was killed";
+  if (reconciler_.has_stray_run()) {
+    return "its Docker runs containers outside of the guard's cgroups: nothing writes to a "
+           "replicated drive there until that is mended and its daemon is started again";
+  }
+  if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
+  return reconciler_.fence().because();
+}
+
+container::ProbeAnswer ContainerNode::answer_probe() const {
+  return {.applied = proposer_.view()->applied,
+          .pass_age_ms = core::ms_of(reconciler_.pass_age()),
+          .problem = problem(),
+          .is_fenced = reconciler_.fence().state() != FenceState::open,
+          .is_stopping = is_stepping_down_};
+}
+
+Task<Result<std::string>> ContainerNode::on_probe() {
+  co_return core::encoded(answer_probe());
+}
+
+Task<void> ContainerNode::report(std::vector<container::InstanceReport> reports,
+                                 std::vector<container::StoppedRun> stopped) {
+  const std::optional<core::Life> life = registration_.life();
+  std::vector<Command> commands;
+  if (life && !reports.empty()) {
+    commands.emplace_back(container::ReportInstances{.life = *life, .reports = std::move(reports)});
+  }
+  for (container::StoppedRun& run : stopped) {
+    if (!life) break;
+    commands.emplace_back(container::ConfirmStopped{
+        .life = *life, .run = std::move(run.run), .withdrawn = run.withdrawn});
+  }
+  const auto outcomes = co_await proposer_.propose_all(std::move(commands));
+  const auto holds = [](const cmdlog::Outcome& outcome) { return outcome.holds(); };
+  // Without a life, or a leader, there is nobody to tell it to. It is said again with the next
+  // look, which must not fill the log if it is refused.
+  if (life && outcomes && std::all_of(outcomes->begin(), outcomes->end(), holds)) co_return;
+  co_await ports_.timers.sleep_until(ports_.timers.now() + kReportAgain);
+}
+
+ContainerStatus ContainerNode::status() const {
+  const core::Time now = ports_.timers.now();
+  const container::Fence& fence = reconciler_.fence();
+  const ports::Standing standing = ports_.consensus.standing();
+  ContainerStatus status;
+  status.self = options_.node;
+  status.has_quorum = fence.has_quorum(now);
+  status.is_fenced = fence.state() != FenceState::open;
+  status.fenced_because = fence.because();
+  status.leader = standing.leader;
+  status.is_leader = standing.is_leader;
+  if (fence.quorum()) status.quorum_age = now - fence.quorum()->as_of;
+  if (ports_.guard != nullptr) status.guard_until = ports_.guard->deadline();
+  const container::News& news = pulse_.news();
+  const core::Time age = now - pulse_.news_at();
+  for (const container::ProbeNews& probe : news.probes) {
+    ContainerStatus::Probe& told = status.probes[probe.node];
+    told = {.answered_ago = {}, .problem = probe.problem, .is_fenced = probe.is_fenced};
+    if (!probe.is_unheard) told.answered_ago = milliseconds(probe.answered_ago_ms) + age;
+  }
+  status.handovers = leader_.handovers();
+  // The count of a leader that is gone means nothing: the next one begins its own.
+  if (standing.is_leader || !status.has_quorum) return status;
+  for (const container::HandoverNews& one : news.handovers) {
+    const core::Time left = milliseconds(one.safe_in_ms);
+    // 0 would say that somebody has to confirm it.
+    const core::Time least = std::min<core::Time>(left, milliseconds(1));
+    status.handovers[one.run] = {.safe_in = std::max(left - age, least), .why = one.why};
+  }
+  return status;
+}
+
+Task<Result<cmdlog::Outcome>> ContainerNode::propose(Command command) {
+  const std::uint32_t level = proposer_.view()->cluster.format_level;
+  if (level != 0 && format_of(command) > level) {
+    co_return core::fail(
+        Errc::conflict,
+        "nodes of an earlier release may be in the cluster, and would not understand "
+        "this: say `clouduler node finalize-upgrade` when all are replaced");
+  }
+  co_return co_await proposer_.propose(std::move(command));
+}
+
+// ---- what only this node can tell ------------------------------------------------------------
+
+Task<Result<PullStatus>> ContainerNode::pull(core::NodeId node, container::ImageRequest request) {
+  if (node == options_.node) co_return co_await prefetch_.poll(std::move(request));
+  std::string question = core::encoded(request);
+  CO_TRY(const std::string answer,
+         co_await ports_.peers.ask(node, PeerTopic::node, std::move(question), kPullPollTimeout));
+  co_return core::decoded<PullStatus>(answer);
+}
+
+Task<Result<std::string>> ContainerNode::logs(container::InstanceKey instance, std::uint32_t lines,
+                                              bool exited) {
+  const StatePtr view = proposer_.view();
+  const auto row = view->instances.find(instance);
+  if (row == view->instances.end()) {
+    co_return core::fail(Errc::not_found, "there is no instance " + text_of(instance));
+  }
+  const core::NodeId node = row->second.node;
+  if (node == core::NodeId{}) {
+    co_return core::fail(Errc::not_found, text_of(instance) + " waits for a node");
+  }
+  if (node == options_.node) co_return co_await local_logs(std::move(instance), lines, exited);
+  const LogsQuestion question{.instance = std::move(instance), .lines = lines, .exited = exited};
+  co_return co_await ports_.peers.ask(node, PeerTopic::node, core::encoded(question),
+                                      kLogsPatience);
+}
+
+Task<Result<std::string>> ContainerNode::on_question(std::string question) {
+  // The two kinds of request differ in the type of their first field.
+  if (auto request = core::decoded<container::ImageRequest>(question)) {
+    const PullStatus status = co_await prefetch_.poll(std::move(*request));
+    co_return core::encoded(status);
+  }
+  CO_TRY(LogsQuestion asked, core::decoded<LogsQuestion>(question));
+  co_return co_await local_logs(std::move(asked.instance), asked.lines, asked.exited);
+}
+
+Task<Result<std::string>> ContainerNode::local_logs(container::InstanceKey instance,
+                                                    std::uint32_t lines, bool exited) {
+  const container::Found* newest = nullptr;
+  for (const container::Found& found : reconciler_.found()) {
+    if (found.run.instance != instance) continue;
+    if (newest == nullptr || found.run.epoch > newest->run.epoch) newest = &found;
+  }
+  if (newest != nullptr && (!exited || newest->state == container::Found::State::ended)) {
+    std::string id = newest->id;
+    auto text = co_await ports_.engine.logs(std::move(id), lines);
+    // A restart may have removed the container in the meantime.
+    if (text || !exited) co_return text;
+  }
+  if (!exited) co_return core::fail(Errc::not_found, text_of(instance) + " has no container yet");
+  const StatePtr view = proposer_.view();
+  if (const auto row = view->instances.find(instance); row != view->instances.end()) {
+    const container::Run run{.instance = instance, .epoch = row->second.epoch};
+    if (auto saved = reconciler_.exit_logs().find(run, lines)) co_return std::move(*saved);
+  }
+  co_return core::fail(Errc::not_found,
+                       "there is no log of an exited container of " + text_of(instance));
+}
+
+}  // namespace drivers

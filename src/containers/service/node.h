@@ -1,0 +1,123 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/drivers/loops.h"
+#include "containers/service/backup_keeper.h"
+#include "containers/service/leader.h"
+#include "containers/service/node_ports.h"
+#include "containers/service/proposer.h"
+#include "containers/service/pulse.h"
+#include "containers/service/registration.h"
+#include "containers/service/runtime/image_prefetch.h"
+#include "containers/service/runtime/images_ahead.h"
+#include "containers/service/runtime/reconciler.h"
+#include "containers/service/service.h"
+
+namespace drivers {
+
+struct ContainerNodeOptions {
+  core::NodeId node{};
+  core::ClusterIdentity cluster;
+  std::uint64_t generation = 1;  // That of this node's certificate.
+  container::NodeFacts facts;    // All that does not change while it runs.
+  /// Who is reached before the view knows anybody: the leader that let this node join.
+  std::map<core::NodeId, std::string> first_peers;
+  std::optional<container::FoundCluster> founding;  // Of the cluster's first node.
+  ProposerOptions proposer;
+};
+
+/// One life of a container node, without its adapters: what the daemon and the simulator run alike.
+///
+///     log ──> ContainerProposer ──> Registration    says in the log what this node is
+///                     │       ├───> Reconciler      makes the engine follow the view; fence and
+///                     guard │       ├───> Leader          while it leads: probes, placement,
+///                     hand-over │       └───> BackupKeeper    while it leads: keeps the git backup
+///                     up to date
+///     peers <──> Pulse ────────────────┘            what proves a quorum
+///
+/// Lives on the logic thread. Containers outlive it: the next life adopts them.
+class ContainerNode final : public ContainerService {
+ public:
+  ContainerNode(ContainerNodePorts ports, ContainerNodeOptions options);
+  ~ContainerNode() override;
+
+  /// Applies what this node has of the log and begins to work. Needs no quorum.
+  /// corrupt: the log does not decode.
+  ports::Task<core::Result<void>> start();
+
+  /// Ends all loops. What runs goes on until the guard's deadline.
+  ports::Task<void> stop();
+
+  container::StatePtr view() const override { return proposer_.view(); }
+  ContainerStatus status() const override;
+  ports::Task<core::Result<cmdlog::Outcome>> propose(container::Command command) override;
+  ports::Task<void> changed(core::Index after) override { return proposer_.changed(after); }
+  ports::Task<core::Result<std::string>> digest(std::string image) override {
+    return ports_.engine.digest(std::move(image));
+  }
+  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance, std::uint32_t lines,
+                                              bool exited) override;
+  ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
+                                             container::ImageRequest request) override;
+
+  /// The machine is about to go off: what runs here goes to others at once, and they are told that
+  /// it has stopped (rule Q39). Returns when there is nothing left to wait for.
+  ports::Task<void> step_down();
+
+  /// The cluster goes on without this node: it stops everything, for good, and says why.
+  void give_up(std::string why) { reconciler_.give_up(std::move(why)); }
+
+  ContainerProposer& proposer() { return proposer_; }
+  const Reconciler& reconciler() const { return reconciler_; }
+  /// None: it has not registered yet.
+  const std::optional<core::Life>& life() const { return registration_.life(); }
+
+  /// This process cannot go on, or must not: it has to end at once.
+  std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
+  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+
+ private:
+  void wire();
+  void on_view(const container::State& view);
+  void update_members();
+  container::NodeFacts facts() const;
+  container::ProbeAnswer answer_probe() const;
+  ports::Task<bool> tell_stop();
+  core::Time longest_grace() const;
+  bool has_work() const;
+  std::string foreign_drive() const;
+  std::string problem() const;
+  ports::Task<core::Result<std::string>> local_logs(container::InstanceKey instance,
+                                                    std::uint32_t lines, bool exited);
+  ports::Task<core::Result<std::string>> on_question(std::string question);
+  ports::Task<core::Result<std::string>> on_probe();
+  ports::Task<void> report(std::vector<container::InstanceReport> reports,
+                           std::vector<container::StoppedRun> stopped);
+  ports::Task<void> run_proposer();
+  ports::Task<void> run_registration();
+  ports::Task<void> learn_capacity();
+
+  const ContainerNodePorts ports_;
+  ContainerNodeOptions options_;
+  ContainerProposer proposer_;
+  Pulse pulse_;
+  Images images_;
+  Reconciler reconciler_;
+  Registration registration_;
+  Leader leader_;
+  BackupKeeper backup_keeper_;
+  ImagesAhead images_ahead_;
+  ImagePrefetch prefetch_;
+  std::map<core::NodeId, std::string> members_;  // As the peers were told, and:
+  core::NodeId newest_ = ports::kNewestNode;
+  bool is_stepping_down_ = false;
+  bool is_stopping_ = false;
+  Loops loops_;
+};
+
+}  // namespace drivers

@@ -1,0 +1,131 @@
+#include "containers/service/runtime/container_config.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "containers/model/spec/memory_reservation.h"
+#include "containers/model/spec/parts.h"
+
+namespace drivers {
+
+using container::MountKind;
+using container::ServiceSpec;
+using container::StackSpec;
+using std::chrono::milliseconds;
+
+namespace {
+
+using Config = ports::ContainerConfig;
+
+Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
+                       const container::Mount& mount, const std::string& source) {
+  Config::Mount made;
+  made.target = mount.target;
+  made.read_only = mount.read_only || mount.kind == MountKind::file;
+  made.source = source;
+  switch (mount.kind) {
+    case MountKind::drive:
+    case MountKind::bind:
+    case MountKind::file: made.kind = Config::Mount::Kind::bind; break;
+    case MountKind::volume:
+      made.kind = Config::Mount::Kind::volume;
+      made.is_uncopied = mount.is_uncopied;
+      if (!mount.source.empty()) made.source = volume_name(stack, stack_name, mount.source);
+      break;
+    case MountKind::tmpfs:
+      made.kind = Config::Mount::Kind::tmpfs;
+      made.tmpfs_bytes = mount.tmpfs_bytes;
+      break;
+  }
+  return made;
+}
+
+void add_instance_volumes(container::Texts volumes, Config& config) {
+  for (Config::Mount& mount : config.mounts) {
+    if (auto listed = volumes.extract(mount.target)) mount.source = listed.mapped();
+  }
+  for (const auto& [target, name] : volumes) {
+    config.mounts.push_back(
+        {.kind = Config::Mount::Kind::volume, .source = name, .target = target});
+  }
+}
+
+void add_networks(const StackSpec& stack, const ServiceSpec& service, const std::string& stack_name,
+                  Config& config) {
+  config.network_mode = service.network_mode;
+  for (const container::NetworkUse& use : service.networks) {
+    container::Words aliases = use.aliases;
+    aliases.push_back(service.name);  // As compose promises.
+    config.networks[network_name(stack, stack_name, use.network)] = std::move(aliases);
+  }
+}
+
+void add_limits(const ServiceSpec& service, Config& config) {
+  config.nano_cpus = service.limits.nano_cpus;
+  config.memory_bytes = service.limits.memory_bytes;
+  config.pids = service.limits.pids;
+  config.log_driver = service.logging.driver;
+  config.log_options = service.logging.options;
+  if (!service.health) return;
+  config.health = Config::Health{.test = service.health->test,
+                                 .interval = milliseconds(service.health->interval_ms),
+                                 .timeout = milliseconds(service.health->timeout_ms),
+                                 .start_period = milliseconds(service.health->start_period_ms),
+                                 .retries = service.health->retries};
+}
+
+}  // namespace
+
+Config container_config(const StackSpec& stack, const ServiceSpec& service,
+                        const ContainerPlace& place) {
+  const container::InstanceKey& instance = place.labels.run.instance;
+  Config config;
+  config.name = service.container_name.empty()
+                    ? fmt::format("{}-{}-{}", instance.stack, instance.service, instance.slot)
+                    : service.container_name;
+  config.labels = service.labels;
+  for (const auto& [name, value] : to_labels(place.labels)) config.labels[name] = value;
+  config.image = image_of(service);
+  config.command = service.command;
+  config.entrypoint = service.entrypoint;
+  config.environment = service.environment;
+  config.user = service.user;
+  config.hostname = service.hostname;
+  config.working_dir = service.working_dir;
+  config.stop_signal = service.stop_signal;
+  for (std::size_t i = 0; i < service.mounts.size(); ++i) {
+    const std::string source = i < place.sources.size() ? place.sources[i] : std::string();
+    config.mounts.push_back(mount_of(stack, instance.stack, service.mounts[i], source));
+  }
+  add_instance_volumes(place.volumes, config);
+  for (std::size_t i = 0; i < place.files.size(); ++i) {
+    config.mounts.push_back({.kind = Config::Mount::Kind::bind,
+                             .source = place.files[i],
+                             .target = service.files[i].target,
+                             .read_only = true});
+  }
+  for (const container::PublishedPort& port : service.ports) {
+    config.ports.push_back({.host_ip = port.host_ip,
+                            .host_port = port.host_port,
+                            .container_port = port.container_port,
+                            .protocol = port.protocol});
+  }
+  add_networks(stack, service, instance.stack, config);
+  config.extra_hosts = service.extra_hosts;
+  config.cap_add = service.cap_add;
+  config.cap_drop = service.cap_drop;
+  config.sysctls = service.sysctls;
+  config.has_init = service.has_init;
+  config.has_tty = service.has_tty;
+  config.has_stdin = service.has_stdin;
+  config.is_read_only = service.is_read_only;
+  config.is_privileged = service.is_privileged;
+  add_limits(service, config);
+  config.cgroup_parent = place.cgroup_parent;
+  config.options = service.engine;
+  config.memory_reservation_bytes = docker_memory_reservation(service);
+  return config;
+}
+
+}  // namespace drivers

@@ -1,0 +1,388 @@
+#include "containers/service/runtime/engine_steps.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/quorum/timing.h"
+#include "containers/model/schedule/image_needs.h"
+#include "containers/model/secret/environment.h"
+#include "containers/model/spec/parts.h"
+#include "containers/model/state/files.h"
+#include "containers/service/runtime/container_config.h"
+#include "containers/service/runtime/stack_networks.h"
+
+namespace drivers {
+
+using container::Found;
+using container::MountKind;
+using core::Errc;
+using core::Result;
+using ports::Task;
+
+Task<Result<void>> EngineSteps::carry_out(container::Step step) {
+  return std::visit([this](auto& one) { return act(std::move(one)); }, step);
+}
+
+// ---- towards a container that runs -----------------------------------------------------------
+
+Task<Result<void>> EngineSteps::act(container::PullImage step) {
+  const container::StatePtr view = view_();
+  const container::ServiceSpec* service = find_spec(*view, step.run.instance);
+  if (service == nullptr) co_return Result<void>();
+  container::ImageRequest request = image_request(*service);
+  if (request.mode == container::PullMode::never) co_return Result<void>();
+  const bool always = request.mode == container::PullMode::always;
+  co_return co_await images_.pull(std::move(request.image), always);
+}
+
+Result<std::string> EngineSteps::text_of_file(const container::State& view, const std::string& name,
+                                              const container::FileUse& use) const {
+  const container::StackSpec& stack = view.stacks.at(name).spec;
+  const container::FileKey kept = kept_file(stack, use);
+  const bool is_kept = !kept.name.empty();
+  if (!use.is_secret) {
+    return is_kept ? view.files.at(kept).text : stack.configs.at(use.source).content;
+  }
+  auto text =
+      is_kept ? ports_.secrets.open(container::place_of("", kept.name), view.files.at(kept).text)
+              : ports_.secrets.open(container::place_of(name, use.source),
+                                    stack.secrets.at(use.source).sealed);
+  if (text) return text;
+  return core::fail(text.error().code, fmt::format("the secret {} cannot be opened: {}", use.source,
+                                                   text.error().context));
+}
+
+/// The configs and secrets of a container, in memory until it is removed.
+Task<Result<std::vector<std::string>>> EngineSteps::put_files(container::StatePtr view,
+                                                              container::ServiceSpec service,
+                                                              container::RunLabels labels) {
+  if (service.files.empty()) co_return std::vector<std::string>();
+  std::vector<ports::MemoryFile> files;
+  for (const container::FileUse& use : service.files) {
+    CO_TRY(std::string text, text_of_file(*view, labels.run.instance.stack, use));
+    files.push_back({.content = std::move(text), .uid = use.uid, .gid = use.gid, .mode = use.mode});
+  }
+  co_return co_await ports_.memory.put(std::move(labels.start), std::move(files));
+}
+
+/// An engine makes a volume that it lacks: one that somebody else was to fill would be empty.
+Task<Result<void>> EngineSteps::find_volumes(container::StackSpec stack,
+                                             container::ServiceSpec service,
+                                             std::string stack_name) {
+  for (const container::Mount& mount : service.mounts) {
+    const auto volume = stack.volumes.find(mount.source);
+    const bool is_external = mount.kind == MountKind::volume && volume != stack.volumes.end() &&
+                             volume->second.is_external;
+    if (!is_external) continue;
+    const std::string name = volume_name(stack, stack_name, mount.source);
+    CO_TRY(const bool is_there, co_await ports_.engine.has_volume(name));
+    if (is_there) continue;
+    co_return core::fail(Errc::invalid,
+                         fmt::format("the volume {}, which its stack calls external, "
+                                     "is not on this node",
+                                     name));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
+  const container::StatePtr view = view_();
+  const container::InstanceKey& instance = step.run.instance;
+  const container::ServiceSpec* service = find_spec(*view, instance);
+  const auto row = view->instances.find(instance);
+  if (service == nullptr || row == view->instances.end()) {
+    co_return core::fail(Errc::not_found, "its service is gone");
+  }
+  if (row->second.epoch != step.run.epoch) co_return core::fail(Errc::conflict, "it was replaced");
+  const container::StackSpec& stack = view->stacks.at(instance.stack).spec;
+
+  ContainerPlace place;
+  place.labels.cluster = cluster_;
+  place.labels.run = step.run;
+  place.labels.start = container::start_name(step.run, ports_.random.next());
+  place.labels.restarts = step.restarts;
+  CO_TRY(place.labels.networks, co_await ensure_networks(ports_.engine, view, instance, log_));
+  CO_TRY_VOID(co_await find_volumes(stack, *service, instance.stack));
+  CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(*service)));
+  CO_TRY(place.sources, co_await sources_.prepare(view, step.run, declared));
+  CO_TRY(place.volumes, co_await volumes_.provide(step.run, row->second.arrived,
+                                                  instance_volume_targets(*service, declared)));
+  CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));
+  const std::string start = place.labels.start;
+  if (ports_.guard != nullptr) {
+    // Before it is created: a start that a hung engine carries out later is covered, too (Q24).
+    auto parent = co_await watch(start, step.run);
+    const bool is_needed = !row->second.claims.empty();
+    if (!parent && (is_needed || parent.error().code != Errc::unavailable)) {
+      co_await forget(start);
+      // Without the start's own name: what is told again and again must not differ.
+      co_return core::fail(parent.error().code, "this node's guard does not take it");
+    }
+    if (parent) place.cgroup_parent = std::move(*parent);
+  }
+  made_.insert(start);
+  auto files = co_await put_files(view, *service, place.labels);
+  if (!files) {
+    co_await forget(start);
+    co_return tl::unexpected(files.error());
+  }
+  place.files = std::move(*files);
+  ports::ContainerConfig config = container_config(stack, *service, place);
+  config.environment = std::move(environment);
+  const auto id = co_await create(std::move(config));
+  if (id) co_return Result<void>();
+  const bool may_be_there = id.error().code == Errc::unknown;
+  if (!may_be_there) co_await forget(start);
+  co_return tl::unexpected(id.error());
+}
+
+Task<Result<std::string>> EngineSteps::create(ports::ContainerConfig config) {
+  auto id = co_await ports_.engine.create(config);
+  if (!id && id.error().context.find("bind source path does not exist") != std::string::npos) {
+    id.error().context += "; restore or mount that path on this node, or create it to start empty";
+  }
+  if (id || id.error().code != Errc::conflict) co_return id;
+  if (!co_await clear_name(config.name)) co_return id;
+  co_return co_await ports_.engine.create(std::move(config));
+}
+
+/// This machine may have been in another cluster before, whose daemon is gone: what that left and
+/// has ended gives way. False: it is something else that has the name.
+Task<bool> EngineSteps::clear_name(std::string name) {
+  const auto all = co_await ports_.engine.list(container::kClusterLabel, std::string());
+  if (!all) co_return false;
+  for (const ports::ContainerSeen& seen : *all) {
+    using State = ports::ContainerSeen::State;
+    const bool has_ended = seen.state == State::exited || seen.state == State::dead;
+    const bool is_ours = container::from_labels(seen.labels).cluster == cluster_;
+    if (seen.name != name || !has_ended || is_ours) continue;
+    const auto removed = co_await ports_.engine.remove(seen.id);
+    co_return removed.has_value();
+  }
+  co_return false;
+}
+
+/// Known before it is asked: a change of the settings meanwhile is not missed.
+Task<Result<std::string>> EngineSteps::watch(std::string start, container::Run run) {
+  const core::Time grace = grace_of(*view_(), run);
+  guarded_[start] = {.run = std::move(run), .grace = grace};
+  return ports_.guard->watch(std::move(start), grace);
+}
+
+bool EngineSteps::keeps_grace(const std::string& start, const Guarded& guarded) const {
+  if (killed_.contains(start)) return true;
+  return guarded.grace && *guarded.grace <= grace_of(*view_(), guarded.run);
+}
+
+bool EngineSteps::keeps_graces() const {
+  return std::all_of(guarded_.begin(), guarded_.end(),
+                     [this](const auto& entry) { return keeps_grace(entry.first, entry.second); });
+}
+
+Task<void> EngineSteps::renew_graces() {
+  std::vector<std::string> starts;
+  for (const auto& [start, guarded] : guarded_) starts.push_back(start);
+  for (const std::string& start : starts) {
+    const auto entry = guarded_.find(start);
+    // Nobody's yet: the time that it has to stop is known once the engine has told whose it is.
+    const bool is_known = entry != guarded_.end() && entry->second.run != container::Run();
+    if (!is_known || keeps_grace(start, entry->second)) continue;
+    const auto watched = co_await watch(start, entry->second.run);
+    const auto known = guarded_.find(start);
+    if (!watched && known != guarded_.end()) known->second.grace.reset();
+  }
+}
+
+Task<Result<void>> EngineSteps::act(container::StartContainer step) {
+  return ports_.engine.start(std::move(step.id));
+}
+
+// ---- and away from it ------------------------------------------------------------------------
+
+/// Rule Q09: the engine's stop, then the guard's kill, then it is not confirmed.
+Task<Result<void>> EngineSteps::act(container::StopContainer step) {
+  stopped_.insert(step.start);
+  const auto stopped = co_await ports_.engine.stop(step.id, std::string(), step.grace);
+  if (!stopped) {
+    const auto killed = co_await kill(step.start);
+    if (!killed) {
+      stuck_.insert(step.start);
+      co_return core::fail(
+          Errc::unknown,
+          fmt::format("it does not stop: {}; {}", stopped.error().context, killed.error().context));
+    }
+    killed_.insert(step.start);
+  }
+  stuck_.erase(step.start);
+  container::RemoveContainer remove{.run = std::move(step.run),
+                                    .id = std::move(step.id),
+                                    .start = std::move(step.start),
+                                    .networks = std::move(step.networks)};
+  co_return co_await act(std::move(remove));
+}
+
+Task<Result<void>> EngineSteps::kill(std::string start) {
+  if (ports_.guard == nullptr) co_return core::fail(Errc::unavailable, "this node has no guard");
+  if (const auto known = guarded_.find(start); known != guarded_.end() && known->second.is_stray) {
+    co_return core::fail(Errc::unknown, "it runs outside of the guard's cgroup");
+  }
+  co_return co_await ports_.guard->kill(std::move(start));
+}
+
+Task<Result<void>> EngineSteps::act(container::RemoveContainer step) {
+  CO_TRY_VOID(co_await volumes_.adopt(step.id));
+  CO_TRY_VOID(co_await ports_.engine.remove(step.id));
+  co_await forget(step.start);
+  // Others of the stack may use them still: the last one's removal works.
+  for (const std::string& network : step.networks) {
+    (void)co_await ports_.engine.remove_network(network);
+  }
+  co_return Result<void>();
+}
+
+Task<void> EngineSteps::forget(std::string start) {
+  if (ports_.guard != nullptr) (void)co_await ports_.guard->release(start);
+  (void)co_await ports_.memory.remove(start);
+  for (std::set<std::string>* names : {&made_, &stopped_, &killed_, &stuck_}) names->erase(start);
+  guarded_.erase(start);
+}
+
+// ---- what is there ---------------------------------------------------------------------------
+
+void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watched) {
+  has_asked_guard_ = true;
+  for (const ports::FenceGuard::Watched& one : watched) {
+    Guarded& known = guarded_.try_emplace(one.run).first->second;
+    if (one.is_populated && !known.was_populated) has_stray_run_ = false;
+    known.was_populated = known.was_populated || one.is_populated;
+    known.is_doomed = known.is_doomed || one.is_killed;
+    if (one.is_killed && !one.is_populated && !known.is_stray) killed_.insert(one.run);
+  }
+}
+
+bool EngineSteps::has_living_start() const {
+  return std::any_of(guarded_.begin(), guarded_.end(),
+                     [this](const auto& entry) { return !killed_.contains(entry.first); });
+}
+
+std::vector<std::string> EngineSteps::spared_starts(const std::set<container::Run>& of) const {
+  std::vector<std::string> starts;
+  if (of.empty()) return starts;
+  for (const auto& [start, guarded] : guarded_) {
+    const auto run = container::run_of_start(start);
+    if (run && of.contains(*run) && !guarded.is_doomed) starts.push_back(start);
+  }
+  return starts;
+}
+
+void EngineSteps::look_for_strays(const std::vector<ports::FenceGuard::Watched>& watched,
+                                  const std::vector<Found>& found) {
+  const core::Time now = ports_.timers.now();
+  std::set<std::string> empty;
+  for (const ports::FenceGuard::Watched& one : watched) {
+    if (!one.is_populated) empty.insert(one.run);
+  }
+  for (const Found& one : found) {
+    const auto known = guarded_.find(one.start);
+    if (!one.may_run() || !empty.contains(one.start) || known == guarded_.end()) continue;
+    Guarded& guarded = known->second;
+    if (guarded.was_populated) continue;
+    if (!guarded.astray_since) guarded.astray_since = now;
+    if (now - *guarded.astray_since >= container::kAstray) guarded.is_stray = true;
+    has_stray_run_ = has_stray_run_ || guarded.is_stray;
+  }
+}
+
+Task<void> EngineSteps::adopt(std::vector<Found> found) {
+  std::vector<std::string> left;
+  for (auto& [start, guarded] : guarded_) {
+    if (guarded.grace || made_.contains(start)) continue;
+    const auto is_its = [&start = start](const Found& one) { return one.start == start; };
+    const auto its = std::find_if(found.begin(), found.end(), is_its);
+    if (its == found.end()) {
+      left.push_back(start);
+    } else {
+      guarded.run = its->run;
+    }
+  }
+  for (const std::string& start : left) {
+    const auto released = co_await ports_.guard->release(start);
+    if (released) guarded_.erase(start);
+  }
+}
+
+std::vector<container::GuardedStart> EngineSteps::starts(
+    const std::vector<ports::FenceGuard::Watched>& watched, const std::vector<Found>& found) const {
+  std::vector<container::GuardedStart> starts;
+  std::set<std::string> elsewhere;  // They run, and the guard has never seen them do so.
+  for (const Found& one : found) {
+    const auto guarded = guarded_.find(one.start);
+    const bool is_seen = guarded != guarded_.end() && guarded->second.was_populated;
+    if (!one.may_run() || is_seen) continue;
+    elsewhere.insert(one.start);
+    starts.push_back({.start = one.start, .run = one.run, .may_run = true, .is_closed = true});
+  }
+  for (const ports::FenceGuard::Watched& one : watched) {
+    const auto run = container::run_of_start(one.run);
+    if (!run || elsewhere.contains(one.run)) continue;
+    starts.push_back(
+        {.start = one.run, .run = *run, .may_run = one.is_populated, .is_closed = one.is_killed});
+  }
+  return starts;
+}
+
+Task<void> EngineSteps::sweep_files(std::vector<Found> found) {
+  if (has_swept_files_) co_return;
+  const auto owners = co_await ports_.memory.owners();
+  if (!owners) co_return;
+  has_swept_files_ = true;
+  for (const std::string& owner : *owners) {
+    const auto is_its = [&owner](const Found& one) { return one.start == owner; };
+    const bool is_used = made_.contains(owner) || std::any_of(found.begin(), found.end(), is_its);
+    if (!is_used) (void)co_await ports_.memory.remove(owner);
+  }
+}
+
+Found EngineSteps::found(const ports::ContainerSeen& seen) const {
+  using State = ports::ContainerSeen::State;
+  using Health = ports::ContainerSeen::Health;
+  container::RunLabels labels = container::from_labels(seen.labels);
+  Found found;
+  found.id = seen.id;
+  found.run = std::move(labels.run);
+  found.start = std::move(labels.start);
+  found.networks = std::move(labels.networks);
+  found.exit_code = seen.exit_code;
+  found.ran_for = seen.ran_for;
+  found.restarts = labels.restarts;
+  found.is_dead = killed_.contains(found.start);
+  switch (seen.state) {
+    case State::created:
+      found.state = Found::State::created;
+      found.was_stopped = !made_.contains(found.start);
+      break;
+    case State::running:
+    case State::paused:
+    case State::restarting: found.state = Found::State::running; break;
+    case State::removing:
+    case State::exited:
+    case State::dead:
+      found.state = Found::State::ended;
+      found.was_stopped = stopped_.contains(found.start) || found.is_dead ||
+                          (has_asked_guard_ && !guarded_.contains(found.start)) ||
+                          endings_.is_by_engine(seen.id);
+      found.is_uncertain = !endings_.is_certain(seen.id);
+      break;
+  }
+  switch (seen.health) {
+    case Health::none: found.health = Found::Health::none; break;
+    case Health::starting: found.health = Found::Health::starting; break;
+    case Health::healthy: found.health = Found::Health::healthy; break;
+    case Health::unhealthy: found.health = Found::Health::unhealthy; break;
+  }
+  return found;
+}
+
+}  // namespace drivers

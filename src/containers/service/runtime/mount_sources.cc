@@ -1,0 +1,121 @@
+#include "containers/service/runtime/mount_sources.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/reconcile/instance_volumes.h"
+#include "containers/model/reconcile/labels.h"
+#include "containers/model/spec/parts.h"
+#include "containers/model/state/first_start.h"
+
+namespace drivers {
+
+using container::Mount;
+using container::MountKind;
+using core::Result;
+using ports::Task;
+
+namespace {
+
+/// The mounts that seed their directory, outer directories first. A reader has no claim on its path
+/// and never seeds.
+std::vector<Mount> seeded_mounts(const container::ServiceSpec& service) {
+  std::vector<Mount> mounts = service.mounts;
+  std::erase_if(mounts, [](const Mount& mount) {
+    return mount.kind != MountKind::drive || mount.read_only || mount.is_uncopied;
+  });
+  std::ranges::stable_sort(mounts, {}, &Mount::path);
+  return mounts;
+}
+
+/// Storage such as NFS with root_squash does not let Docker set the owner of a copy.
+bool is_ownership_refused(const core::Error& error) {
+  const auto has = [&error](const char* text) {
+    return error.context.find(text) != std::string::npos;
+  };
+  return has("chown") && (has("not permitted") || has("not supported"));
+}
+
+}  // namespace
+
+Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr view,
+                                                             container::Run run,
+                                                             container::Words image_volumes) {
+  const container::ServiceSpec& service = *find_spec(*view, run.instance);
+  const container::InstanceRow& row = view->instances.at(run.instance);
+  const std::vector<Mount> seeded = seeded_mounts(service);
+  for (const Mount& mount : seeded) {
+    Seed from{run, image_of(service), image_volumes, mount};
+    CO_TRY_VOID(co_await seed(std::move(from)));
+  }
+  std::vector<std::string> sources;
+  for (const Mount& mount : service.mounts) {
+    std::string source = mount.source;
+    if (mount.kind == MountKind::drive) {
+      CO_TRY(source, co_await ports_.files.prepare(mount.source, mount.path));
+    } else if (mount.kind == MountKind::file) {
+      CO_TRY(source, co_await ports_.files.keep(mount.content, mount.is_executable));
+    } else if (may_create_source(row, service, mount)) {
+      CO_TRY_VOID(co_await ports_.files.create_once(source, text_of(run.instance), row.arrived));
+    }
+    sources.push_back(std::move(source));
+  }
+  co_return sources;
+}
+
+Task<Result<void>> MountSources::seed(Seed from) {
+  const Mount& mount = from.mount;
+  const std::string token = fmt::format("{:016x}", ports_.random.next());
+  CO_TRY(const auto directory, co_await ports_.files.begin_seed(mount.source, mount.path, token));
+  if (!directory) co_return Result<void>();
+  const auto copied = co_await copy_from_image(from, *directory);
+  if (copied) co_return co_await ports_.files.commit_seed(mount.source, mount.path, token);
+
+  (void)co_await ports_.files.abort_seed(mount.source, mount.path, token);
+  const std::string problem =
+      fmt::format("cannot copy the image's {} to drive:{}/{}: {}", mount.target, mount.source,
+                  mount.path, copied.error().context);
+  if (!is_ownership_refused(copied.error())) {
+    co_return core::fail(copied.error().code,
+                         problem + "; mount it with nocopy to start with an empty directory");
+  }
+  log_(fmt::format("{}: {}; the directory stays empty", text_of(from.run.instance), problem));
+  co_return Result<void>();
+}
+
+/// Docker copies an image's files into an empty volume when it creates a container. This container
+/// is never started. It has the run's labels, so the reconciler removes it if this process dies.
+Task<Result<void>> MountSources::copy_from_image(Seed from, std::string directory) {
+  using Kind = ports::ContainerConfig::Mount::Kind;
+  const ports::VolumeConfig view{.name = text_of(from.run.instance) + "_clouduler-seed",
+                                 .labels = container::owner_labels(cluster_, from.run),
+                                 .directory = std::move(directory)};
+  container::RunLabels labels;
+  labels.cluster = cluster_;
+  labels.run = from.run;
+  labels.start = container::start_name(from.run, ports_.random.next());
+  ports::ContainerConfig config;
+  config.labels = to_labels(labels);
+  config.image = from.image;
+  config.entrypoint = container::Words{"never-started"};
+  config.network_mode = "none";
+  config.mounts.push_back({.kind = Kind::volume, .source = view.name, .target = from.mount.target});
+  // Docker would create an anonymous volume for each of these paths.
+  container::ServiceSpec only_this;
+  only_this.mounts = {from.mount};
+  for (const std::string& target : instance_volume_targets(only_this, from.image_volumes)) {
+    config.mounts.push_back({.kind = Kind::tmpfs, .source = {}, .target = target});
+  }
+
+  CO_TRY_VOID(co_await ports_.engine.remove_view(view.name));
+  CO_TRY_VOID(co_await ports_.engine.ensure_volume(view));
+  const auto id = co_await ports_.engine.create(std::move(config));
+  if (id) CO_TRY_VOID(co_await ports_.engine.remove(*id));
+  auto removed = co_await ports_.engine.remove_view(view.name);
+  if (!id) co_return tl::unexpected(id.error());
+  co_return removed;
+}
+
+}  // namespace drivers

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "containers/model/state/state.h"
+#include "containers/service/node_ports.h"
+
+namespace drivers {
+
+/// Prepares the files and directories of this machine that a container binds: paths on drives,
+/// host paths, and files that came with the compose file.
+class MountSources {
+ public:
+  using Log = std::function<void(const std::string&)>;
+
+  MountSources(const ContainerNodePorts& ports, core::ClusterIdentity cluster, Log log)
+      : ports_(ports), cluster_(cluster), log_(std::move(log)) {}
+
+  /// Returns the source of each mount of the run's service, in order. The run must be placed on
+  /// this node in `view`, and so hold the claims of its mounts.
+  ports::Task<core::Result<std::vector<std::string>>> prepare(container::StatePtr view,
+                                                              container::Run run,
+                                                              container::Words image_volumes);
+
+ private:
+  /// A new directory on a drive, and the image whose files it gets.
+  struct Seed {
+    container::Run run;
+    std::string image;
+    container::Words image_volumes;
+    container::Mount mount;
+  };
+
+  ports::Task<core::Result<void>> seed(Seed from);
+  ports::Task<core::Result<void>> copy_from_image(Seed from, std::string directory);
+
+  const ContainerNodePorts& ports_;
+  const core::ClusterIdentity cluster_;
+  Log log_;
+};
+
+}  // namespace drivers

@@ -1,0 +1,33 @@
+#include "containers/service/runtime/network_sweep.h"
+
+#include <chrono>
+#include <utility>
+
+#include "containers/model/reconcile/labels.h"
+
+namespace drivers {
+namespace {
+
+// Something that nobody placed may use it.
+constexpr core::Time kPause = std::chrono::minutes(1);
+
+}  // namespace
+
+ports::Task<void> NetworkSweep::run() {
+  const std::set<std::string> here = stacks_();
+  if (swept_for_ == here || ports_.timers.now() < not_before_) co_return;
+  const auto networks = co_await ports_.engine.networks(container::kClusterLabel, cluster_);
+  if (!networks) co_return;
+  bool is_done = true;
+  for (const auto& [name, labels] : *networks) {
+    const std::string stack = container::stack_of_network(labels);
+    // Asked each time: an instance may have come meanwhile.
+    if (stack.empty() || stacks_().contains(stack)) continue;
+    const auto removed = co_await ports_.engine.remove_network(name);
+    is_done = is_done && removed.has_value();
+  }
+  if (is_done) swept_for_ = here;
+  not_before_ = is_done ? core::Time{} : ports_.timers.now() + kPause;
+}
+
+}  // namespace drivers

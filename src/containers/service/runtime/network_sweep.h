@@ -1,0 +1,34 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/core/time.h"
+#include "containers/service/node_ports.h"
+
+namespace drivers {
+
+/// Removes the networks that stacks have left on this node, once nothing of them is here any more:
+/// they were removed, or moved elsewhere.
+class NetworkSweep {
+ public:
+  /// The stacks that have something here, or are about to.
+  using Stacks = std::function<std::set<std::string>()>;
+
+  NetworkSweep(const ContainerNodePorts& ports, std::string cluster, Stacks stacks)
+      : ports_(ports), cluster_(std::move(cluster)), stacks_(std::move(stacks)) {}
+
+  /// Does something only if others are here than when it last did.
+  ports::Task<void> run();
+
+ private:
+  const ContainerNodePorts& ports_;
+  const std::string cluster_;
+  Stacks stacks_;
+  std::optional<std::set<std::string>> swept_for_;
+  core::Time not_before_{};  // After one that could not be removed.
+};
+
+}  // namespace drivers

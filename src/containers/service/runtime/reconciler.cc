@@ -1,0 +1,229 @@
+#include "containers/service/runtime/reconciler.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <chrono>
+#include <utility>
+
+#include "containers/model/placement/drives.h"
+#include "containers/model/quorum/timing.h"
+#include "containers/model/reconcile/labels.h"
+
+namespace drivers {
+
+using container::FenceState;
+using container::InstanceKey;
+using container::State;
+using container::StatePtr;
+using ports::Task;
+using std::chrono::seconds;
+
+namespace {
+
+// What did not stop when it was killed is tried again after this.
+constexpr core::Time kStopAgain = seconds(2);
+
+const container::Run& run_of(const container::Step& step) {
+  return std::visit([](const auto& one) -> const container::Run& { return one.run; }, step);
+}
+
+}  // namespace
+
+Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, Self self, View view)
+    : ports_(ports),
+      self_(self.node),
+      generation_(self.generation),
+      cluster_(core::text_of(self.cluster)),
+      view_(view),
+      fence_(std::nullopt),
+      steps_(ports, images, self.cluster, std::move(view),
+             [this](const std::string& line) { log_line(line); }),
+      exit_logs_(ports.engine),
+      networks_(ports, cluster_, [this] { return stacks_here(); }),
+      drives_(ports.timers.now()),
+      last_turn_(ports.timers.now()),
+      woken_(ports.executor),
+      list_wanted_(ports.executor) {}
+
+/// What an earlier process left goes on until the guard's deadline (rules Q08, Q25).
+Task<void> Reconciler::start() {
+  if (ports_.guard == nullptr) co_return;
+  const auto watched = co_await ports_.guard->list();
+  if (!watched) co_return;
+  steps_.note_guard(*watched);
+  const std::optional<core::Time> until = ports_.guard->deadline();
+  if (until && *until > ports_.timers.now()) {
+    fence_ = container::Fence(*until - container::kWatchInterval);
+  }
+}
+
+Task<void> Reconciler::run() {
+  using namespace ports::asio::experimental::awaitable_operators;
+  for (;;) {
+    const core::Time next = turn();
+    co_await (woken_.wait() || ports_.timers.sleep_until(next));
+  }
+}
+
+void Reconciler::wake() {
+  is_due_ = true;
+  woken_.notify_all();
+}
+
+void Reconciler::give_up(std::string why) {
+  is_over_ = std::move(why);
+  woken_.notify_all();
+}
+
+void Reconciler::see(const container::Quorum& quorum) {
+  fence_.see(quorum);
+  if (fence_.state() != FenceState::open) woken_.notify_all();  // C07: at once.
+}
+
+core::Time Reconciler::turn() {
+  const StatePtr view = view_();
+  const core::Time now = ports_.timers.now();
+  if (ports_.guard != nullptr && ports_.guard->deadline()) guard_answered_ = now;
+  look_at_drives(*view);
+  const bool has_turned = look_at_fence(*view);
+  look_at_guard(*view);
+  if (std::exchange(had_guard_, has_guard()) != has_guard()) is_due_ = true;
+  const bool looks_again = look_again_ && now >= *look_again_;
+  if (is_due_ || has_turned || looks_again) plan(view);
+  last_turn_ = now;
+  core::Time next = now + container::kWatchInterval;
+  if (look_again_) next = std::min(next, *look_again_);
+  if (const auto deadline = fence_.deadline(fence_timeout(*view))) {
+    next = std::min(next, *deadline + core::Time(1));
+  }
+  return std::max(next, now + core::Time(1));
+}
+
+// ---- plans and steps -------------------------------------------------------------------------
+
+void Reconciler::plan(const StatePtr& view) {
+  look_again_.reset();  // Whatever ends a wait from here on wakes this up.
+  // What runs is not known before the engine has told it once, and nothing starts unguarded.
+  if (lists_done_ == 0 || is_arming_) return;
+  is_due_ = false;
+  // It can do nothing, and what there is to say is said by do_without_engine().
+  if (fence_.state() == FenceState::open && has_lost_engine()) return;
+  const std::set<InstanceKey> busy_ones = busy();
+  const std::map<std::string, container::Drive> usable = drives();
+  const container::ReconcileFacts facts{.state = *view,
+                                        .self = self_,
+                                        .fence = fence_.state(),
+                                        .found = found_,
+                                        .busy = busy_ones,
+                                        .drives = usable,
+                                        .lasting_drives = knows_drives_ ? &lasting_ : nullptr,
+                                        .has_guard = has_guard(),
+                                        .now = ports_.timers.now(),
+                                        .at_ms = ports_.timers.wall_now()};
+  container::ReconcilePlan plan = plan_reconcile(facts, tries_);
+  look_again_ = plan.look_again;
+  for (container::Step& step : plan.steps) {
+    work_[run_of(step).instance].under_way += 1;
+    ports::asio::co_spawn(ports_.executor, carry_out(std::move(step)), ports::asio::detached);
+  }
+  tell(std::move(plan.reports), std::move(plan.stopped));
+}
+
+void Reconciler::tell(std::vector<container::InstanceReport> reports,
+                      std::vector<container::StoppedRun> stopped) {
+  if ((reports.empty() && stopped.empty()) || is_reporting_) return;
+  is_reporting_ = true;
+  ports::asio::co_spawn(ports_.executor, send_reports(std::move(reports), std::move(stopped)),
+                        ports::asio::detached);
+}
+
+Task<void> Reconciler::send_reports(std::vector<container::InstanceReport> reports,
+                                    std::vector<container::StoppedRun> stopped) {
+  co_await report(std::move(reports), std::move(stopped));
+  is_reporting_ = false;
+  wake();  // What is still new is told again.
+}
+
+Task<void> Reconciler::carry_out(container::Step step) {
+  const container::Run run = run_of(step);
+  const bool is_pull = std::holds_alternative<container::PullImage>(step);
+  const bool is_stop = std::holds_alternative<container::StopContainer>(step);
+  const auto* removal = std::get_if<container::RemoveContainer>(&step);
+  if (removal != nullptr && is_restart(*removal)) co_await exit_logs_.save(run, removal->id);
+  const auto done = co_await steps_.carry_out(std::move(step));
+  if (done && is_pull) tries_.on_image(run);
+  if (!done) {
+    log_line(text_of(run.instance) + ": " + done.error().context);
+    tries_.on_failure(run, done.error(), ports_.timers.now());
+    if (is_stop) co_await ports_.timers.sleep_until(ports_.timers.now() + kStopAgain);
+  }
+  Work& work = work_[run.instance];
+  work.under_way -= 1;
+  if (!is_pull) {
+    work.stale_until = lists_begun_;
+    is_list_wanted_ = true;
+    list_wanted_.notify_all();
+  }
+  // After any other step it is busy until the next list, and that plans for all who wait for it.
+  if (is_pull || !done) wake();
+}
+
+/// Whether the step removes a container that exited by itself and is about to be replaced here.
+bool Reconciler::is_restart(const container::RemoveContainer& step) const {
+  const StatePtr view = view_();
+  const auto row = view->instances.find(step.run.instance);
+  const bool is_current = row != view->instances.end() && row->second.node == self_ &&
+                          row->second.epoch == step.run.epoch;
+  return is_current && std::any_of(found_.begin(), found_.end(), [&step](const auto& one) {
+           return one.id == step.id && one.state == container::Found::State::ended &&
+                  !one.was_stopped;
+         });
+}
+
+/// Something is done about them, or was since the newest list that is known had begun.
+std::set<InstanceKey> Reconciler::busy() const {
+  std::set<InstanceKey> instances;
+  for (const auto& [key, work] : work_) {
+    if (work.under_way > 0 || work.stale_until >= lists_done_) instances.insert(key);
+  }
+  return instances;
+}
+
+/// The stacks that have something on this node, or are about to.
+std::set<std::string> Reconciler::stacks_here() const {
+  const StatePtr view = view_();
+  std::set<std::string> stacks;
+  for (const auto& [key, row] : view->instances) {
+    if (row.node == self_) stacks.insert(key.stack);
+  }
+  for (const container::Found& found : found_) stacks.insert(found.run.instance.stack);
+  for (const auto& [key, work] : work_) stacks.insert(key.stack);
+  return stacks;
+}
+
+/// One that stands still is not lost yet: nobody has to move for it.
+void Reconciler::look_at_drives(const State& view) {
+  const core::Time now = ports_.timers.now();
+  drives_.look(drives(), now);
+  auto lasting = drives_.within(fence_timeout(view), now);
+  const bool knows = drives_.is_sure(fence_timeout(view), now);
+  if (lasting == lasting_ && knows == knows_drives_) return;
+  lasting_ = std::move(lasting);
+  knows_drives_ = knows;
+  is_due_ = true;
+}
+
+std::map<std::string, container::Drive> Reconciler::drives() const {
+  std::map<std::string, container::Drive> usable;
+  for (const auto& [name, drive] : ports_.files.drives()) {
+    container::Drive found{.is_replicated = drive.is_replicated, .id = drive.id};
+    if (is_the_drive(*view_(), self_, name, found)) usable[name] = std::move(found);
+  }
+  return usable;
+}
+
+}  // namespace drivers

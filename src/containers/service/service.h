@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/core/result.h"
+#include "base/core/time.h"
+#include "base/log/verdict.h"
+#include "base/ports/task.h"
+#include "containers/model/schedule/image_needs.h"
+#include "containers/model/state/command.h"
+#include "containers/model/state/state.h"
+
+namespace drivers {
+
+/// What a node knows of itself and of the others at this moment, beyond what the log says.
+struct ContainerStatus {
+  core::NodeId self{};
+  bool has_quorum = false;  // It was sure of one within the last 1.5 s (C09, C10).
+  bool is_fenced = true;
+  std::string fenced_because;  // A sentence, if it is.
+  std::optional<core::NodeId> leader;
+  bool is_leader = false;
+  std::optional<core::Time> quorum_age;   // Since it was last sure of a quorum; none: never yet.
+  std::optional<core::Time> guard_until;  // Until when its guard lets runs go on; none: no guard.
+
+  struct Probe {
+    /// Since the last answered one left; none: it has not answered this leader.
+    std::optional<core::Time> answered_ago;
+    std::string problem;     // What its answer, or its silence, says is wrong; empty: nothing.
+    bool is_fenced = false;  // Its answer said so.
+  };
+  std::map<core::NodeId, Probe> probes;  // Known to the leader, and to others from its beats.
+
+  struct Handover {
+    core::Time safe_in{};  // At the latest, if its node stays silent. 0: somebody has to say so.
+    std::string why;       // Whom it waits for.
+  };
+  std::map<container::Run, Handover> handovers;  // Of leaving runs that hold somebody up; so, too.
+};
+
+/// The progress of a pull on one node. Sent between nodes: fields are only ever appended.
+struct PullStatus {
+  enum class State : std::uint8_t { pulling, present, failed };
+  State state = State::pulling;
+  std::string error = {};
+};
+
+/// A container node as its API and its command line see it. containers/service/node.h is one; tests
+/// of the API have another.
+class ContainerService {
+ public:
+  ContainerService() = default;
+  ContainerService(const ContainerService&) = delete;
+  ContainerService& operator=(const ContainerService&) = delete;
+  virtual ~ContainerService() = default;
+
+  virtual container::StatePtr view() const = 0;
+  virtual ContainerStatus status() const = 0;
+
+  /// Through the log, from any node; `view` shows its effect when this returns.
+  /// unavailable: nothing happened; there is no leader, say. unknown: it may yet.
+  virtual ports::Task<core::Result<cmdlog::Outcome>> propose(container::Command command) = 0;
+
+  /// Returns when `view` is newer than `after`.
+  virtual ports::Task<void> changed(core::Index after) = 0;
+
+  /// Which image a registry has under that name now, as this node's engine hears it.
+  virtual ports::Task<core::Result<std::string>> digest(std::string image) = 0;
+
+  /// Has `node` pull an image, and waits about a second for the result. Call again while it is
+  /// `pulling`. An error means that the node could not be asked.
+  virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
+                                                     container::ImageRequest request) = 0;
+
+  /// The last lines that an instance wrote, from whatever node it runs on. `exited`: those of its
+  /// most recently exited container, even if a restart has replaced that container.
+  virtual ports::Task<core::Result<std::string>> logs(container::InstanceKey instance,
+                                                      std::uint32_t lines, bool exited) = 0;
+};
+
+}  // namespace drivers

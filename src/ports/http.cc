@@ -1,9 +1,0 @@
-#include "ports/http.h"
-
-namespace ports {
-
-Task<bool> HttpHandler::refuse(HttpExchange&) {
-  co_return false;
-}
-
-}  // namespace ports

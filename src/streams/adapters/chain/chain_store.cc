@@ -1,0 +1,332 @@
+#include "streams/adapters/chain/chain_store.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/this_coro.hpp>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include "base/core/check.h"
+#include "streams/adapters/chain/chain_walk.h"
+#include "streams/adapters/chain/side_by_side.h"
+#include "streams/adapters/store_probe.h"
+#include "streams/adapters/wal_read_plan.h"
+#include "streams/ports/store_claim.h"
+
+namespace adapters {
+
+using core::Errc;
+using core::fail;
+
+namespace {
+
+constexpr std::size_t kReadsSideBySide = 16;
+/// What a takeover keeps of a log for its replay: more than a log has that is trimmed in time.
+constexpr std::uint64_t kMostKept = 64 << 20;
+constexpr std::uint64_t kSealAhead = 16;
+
+std::vector<core::Bytes> one_part(std::string content) {
+  std::vector<core::Bytes> parts;
+  parts.emplace_back(std::move(content));
+  return parts;
+}
+
+ports::WalRecord record_of(const WalOwner& owner, const Chain::Link& link,
+                           const core::Bytes& bytes) {
+  const ChainObject object = decode_chain_object(bytes);
+  ports::WalRecord record;
+  record.sequence = link.sequence;
+  record.location = ports::WalLocation{link.number, kChainHeader, link.length};
+  record.payload = object.payload;
+  if (!object.is_intact) {
+    record.damage = fmt::format(
+        "WAL object {}: record {}, the {} bytes from position {}, does not match its checksum",
+        chain_name(owner, link.number), link.sequence, link.length, kChainHeader);
+  }
+  return record;
+}
+
+}  // namespace
+
+ChainStore::ChainStore(ports::ObjectStore& store, ports::Timers& timers, core::Random random,
+                       std::string url, ChainOptions options)
+    : store_(store), timers_(timers), random_(random), url_(std::move(url)), options_(options) {}
+
+ChainStore::~ChainStore() = default;
+
+// ---- what the store can do
+// -----------------------------------------------------------------------
+
+ports::Task<core::Result<void>> ChainStore::probe() {
+  return probe_store(store_, timers_, random_, patience(), "wal/probe/");
+}
+
+BackoffOptions ChainStore::patience() const {
+  BackoffOptions patience = options_.backoff;
+  if (options_.is_alone) patience.give_up_after = core::Time::zero();
+  return patience;
+}
+
+/// Creates `name` with `content`, which it may have already.
+ports::Task<core::Result<void>> ChainStore::put_until_clear(std::string name, std::string content) {
+  const std::vector<core::Bytes> parts = one_part(std::move(content));
+  Backoff backoff(timers_, random_, patience());
+  for (;;) {
+    const auto put = co_await store_.put_if_absent(name, parts);
+    if (put || put.error().code == Errc::conflict) co_return core::Result<void>();
+    const bool is_passing =
+        put.error().code == Errc::unavailable || put.error().code == Errc::unknown;
+    if (!is_passing || backoff.has_given_up()) co_return tl::unexpected<core::Error>(put.error());
+    co_await backoff.pause();
+  }
+}
+
+// ---- create and list
+// -----------------------------------------------------------------------------
+
+ports::Task<core::Result<core::WalPlace>> ChainStore::claim(core::ClusterIdentity cluster,
+                                                            core::StoreId fresh, bool may_be_new) {
+  const ports::StoreClaim wanted{core::StoreKind::chain_wal, cluster, fresh, may_be_new};
+  CO_TRY(const core::Marker marker, co_await ports::claim_store(store_, wanted));
+  cluster_ = cluster;
+  co_return core::WalPlace{marker.kind, url_, marker.store};
+}
+
+ports::Task<core::Result<std::unique_ptr<ports::Wal>>> ChainStore::create(ports::WalOrigin origin) {
+  CHECK(cluster_.is_known() && origin.cluster == cluster_);
+  const WalOwner owner = owner_of(origin.life);
+  CO_TRY(const auto objects, co_await store_.list(chain_folder(owner)));
+  if (!objects.empty() && objects.front().name != chain_origin_name(owner)) {
+    co_return fail(Errc::conflict, fmt::format("WAL {} exists: that life of node {} is over",
+                                               objects.front().name, raw(origin.life.node)));
+  }
+  // A try whose answer was lost has made the same.
+  const std::string content = encode_chain_origin(origin);
+  CO_TRY_VOID(co_await put_until_clear(chain_origin_name(owner), content));
+  CO_TRY(const core::Bytes there,
+         co_await store_.get_range(chain_origin_name(owner), 0, content.size() + 1));
+  if (objects.size() > 1 || there.view() != content || !created_.insert(origin.life).second) {
+    co_return fail(Errc::conflict, fmt::format("WAL {} exists: that life of node {} is over",
+                                               chain_folder(owner), raw(origin.life.node)));
+  }
+  const auto executor = co_await ports::asio::this_coro::executor;
+  std::unique_ptr<ports::Wal> wal = std::make_unique<ChainWal>(
+      executor, store_, timers_, core::Random(random_.next()), owner, options_);
+  co_return wal;
+}
+
+ports::Task<core::Result<std::optional<ports::WalOrigin>>> ChainStore::origin(core::Life life) {
+  const auto walk = co_await follow(life);
+  if (!walk && walk.error().code == Errc::not_found) co_return std::optional<ports::WalOrigin>();
+  if (!walk) co_return tl::unexpected<core::Error>(walk.error());
+  if (walk->is_removed) co_return std::optional<ports::WalOrigin>();
+  co_return std::optional(walk->origin);
+}
+
+ports::Task<core::Result<std::vector<core::Life>>> ChainStore::lives(core::NodeId node) {
+  const std::string folder = fmt::format("wal/{}/{}/", text_of(cluster_), raw(node));
+  CO_TRY(const auto objects, co_await store_.list(folder));
+  std::map<core::Life, std::size_t> counts;
+  std::set<core::Life> removed;
+  for (const ports::ObjectInfo& object : objects) {
+    const char* begin = object.name.data() + folder.size();
+    const char* end = object.name.data() + object.name.size();
+    std::uint64_t epoch = 0;
+    const auto [stop, error] = std::from_chars(begin, end, epoch);
+    if (error != std::errc() || stop == end || *stop != '/') continue;
+    const core::Life life{node, core::Epoch{epoch}};
+    counts[life] += 1;
+    if (std::string_view(stop, static_cast<std::size_t>(end - stop)) == "/removed") {
+      removed.insert(life);
+    }
+  }
+  std::vector<core::Life> found;
+  for (const auto& [life, count] : counts) {
+    // Only the mark, the origin and the seal: removed to the end.
+    if (!removed.contains(life) || count > 3) found.push_back(life);
+  }
+  co_return found;
+}
+
+// ---- ended lives
+// ---------------------------------------------------------------------------------
+
+/// A seal says what its maker knew of the chain: whoever reads it first must not know less.
+ports::Task<core::Result<void>> ChainStore::put_seal(core::Life ended, std::uint64_t number,
+                                                     std::uint64_t first, std::uint64_t confirmed) {
+  ChainHeader seal;
+  seal.kind = ChainKind::seal;
+  seal.owner = owner_of(ended);
+  seal.number = number;
+  seal.confirmed = confirmed;
+  seal.first = first;
+  const std::string encoded = encode_chain_header(seal);
+  std::vector<core::Bytes> parts = one_part(encoded + encoded);
+  co_return co_await store_.put_if_absent(chain_name(owner_of(ended), number), std::move(parts));
+}
+
+/// The writer may be alive, and this too slow to catch up with it: a seal that it has yet to reach.
+/// One is enough, however often this is tried; none where nothing is known of the chain.
+ports::Task<void> ChainStore::seal_ahead(core::Life ended, const ChainWalk& walk) {
+  if (!walk.newest()) co_return;
+  const ChainWalk::Newest newest = *walk.newest();
+  if (newest.beyond_seals > newest.record) co_return;
+  (void)co_await put_seal(ended, newest.record + kSealAhead, newest.first, newest.confirmed);
+}
+
+ports::Task<core::Result<void>> ChainStore::take_over(core::Life ended) {
+  const std::shared_ptr<ChainWalk> walk = take_walk(ended);
+  Backoff backoff(timers_, random_, options_.backoff);
+  for (;;) {
+    auto chain = co_await walk->follow();
+    if (chain && chain->is_sealed) {
+      sealed_[ended] = std::make_shared<const Chain>(std::move(*chain));
+      co_return core::Result<void>();
+    }
+    core::Error error;
+    if (chain) {
+      const std::uint64_t end = chain->next_number;
+      const auto put = co_await put_seal(ended, end, chain->first, end);
+      // Whatever the answer, what stands there now decides: look again.
+      if (put) continue;
+      error = put.error();
+      const bool is_refused = error.code == Errc::full || error.code == Errc::unavailable;
+      if (options_.is_alone && is_refused) {
+        sealed_[ended] = std::make_shared<const Chain>(std::move(*chain));
+        co_return core::Result<void>();
+      }
+    } else {
+      error = chain.error();
+    }
+    const bool is_overtaken = error.code == Errc::conflict || error.code == Errc::not_found;
+    const bool is_passing =
+        is_overtaken || error.code == Errc::unavailable || error.code == Errc::unknown;
+    // What is damaged or missing stays as it is: whoever mends it finds the chain as it was.
+    if (!is_passing) co_return tl::unexpected<core::Error>(error);
+    if (is_overtaken) co_await seal_ahead(ended, *walk);
+    if (error.code == Errc::conflict) continue;
+    if (backoff.has_given_up()) co_return tl::unexpected<core::Error>(error);
+    co_await backoff.pause();
+  }
+}
+
+/// A walk that goes on where the last one ended, for one user at a time.
+std::shared_ptr<ChainWalk> ChainStore::take_walk(core::Life life) {
+  auto kept = walks_.extract(life);
+  if (kept) return std::move(kept.mapped());
+  return std::make_shared<ChainWalk>(store_, owner_of(life), kMostKept);
+}
+
+ports::Task<core::Result<Chain>> ChainStore::follow(core::Life life) {
+  const std::shared_ptr<ChainWalk> walk = take_walk(life);
+  auto chain = co_await walk->follow();
+  if (chain && !chain->is_sealed) walks_[life] = walk;
+  co_return chain;
+}
+
+ports::Task<core::Result<ChainStore::ChainPtr>> ChainStore::sealed_chain(core::Life ended) {
+  if (const auto found = sealed_.find(ended); found != sealed_.end()) co_return found->second;
+  CO_TRY(auto chain, co_await follow(ended));
+  if (!chain.is_sealed && !options_.is_only_looking) {
+    co_return fail(Errc::invalid,
+                   fmt::format("WAL {} was not taken over", chain_folder(owner_of(ended))));
+  }
+  const ChainPtr kept = std::make_shared<const Chain>(std::move(chain));
+  sealed_[ended] = kept;
+  co_return kept;
+}
+
+ports::Task<core::Result<core::Bytes>> ChainStore::read_object(core::Life ended, const Chain& chain,
+                                                               Chain::Link link) {
+  const std::uint64_t size = link.length + 2 * kChainHeader;
+  const auto kept = chain.objects.find(link.number);
+  if (kept != chain.objects.end()) co_return kept->second.slice(0, size);
+  co_return co_await store_.get_range(chain_name(owner_of(ended), link.number), 0, size);
+}
+
+ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::replay(core::Life ended,
+                                                                            std::uint64_t from,
+                                                                            std::size_t max_bytes) {
+  CO_TRY(const ChainPtr chain, co_await sealed_chain(ended));
+  co_return co_await read_records(ended, chain, from, max_bytes);
+}
+
+ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_records(
+    core::Life ended, ChainPtr chain, std::uint64_t from, std::size_t max_bytes) {
+  const auto begin = std::lower_bound(
+      chain->links.begin(), chain->links.end(), from,
+      [](const Chain::Link& link, std::uint64_t sequence) { return link.sequence < sequence; });
+  std::vector<Chain::Link> wanted;
+  std::uint64_t bytes = 0;
+  for (auto link = begin; link != chain->links.end(); ++link) {
+    bytes += link->length;
+    if (!wanted.empty() && bytes > max_bytes) break;
+    wanted.push_back(*link);
+  }
+  using Read = core::Result<core::Bytes>;
+  const auto one = [this, ended, wanted, chain](std::size_t i) {
+    return read_object(ended, *chain, wanted[i]);
+  };
+  const std::vector<Read> read = co_await side_by_side<Read>(wanted.size(), kReadsSideBySide, one);
+  std::vector<ports::WalRecord> records;
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    if (!read[i] && read[i].error().code == Errc::not_found) {
+      co_return fail(Errc::corrupt, fmt::format("WAL object {} has vanished: put it back",
+                                                chain_name(owner_of(ended), wanted[i].number)));
+    }
+    if (!read[i]) co_return tl::unexpected<core::Error>(read[i].error());
+    records.push_back(record_of(owner_of(ended), wanted[i], *read[i]));
+  }
+  co_return records;
+}
+
+ports::Task<core::Result<std::vector<core::Bytes>>> ChainStore::read(
+    core::Life life, std::vector<ports::WalLocation> locations) {
+  const std::vector<WalReadRun> runs = plan_wal_reads(locations);
+  using Read = core::Result<core::Bytes>;
+  const auto one = [this, life, runs](std::size_t i) {
+    return store_.get_range(chain_name(owner_of(life), runs[i].file), runs[i].position,
+                            runs[i].length);
+  };
+  std::vector<Read> read = co_await side_by_side<Read>(runs.size(), kReadsSideBySide, one);
+  std::vector<core::Bytes> found;
+  for (std::size_t r = 0; r < runs.size(); ++r) {
+    const WalReadRun& run = runs[r];
+    CO_TRY(const core::Bytes bytes, std::move(read[r]));
+    if (bytes.size() < run.length) {
+      co_return fail(Errc::corrupt, fmt::format("WAL object {} ends at {}, before the end of what "
+                                                "is at {}",
+                                                chain_name(owner_of(life), run.file),
+                                                run.position + bytes.size(), run.position));
+    }
+    cut_wal_run(run, locations, bytes, found);
+  }
+  co_return found;
+}
+
+ports::Task<core::Result<void>> ChainStore::remove(core::Life ended) {
+  const auto sealed = co_await sealed_chain(ended);
+  if (!sealed && sealed.error().code == Errc::not_found) co_return core::Result<void>();
+  CO_TRY(const ChainPtr chain, sealed);
+  const std::string folder = chain_folder(owner_of(ended));
+  CO_TRY_VOID(co_await put_until_clear(folder + "removed", ""));
+  CO_TRY(const auto objects, co_await store_.list(folder));
+  std::vector<std::string> names;
+  for (const ports::ObjectInfo& object : objects) {
+    const auto number = chain_number(std::string_view(object.name).substr(folder.size()));
+    if (!number || number == chain->seal) continue;
+    if (!chain->seal) {  // Half removed before. What cannot be told from a seal may be one.
+      CO_TRY(const core::Bytes front, co_await store_.get_range(object.name, 0, kChainHeader));
+      const auto header = decode_chain_header(front.view());
+      if (!header || header->kind == ChainKind::seal) continue;
+    }
+    names.push_back(object.name);
+  }
+  CO_TRY_VOID(co_await store_.remove_all(std::move(names)));
+  sealed_.erase(ended);
+  co_return core::Result<void>();
+}
+
+}  // namespace adapters

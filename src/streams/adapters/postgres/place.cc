@@ -1,0 +1,161 @@
+#include "streams/adapters/postgres/place.h"
+
+#include <fmt/format.h>
+#include <libpq-fe.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string_view>
+
+#include "base/core/encoding/percent.h"
+
+namespace adapters {
+namespace {
+
+using core::Errc;
+using core::fail;
+
+constexpr std::size_t kLongestSchema = 48;  // With a suffix it still is a name for PostgreSQL.
+
+// A database that is gone is noticed within seconds, whatever the system's defaults are.
+const std::vector<std::pair<std::string, std::string>>& defaults() {
+  static const std::vector<std::pair<std::string, std::string>> all{
+      {"connect_timeout", "3"},
+      {"keepalives", "1"},
+      {"keepalives_idle", "5"},
+      {"keepalives_interval", "2"},
+      {"keepalives_count", "3"},
+      {"tcp_user_timeout", "10000"},
+      {"fallback_application_name", "clouduler"}};
+  return all;
+}
+
+// An allow-list, because new libpq versions add options that hold secrets.
+constexpr std::array kPublicOptions{
+    // The server and database.
+    "host", "hostaddr", "port", "dbname", "service", "options", "replication",
+    "target_session_attrs", "load_balance_hosts",
+    // The connection.
+    "connect_timeout", "client_encoding", "application_name", "fallback_application_name",
+    "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout",
+    "min_protocol_version", "max_protocol_version",
+    // Encryption, and authentication of the server.
+    "sslmode", "requiressl", "sslnegotiation", "sslcompression", "sslrootcert", "sslcrl",
+    "sslcrldir", "sslsni", "ssl_min_protocol_version", "ssl_max_protocol_version",
+    "channel_binding", "requirepeer", "require_auth", "gssencmode", "krbsrvname", "gsslib",
+    "gssdelegation"};
+
+/// The command log stores these URLs and compares them as text, so `~` must stay encoded.
+std::string escaped(std::string_view text) {
+  std::string result;
+  for (const char c : core::percent_encode(text, ",")) result += c == '~' ? "%7E" : std::string{c};
+  return result;
+}
+
+/// Host, port and database as options too: several hosts, or the folder of a socket, are told
+/// alike.
+std::string bare_url_of(const PQconninfoOption* options, const std::string& schema) {
+  std::string url = "postgres://?schema=" + schema;
+  for (const PQconninfoOption* option = options; option->keyword != nullptr; ++option) {
+    if (option->val == nullptr || !is_public_option(option->keyword)) continue;
+    url += fmt::format("&{}={}", option->keyword, escaped(option->val));
+  }
+  return url;
+}
+
+bool is_plain_name(const std::string& name) {
+  const auto plain = [](char c) { return (c >= 'a' && c <= 'z') || c == '_'; };
+  const auto more = [&](char c) { return plain(c) || (c >= '0' && c <= '9'); };
+  return !name.empty() && name.size() <= kLongestSchema && plain(name.front()) &&
+         std::all_of(name.begin(), name.end(), more) && !name.starts_with("pg_");
+}
+
+/// Takes `schema=NAME` out of the URL's options: libpq does not know it.
+std::string take_schema(std::string& url) {
+  constexpr std::string_view kKey = "schema=";
+  std::string schema = "clouduler";
+  const std::size_t question = url.find('?');
+  if (question == std::string::npos) return schema;
+  std::string rest;
+  std::size_t at = question + 1;
+  while (at <= url.size()) {
+    const std::size_t end = std::min(url.find('&', at), url.size());
+    const std::string option = url.substr(at, end - at);
+    if (option.starts_with(kKey)) {
+      schema = option.substr(kKey.size());
+    } else if (!option.empty()) {
+      rest += (rest.empty() ? "?" : "&") + option;
+    }
+    at = end + 1;
+  }
+  url = url.substr(0, question) + rest;
+  return schema;
+}
+
+const char* value_of(const PQconninfoOption* options, std::string_view keyword) {
+  for (const PQconninfoOption* option = options; option->keyword != nullptr; ++option) {
+    if (option->keyword == keyword) return option->val;
+  }
+  return nullptr;
+}
+
+std::string or_else(const char* value, const char* otherwise) {
+  return value == nullptr || *value == '\0' ? otherwise : value;
+}
+
+}  // namespace
+
+bool is_public_option(std::string_view keyword) {
+  return std::find(kPublicOptions.begin(), kPublicOptions.end(), keyword) != kPublicOptions.end();
+}
+
+core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
+  std::string plain = url;
+  PostgresPlace place;
+  place.schema = take_schema(plain);
+  if (!is_plain_name(place.schema)) {
+    return fail(Errc::invalid,
+                "schema= must be 1 to 48 small letters, digits and underscores, not begin with a "
+                "digit or pg_");
+  }
+  char* complaint = nullptr;
+  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options(
+      PQconninfoParse(plain.c_str(), &complaint), PQconninfoFree);
+  const std::unique_ptr<char, decltype(&PQfreemem)> owned(complaint, PQfreemem);
+  // What libpq says may quote the URL, password and all.
+  if (!options) {
+    return fail(Errc::invalid,
+                "must be postgres://USER:PASSWORD@HOST:PORT/DATABASE?OPTIONS, special characters "
+                "as %XX, with options that libpq knows, or schema=NAME");
+  }
+  for (const PQconninfoOption* option = options.get(); option->keyword != nullptr; ++option) {
+    if (option->val != nullptr) place.settings.emplace_back(option->keyword, option->val);
+  }
+  place.bare_url = bare_url_of(options.get(), place.schema);
+  const std::string database = or_else(value_of(options.get(), "dbname"), "");
+  const std::string host = or_else(value_of(options.get(), "host"), "");
+  if (database.empty())
+    return fail(Errc::invalid, "must name a database: postgres://HOST/DATABASE");
+  for (const auto& [keyword, value] : defaults()) {
+    if (value_of(options.get(), keyword) == nullptr) place.settings.emplace_back(keyword, value);
+  }
+  // Of several hosts the one that takes writes is meant.
+  if (host.find(',') != std::string::npos &&
+      value_of(options.get(), "target_session_attrs") == nullptr) {
+    place.settings.emplace_back("target_session_attrs", "read-write");
+  }
+  place.name = or_else(host.c_str(), "localhost") + ":" +
+               or_else(value_of(options.get(), "port"), "5432") + "/" + database;
+  return place;
+}
+
+void PostgresPlace::take_credentials_of(const PostgresPlace& other) {
+  for (const auto& setting : other.settings) {
+    if (is_public_option(setting.first)) continue;
+    std::erase_if(settings, [&](const auto& own) { return own.first == setting.first; });
+    settings.push_back(setting);
+  }
+}
+
+}  // namespace adapters

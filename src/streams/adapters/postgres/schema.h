@@ -1,0 +1,21 @@
+#pragma once
+
+#include "base/core/result.h"
+#include "streams/adapters/postgres/session.h"
+
+namespace adapters {
+
+/// Creates the tables of docs/postgres.md unless they are there. Nodes that do so at once wait for
+/// each other.
+///
+/// invalid: the server or the schema is not to be used, and why. unavailable: PostgreSQL is not
+/// there, or refuses it.
+core::Result<void> prepare_schema(SqlSession& session);
+
+/// The same for the table of objects, whose format has a version of its own. A database may have
+/// both in one schema.
+core::Result<void> prepare_object_schema(SqlSession& session);
+
+inline constexpr const char* kObjectTable = "object";
+
+}  // namespace adapters

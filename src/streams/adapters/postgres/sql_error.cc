@@ -1,0 +1,42 @@
+#include "streams/adapters/postgres/sql_error.h"
+
+namespace adapters {
+
+SqlEnd end_of(std::string_view sql_state) {
+  // Of the connection, of a server that stops or crashed, or of a pooler: what became of the
+  // statement is not said.
+  if (sql_state.empty() || sql_state.starts_with("08") || sql_state.starts_with("57P") ||
+      sql_state.starts_with("58") || sql_state.starts_with("XX") || sql_state == "40003") {
+    return SqlEnd::lost;
+  }
+  if (sql_state == "23505") return SqlEnd::raced;
+  if (sql_state == "55P03" || sql_state.starts_with("40")) return SqlEnd::blocked;
+  if (sql_state == "53100") return SqlEnd::full;
+  return SqlEnd::refused;
+}
+
+namespace {
+
+core::Errc code_of(SqlEnd end, SqlUse use) {
+  switch (end) {
+    case SqlEnd::lost:
+      return use == SqlUse::changes ? core::Errc::unknown : core::Errc::unavailable;
+    case SqlEnd::full: return core::Errc::full;
+    case SqlEnd::not_sent:
+    case SqlEnd::unfit:
+    case SqlEnd::raced:
+    case SqlEnd::blocked:
+    case SqlEnd::refused: return core::Errc::unavailable;
+  }
+  return core::Errc::unavailable;
+}
+
+}  // namespace
+
+core::Error error_of(const SqlError& error, SqlUse use, const std::string& doing,
+                     const std::string& place) {
+  return core::Error{code_of(error.end, use),
+                     "cannot " + doing + " PostgreSQL " + place + ": " + error.text};
+}
+
+}  // namespace adapters

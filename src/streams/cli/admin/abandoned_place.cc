@@ -1,0 +1,62 @@
+#include "streams/cli/admin/abandoned_place.h"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/adapters/clock/asio_timers.h"
+#include "streams/adapters/chain/chain_store.h"
+#include "streams/adapters/files/file_wal_store.h"
+#include "streams/cli/server/object_stores.h"
+
+namespace app {
+namespace {
+
+using State = drivers::WalLook::State;
+
+constexpr std::string_view kSegments = "file://";
+constexpr std::string_view kDirectory = "chain+file://";
+
+struct Opened {
+  std::unique_ptr<ports::ObjectStore> objects;  // Of `wals`, if they are chains.
+  std::unique_ptr<ports::WalStore> wals;
+};
+
+core::Result<Opened> open_as_found(const std::string& url, ports::Timers& timers) {
+  Opened opened;
+  const core::Random random(0);  // Nothing is drawn by who only reads.
+  if (url.starts_with(kSegments)) {
+    adapters::FileWalOptions options;
+    options.report = [](const std::string&) {};  // What is wrong is told once, by who asks.
+    options.is_only_looking = true;
+    TRY(opened.wals, adapters::FileWalStore::open(url.substr(kSegments.size()), random, options));
+    return opened;
+  }
+  const bool is_directory = url.starts_with(kDirectory);
+  const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
+  TRY(opened.objects, open_objects_as_found(place, timers));
+  adapters::ChainOptions options;
+  options.is_only_looking = true;
+  opened.wals =
+      std::make_unique<adapters::ChainStore>(*opened.objects, timers, random, url, options);
+  return opened;
+}
+
+}  // namespace
+
+ports::Task<drivers::WalLook> look_where_it_was(core::ClusterIdentity cluster,
+                                                cluster::LifeRow row) {
+  adapters::AsioTimers timers;
+  const auto opened = open_as_found(row.wal.url, timers);
+  if (!opened) {
+    const bool is_directory = row.wal.url.find(kSegments) != std::string::npos;
+    State state =
+        is_directory ? State::broken : State::unseen;  // One that is gone, or credentials.
+    if (opened.error().code == core::Errc::conflict) state = State::in_use;
+    co_return drivers::WalLook{state, opened.error().context};
+  }
+  co_return co_await drivers::look_at_wal(*opened->wals, cluster, std::move(row));
+}
+
+}  // namespace app

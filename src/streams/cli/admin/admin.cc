@@ -1,0 +1,218 @@
+#include <fmt/format.h>
+
+#include <chrono>
+#include <limits>
+#include <nlohmann/json.hpp>
+
+#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_table.h"
+#include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/client/stream_client.h"
+#include "base/cli/command.h"
+#include "streams/cli/stream_commands.h"
+
+namespace app {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr auto kPollPause = std::chrono::milliseconds(50);
+
+/// How an answer is to be had and shown.
+struct Wish {
+  std::string command;  // "admin nodes".
+  Endpoints endpoint;
+  bool json = false;
+};
+
+int show(const Wish& wish, const Json& body) {
+  return finish(wish.command, print(wish.json ? body.dump(2) + "\n" : admin_table(body)));
+}
+
+ports::Task<int> run_question(ports::asio::any_io_executor executor, Wish wish,
+                              AdminQuestion question) {
+  StreamClient client(executor, wish.endpoint);
+  const auto body = co_await ask_admin(client, std::move(question));
+  if (!body) co_return complain(wish.command, body.error().context, kFailed);
+  co_return show(wish, *body);
+}
+
+core::Result<Wish> wish_of(const std::string& command, const Flags& flags) {
+  Wish wish;
+  wish.command = command;
+  TRY(wish.endpoint, endpoints_of(flags, "admin-endpoint"));
+  TRY(wish.json, flags.on("json"));
+  return wish;
+}
+
+int answer(const Invocation& invocation, const std::string& command,
+           const AdminQuestion& question) {
+  const auto wish = wish_of(command, invocation.flags);
+  if (!wish) return complain(command, wish.error());
+  return run_client([&](auto executor) { return run_question(executor, *wish, question); });
+}
+
+std::string stream_question(std::string name) {
+  while (name.starts_with('/')) name.erase(0, 1);
+  return "/admin/streams/" + escaped_path(name);
+}
+
+struct TransferWish {
+  Wish wish;
+  std::string name;
+  std::uint64_t to = 0;
+  bool waits = false;
+  core::Time patience{};
+};
+
+/// Until the stream is the node's; what became of it otherwise is an error.
+ports::Task<core::Result<Json>> await_transfer(StreamClient& client, TransferWish moving) {
+  const auto give_up_at = std::chrono::steady_clock::now() + moving.patience;
+  for (;;) {
+    AdminQuestion where{.target = stream_question(moving.name)};
+    CO_TRY(Json place, co_await ask_admin(client, std::move(where)));
+    const bool is_pending = !place.value("pending_transfer", Json()).is_null();
+    if (!is_pending && place.value("owner", Json()) == moving.to) co_return place;
+    if (!is_pending) {
+      co_return core::fail(core::Errc::conflict,
+                           fmt::format("the stream is node {}'s: something else moved it",
+                                       place.value("owner", Json()).dump()));
+    }
+    if (std::chrono::steady_clock::now() >= give_up_at) {
+      co_return core::fail(core::Errc::unavailable,
+                           "the transfer is under way, and --patience is over; it goes on");
+    }
+    co_await pause_for(kPollPause);
+  }
+}
+
+ports::Task<int> run_transfer(ports::asio::any_io_executor executor, TransferWish moving) {
+  const Wish& wish = moving.wish;
+  StreamClient client(executor, wish.endpoint);
+  AdminQuestion question{.target = "/admin/transfer",
+                         .body = Json{{"stream", moving.name}, {"to_node", moving.to}}};
+  auto body = co_await ask_admin(client, std::move(question));
+  if (body && moving.waits) body = co_await await_transfer(client, moving);
+  if (!body) co_return complain(wish.command, moving.name + ": " + body.error().context, kFailed);
+  co_return show(wish, *body);
+}
+
+core::Result<TransferWish> transfer_wish(const Invocation& invocation) {
+  const Flags& flags = invocation.flags;
+  TransferWish moving;
+  TRY(moving.wish, wish_of("admin transfer", flags));
+  moving.name = invocation.arguments.at(0);
+  if (!flags.is_set("to-node")) return core::fail(core::Errc::invalid, "--to-node: which node?");
+  TRY(moving.to, flags.count("to-node", 1, std::numeric_limits<std::uint32_t>::max()));
+  TRY(moving.waits, flags.on("wait"));
+  TRY(moving.patience, flags.seconds("patience", core::Time(0)));
+  return moving;
+}
+
+int transfer(const Invocation& invocation) {
+  const auto moving = transfer_wish(invocation);
+  if (!moving) return complain("admin transfer", moving.error());
+  return run_client([&](auto executor) { return run_transfer(executor, *moving); });
+}
+
+int set_slots(const Invocation& invocation) {
+  const std::string command = "admin set-slots";
+  const auto node = parse_count(invocation.arguments.at(0));
+  if (!node) {
+    return complain(command, invocation.arguments.at(0) + ": a node's id " + node.error().context,
+                    kUsage);
+  }
+  if (!invocation.flags.is_set("slots")) return complain(command, "--slots: how many?", kUsage);
+  const auto slots = invocation.flags.count("slots", 1, 1'000'000);
+  if (!slots) return complain(command, slots.error());
+  return answer(invocation, command,
+                {.target = fmt::format("/admin/nodes/{}", *node), .body = Json{{"slots", *slots}}});
+}
+
+/// A command that shows what the node says at one address.
+CommandSpec question_command(std::string path, std::string summary, std::string target,
+                             std::string examples) {
+  const std::string command = path;
+  return {.path = std::move(path),
+          .summary = std::move(summary),
+          .arguments = {},
+          .flags = admin_flags(),
+          .examples = std::move(examples),
+          .run = [command, target](const Invocation& invocation) {
+            return answer(invocation, command, {.target = target});
+          }};
+}
+
+CommandSpec stream_command() {
+  return {.path = "admin stream",
+          .summary = "Print who owns a stream, its state and its offsets",
+          .arguments = {"NAME"},
+          .flags = admin_flags(),
+          .examples = "  clouduler admin stream orders/eu\n",
+          .run = [](const Invocation& invocation) {
+            return answer(invocation, "admin stream",
+                          {.target = stream_question(invocation.arguments.at(0))});
+          }};
+}
+
+CommandSpec transfer_command() {
+  return {.path = "admin transfer",
+          .summary = "Hand a stream over to another node",
+          .arguments = {"NAME"},
+          .flags = admin_flags({{"to-node", "N", "", "Whose it is to be"},
+                                {"wait", "", "", "Return when it is that node's"},
+                                {"patience", "SECONDS", "30", "With --wait: how long at most"}}),
+          .examples = "  clouduler admin transfer orders/eu --to-node 2 --wait\n",
+          .run = transfer};
+}
+
+CommandSpec slots_command() {
+  return {.path = "admin set-slots",
+          .summary = "Change a node's share of the streams that will be placed",
+          .arguments = {"NODE"},
+          .flags = admin_flags({{"slots", "N", "", "Its share, relative to other nodes'"}}),
+          .examples = "  clouduler admin set-slots 2 --slots 4\n",
+          .run = set_slots};
+}
+
+/// A command that has the node do something and takes no more words.
+CommandSpec order_command(std::string path, std::string summary, std::string target,
+                          std::string examples) {
+  const std::string command = path;
+  return {.path = std::move(path),
+          .summary = std::move(summary),
+          .arguments = {},
+          .flags = admin_flags(),
+          .examples = std::move(examples),
+          .run = [command, target](const Invocation& invocation) {
+            return answer(invocation, command, {.target = target, .body = Json::object()});
+          }};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> admin_commands() {
+  std::vector<CommandSpec> commands;
+  commands.push_back(
+      question_command("admin cluster", "Print what a node knows of its cluster", "/admin/cluster",
+                       "  clouduler admin cluster\n  clouduler admin cluster --json\n"));
+  commands.push_back(question_command("admin nodes",
+                                      "List the nodes: epochs, addresses, heartbeats, streams",
+                                      "/admin/nodes", "  clouduler admin nodes\n"));
+  commands.push_back(stream_command());
+  commands.push_back(transfer_command());
+  commands.push_back(slots_command());
+  commands.push_back(order_command(
+      "admin finalize-upgrade", "Write the newest formats from now on: no way back to older builds",
+      "/admin/finalize-upgrade", "  clouduler admin finalize-upgrade\n"));
+  commands.push_back(order_command(
+      "admin believe-clock", "Let streams expire by a wall clock that jumped and is right now",
+      "/admin/believe-clock", "  clouduler admin believe-clock\n"));
+  commands.push_back(question_command(
+      "admin failovers", "List the last failovers that this node carried out, phase by phase",
+      "/admin/failovers", "  clouduler admin failovers --json\n"));
+  return commands;
+}
+
+}  // namespace app

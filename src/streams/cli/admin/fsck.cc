@@ -1,0 +1,141 @@
+#include <fmt/format.h>
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/adapters/files/directory_lock.h"
+#include "base/cli/client/admin_client.h"
+#include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/command.h"
+#include "streams/adapters/sqlite/log_file.h"
+#include "streams/adapters/sqlite/sqlite_log.h"
+#include "streams/cli/admin/fsck_places.h"
+#include "streams/cli/admin/log_copy.h"
+#include "streams/cli/server/serve_options.h"
+#include "streams/cli/stream_commands.h"
+
+namespace app {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr const char* kCommand = "fsck";
+constexpr auto kPollPause = std::chrono::milliseconds(100);
+
+/// The status of a check that came to its end, or what kept it from that.
+int conclude(drivers::FindingSink& sink, const core::Result<void>& checked) {
+  if (sink.written() && !checked) {
+    return complain(kCommand, "cannot look: " + checked.error().context, kUsage);
+  }
+  const int printed =
+      finish(kCommand, sink.written() ? print(line_of(sink.counts())) : sink.written());
+  return sink.counts().damaged > 0 ? kFailed : printed;
+}
+
+ports::Task<int> check_directory(ports::asio::any_io_executor executor, ServeOptions options) {
+  drivers::FindingSink sink([](const drivers::Finding& one) { return print(line_of(one)); });
+  const auto copy = LogCopy::make(options.meta.path);
+  if (!copy) co_return complain(kCommand, copy.error().context, kUsage);
+  const int format = adapters::format_of_log_file(copy->path()).value_or(adapters::kLogFormat);
+  if (format != adapters::kLogFormat) {
+    co_return complain(kCommand, adapters::unsupported_log_format(options.meta.path, format),
+                       kUsage);
+  }
+  const auto log = adapters::SqliteLog::open(executor, copy->path());
+  if (!log && log.error().code != core::Errc::corrupt) {
+    co_return complain(kCommand, log.error().context, kUsage);
+  }
+  if (!log) {  // Without its log a directory says nothing more.
+    const drivers::Finding broken{true, "command log", options.meta.path, log.error().context, {}};
+    sink.add(broken);
+    co_return conclude(sink, {});
+  }
+  const auto checked = co_await check_all(**log, sink, options, false);
+  co_return conclude(sink, checked);
+}
+
+/// The node looks; this shows what it found.
+ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpoint) {
+  StreamClient client(executor, std::move(endpoint));
+  AdminQuestion question{.target = "/admin/fsck", .body = Json::object()};
+  auto told = co_await ask_admin(client, std::move(question));
+  while (told && told->value("running", false)) {
+    co_await pause_for(kPollPause);
+    AdminQuestion again{.target = "/admin/fsck"};
+    told = co_await ask_admin(client, std::move(again));
+  }
+  if (!told) co_return complain(kCommand, told.error().context, kUsage);
+  const std::string failure = told->value("failure", std::string());
+  if (!failure.empty()) co_return complain(kCommand, "cannot look: " + failure, kUsage);
+  std::string lines;
+  for (const Json& line : told->value("findings", Json::array())) {
+    lines += line.get<std::string>() + "\n";
+  }
+  const auto count = [&](const char* name) { return told->value(name, std::uint64_t{0}); };
+  const drivers::FsckCounts counts{count("entries"), count("records"), count("objects"),
+                                   count("bytes"), count("damaged")};
+  const int printed = finish(kCommand, print(lines + line_of(counts)));
+  co_return counts.damaged > 0 ? kFailed : printed;
+}
+
+int run_online(const Flags& flags) {
+  const auto endpoint = endpoints_of(flags, "admin-endpoint");
+  if (!endpoint) return complain(kCommand, endpoint.error());
+  return run_client([&](auto executor) { return ask_node(executor, *endpoint); });
+}
+
+int run(const Invocation& invocation) {
+  const auto is_online = invocation.flags.on("online");
+  if (!is_online) return complain(kCommand, is_online.error());
+  if (*is_online) return run_online(invocation.flags);
+  const auto options = parse_store_places(invocation.flags);
+  if (!options) return complain(kCommand, options.error());
+  if (options->meta.postgres) {
+    return complain(
+        kCommand,
+        "a command log in PostgreSQL is not looked at from here: nodes elsewhere may be "
+        "writing to it and to all that it names. Ask one of them with --online",
+        kUsage);
+  }
+  if (options->meta.in_memory) {
+    return complain(kCommand, "a command log in memory ends with its node; there is nothing to see",
+                    kUsage);
+  }
+  const auto folder = std::filesystem::path(options->meta.path).parent_path();
+  const auto lock = adapters::DirectoryLock::take_as_found(folder.empty() ? "." : folder.string());
+  if (!lock) return complain(kCommand, lock.error().context, kUsage);
+  return run_client([&](auto executor) { return check_directory(executor, *options); });
+}
+
+std::vector<FlagSpec> fsck_flags() {
+  std::vector<FlagSpec> flags{
+      {"online", "", "", "Have a running node look at all that it has stored, while it works"},
+      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "With --online: its admin listener"}};
+  for (const FlagSpec& flag : serve_flags()) {
+    const bool is_place = flag.name == "data-dir" || flag.name == "meta-url" ||
+                          flag.name == "storage" || flag.name == "wal";
+    if (is_place) flags.push_back(flag);
+  }
+  return with_connection(std::move(flags));
+}
+
+}  // namespace
+
+CommandSpec fsck_command() {
+  return {.path = kCommand,
+          .summary = "Name every damaged thing that a node has stored; changes nothing",
+          .arguments = {},
+          .flags = fsck_flags(),
+          .examples =
+              "  clouduler fsck --data-dir /var/lib/clouduler\n"
+              "  clouduler fsck --online\n"
+              "Without --online the node must not be running. Exit status: 0 nothing is damaged, "
+              "1 something is, 2 it cannot look.\n",
+          .run = run};
+}
+
+}  // namespace app

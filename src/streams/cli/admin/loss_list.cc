@@ -1,0 +1,52 @@
+#include "streams/cli/admin/loss_list.h"
+
+#include <fmt/format.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <utility>
+
+#include "base/drivers/slice.h"
+
+namespace app {
+namespace {
+
+constexpr std::size_t kMostLines = 1'000;
+
+}  // namespace
+
+ports::Task<LossList> losses_in(stream::ViewPtr view, ports::asio::any_io_executor executor) {
+  LossList found;
+  if (view->nodes.abandoned.empty()) co_return found;
+  drivers::Slice slice(executor);
+  for (const auto& [id, row] : view->streams) {
+    if (slice.is_full()) co_await slice.pause();
+    if (row.deleted || !row.loss || row.start > row.loss->offset) continue;
+    found.streams += 1;
+    if (found.lines.size() >= kMostLines) continue;
+    found.lines.push_back(fmt::format(
+        "stream {}: what was acknowledged from record {} on, if anything was, went with the "
+        "write-ahead log of node {} epoch {}, which was given up",
+        row.name, row.loss->offset, raw(row.loss->life.node), raw(row.loss->life.epoch)));
+  }
+  co_return found;
+}
+
+std::optional<std::uint64_t> LossCount::get(stream::ViewPtr view,
+                                            ports::asio::any_io_executor executor) {
+  if (view->nodes.abandoned.empty()) return 0;
+  if (!std::exchange(known_->is_counting, true)) {
+    auto counting = count(std::move(view), executor, known_);
+    ports::asio::co_spawn(executor, std::move(counting), ports::asio::detached);
+  }
+  return known_->streams;
+}
+
+ports::Task<void> LossCount::count(stream::ViewPtr view, ports::asio::any_io_executor executor,
+                                   std::shared_ptr<Known> known) {
+  const LossList found = co_await losses_in(std::move(view), std::move(executor));
+  known->streams = found.streams;
+  known->is_counting = false;
+}
+
+}  // namespace app

@@ -1,0 +1,67 @@
+#include "streams/cli/server/chain_place.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "base/core/check.h"
+#include "streams/adapters/chain/chain_store.h"
+#include "streams/adapters/postgres/postgres_store.h"
+#include "streams/cli/server/object_stores.h"
+
+namespace app {
+namespace {
+
+constexpr std::string_view kDirectory = "chain+file://";
+
+/// Chains, and the objects that they are made of.
+struct Opened {
+  std::unique_ptr<ports::ObjectStore> objects;
+  std::unique_ptr<ports::WalStore> chains;
+};
+
+core::Result<std::unique_ptr<ports::ObjectStore>> open_database(const std::string& url,
+                                                                const std::string& own_place) {
+  TRY(auto database, adapters::parse_postgres_url(url));
+  const auto own = adapters::parse_postgres_url(own_place);
+  if (is_postgres(own_place) && own) database.take_credentials_of(*own);
+  return adapters::PostgresStore::open_as_found(std::move(database));
+}
+
+}  // namespace
+
+std::string chain_url(const std::string& place) {
+  if (is_s3(place)) return place;
+  if (is_postgres(place)) {
+    const auto database = adapters::parse_postgres_url(place);
+    CHECK(database);  // It is of this node's own flags.
+    return database->bare_url;
+  }
+  return std::string(kDirectory) + std::filesystem::absolute(place).lexically_normal().string();
+}
+
+core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std::string& url,
+                                                                      const std::string& own_place,
+                                                                      ports::Timers& timers,
+                                                                      core::Random random) {
+  const bool is_directory = url.starts_with(kDirectory);
+  const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
+  std::error_code ignored;
+  if (is_directory && !std::filesystem::is_directory(place, ignored)) {
+    return core::fail(core::Errc::unavailable,
+                      "its write-ahead log is at " + url + ", which is no directory here");
+  }
+  if (!is_directory && !is_s3(url) && !is_postgres(url)) {
+    return core::fail(core::Errc::unavailable, "its write-ahead log is at " + url +
+                                                   ", where no other node can take it over");
+  }
+  auto opened = std::make_shared<Opened>();
+  if (is_postgres(url)) {
+    TRY(opened->objects, open_database(url, own_place));
+  } else {
+    TRY(opened->objects, open_objects(place, timers));
+  }
+  opened->chains = std::make_unique<adapters::ChainStore>(*opened->objects, timers, random, url);
+  return std::shared_ptr<ports::WalStore>(opened, opened->chains.get());
+}
+
+}  // namespace app

@@ -1,0 +1,47 @@
+#include "streams/cli/server/descriptors.h"
+
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+
+#include "base/adapters/http/server.h"
+
+namespace app {
+namespace {
+
+/// The command log has four, a write-ahead log four, each of a store's threads up to two, and there
+/// are locks, listeners, timers and the standard streams: about forty. With objects and log in
+/// buckets, of up to twenty each, it is about fifty.
+constexpr std::size_t kFiles = 64;
+constexpr std::size_t kEachThread = 4;  // An event loop: three.
+constexpr std::size_t kAdmin = 32;      // Idle ones make room, so supervisors need no more.
+constexpr std::size_t kFewestStreams = 16;
+constexpr std::size_t kMostStreams = 60'000;
+
+}  // namespace
+
+std::size_t raise_descriptor_limit() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return 0;
+  const rlim_t before = limit.rlim_cur;
+  limit.rlim_cur = limit.rlim_max;
+  if (::setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = before;
+  return limit.rlim_cur;
+}
+
+core::Result<DescriptorPlan> plan_descriptors(std::size_t limit, std::size_t threads) {
+  const std::size_t turning_away = 2 * adapters::HttpServer::kTurningAway;
+  const std::size_t kept = kFiles + kEachThread * (threads + 1) + kAdmin + turning_away;
+  if (limit < kept + kFewestStreams) {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("this process may have {} files open (ulimit -Hn); a node needs {} "
+                    "for itself and at least {} for its clients' connections",
+                    limit, kept, kFewestStreams));
+  }
+  return DescriptorPlan{
+      .limit = limit, .streams = std::min(limit - kept, kMostStreams), .admin = kAdmin};
+}
+
+}  // namespace app

@@ -1,0 +1,94 @@
+#include "streams/cli/server/doorkeeper.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "base/adapters/files/whole_file.h"
+#include "base/adapters/tls/keys.h"
+#include "base/cli/client/endpoints.h"
+#include "streams/http/http_needs.h"
+#include "streams/protocol/http/answer.h"
+
+namespace app {
+namespace {
+
+constexpr std::size_t kSalt = 32;
+constexpr std::size_t kLeastSecret = 32;
+
+core::Result<void> write_first_token(const std::string& path) {
+  const std::filesystem::path file(path);
+  const std::string folder = file.has_parent_path() ? file.parent_path().string() : ".";
+  const permit::Claim claim{std::string(drivers::kFirstToken), adapters::make_secret()};
+  return adapters::replace_file(folder, file.filename().string(), permit::text_of(claim) + "\n",
+                                0600);
+}
+
+}  // namespace
+
+core::Result<permit::Token> read_first_token(const std::string& path) {
+  if (!std::filesystem::exists(path)) TRY_VOID(write_first_token(path));
+  TRY(const std::string text, read_token(path));
+  const auto claim = permit::parse_claim(text);
+  const bool is_good = claim && permit::broken_name_rule(claim->name) == nullptr &&
+                       claim->secret.size() >= kLeastSecret;
+  if (!is_good) {
+    return core::fail(core::Errc::invalid,
+                      "must hold NAME.SECRET, the secret of 32 letters or more; or not be there, "
+                      "then it is made");
+  }
+  return permit::make_token(claim->name, {{permit::Right::admin}}, claim->secret,
+                            adapters::make_secret().substr(0, kSalt));
+}
+
+core::Result<void> Doorkeeper::open() {
+  std::optional<permit::Token> own;
+  const std::string& path = options_.first_token_file;
+  if (!path.empty()) {
+    auto first = read_first_token(path);
+    if (!first) {
+      return core::fail(core::Errc::invalid,
+                        "--bootstrap-token-file " + path + ": " + first.error().context);
+    }
+    own = std::move(*first);
+  }
+  book_ = std::make_unique<drivers::TokenBook>(std::move(own));
+  following_ = std::make_unique<drivers::StreamTokens>(*book_);
+  return {};
+}
+
+ports::HttpHandler& Doorkeeper::before_streams(ports::HttpHandler& streams) {
+  if (!options_.asks(options_.listen)) return streams;
+  auto needs = [roots = durable::StreamRoots(options_.stream_prefixes)](const auto& request) {
+    return drivers::stream_needs(request, roots);
+  };
+  streams_ = std::make_unique<drivers::AccessHandler>(
+      streams, *book_, std::move(needs), clock_,
+      drivers::AccessHandler::Options{.rejection = durable::answer_text});
+  return *streams_;
+}
+
+ports::HttpHandler& Doorkeeper::with_tokens(ports::HttpHandler& admin, drivers::Engine& engine,
+                                            ports::asio::any_io_executor logic) {
+  keeper_ = std::make_unique<drivers::StreamTokenKeeper>(engine);
+  tokens_ = std::make_unique<drivers::TokenHandler>(std::string(drivers::kAdminTokens), admin,
+                                                    *keeper_, *book_, std::move(logic));
+  return *tokens_;
+}
+
+ports::HttpHandler& Doorkeeper::before_admin(ports::HttpHandler& admin) {
+  drivers::AccessHandler::Options how;
+  how.asks = options_.asks(options_.admin_listen);
+  auto needs = [roots = durable::StreamRoots(options_.stream_prefixes)](const auto& request) {
+    return drivers::admin_needs(request, roots);
+  };
+  admin_ = std::make_unique<drivers::AccessHandler>(admin, *book_, std::move(needs), clock_, how);
+  return *admin_;
+}
+
+ports::FrameHandler& Doorkeeper::before_kafka(drivers::KafkaHandler& kafka) {
+  if (!options_.asks(*options_.kafka_listen)) return kafka;
+  kafka_ = std::make_unique<drivers::KafkaDoor>(kafka, *book_, adapters::make_secret());
+  return *kafka_;
+}
+
+}  // namespace app

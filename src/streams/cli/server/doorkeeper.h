@@ -1,0 +1,62 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/core/result.h"
+#include "base/drivers/access/access_handler.h"
+#include "base/drivers/access/token_book.h"
+#include "base/drivers/access/token_handler.h"
+#include "base/permit/token.h"
+#include "base/ports/http.h"
+#include "base/ports/timers.h"
+#include "streams/cli/server/serve_options.h"
+#include "streams/engine/engine.h"
+#include "streams/kafka/kafka_door.h"
+#include "streams/node/stream_tokens.h"
+
+namespace app {
+
+/// Who may do what on a stream node: puts what asks for tokens before what answers. All that it is
+/// given outlives it.
+class Doorkeeper {
+ public:
+  Doorkeeper(const ServeOptions& options, const ports::Timers& clock)
+      : options_(options), clock_(clock) {}
+
+  /// Before anything else. invalid: --bootstrap-token-file holds no token.
+  core::Result<void> open();
+
+  const drivers::TokenBook& book() const { return *book_; }
+
+  /// The command log has come so far. On the logic thread.
+  void update(const stream::ViewPtr& view) { following_->update(view); }
+
+  /// Before streams. `streams` itself, if nobody is asked: then nothing is in the way.
+  ports::HttpHandler& before_streams(ports::HttpHandler& streams);
+
+  /// Administration with tokens, behind what keeps web pages from elsewhere out...
+  ports::HttpHandler& with_tokens(ports::HttpHandler& admin, drivers::Engine& engine,
+                                  ports::asio::any_io_executor logic);
+  /// ...and what stands before that.
+  ports::HttpHandler& before_admin(ports::HttpHandler& admin);
+
+  ports::FrameHandler& before_kafka(drivers::KafkaHandler& kafka);
+
+ private:
+  const ServeOptions& options_;
+  const ports::Timers& clock_;
+  std::unique_ptr<drivers::TokenBook> book_;
+  std::unique_ptr<drivers::StreamTokens> following_;
+  std::unique_ptr<drivers::StreamTokenKeeper> keeper_;
+  std::unique_ptr<drivers::TokenHandler> tokens_;
+  std::unique_ptr<drivers::AccessHandler> streams_;
+  std::unique_ptr<drivers::AccessHandler> admin_;
+  std::unique_ptr<drivers::KafkaDoor> kafka_;
+};
+
+/// The token in this file, which may do everything; made first if there is no such file.
+/// invalid: there is no token in it.
+core::Result<permit::Token> read_first_token(const std::string& path);
+
+}  // namespace app

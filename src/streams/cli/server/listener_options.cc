@@ -1,0 +1,120 @@
+#include "streams/cli/server/listener_options.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/adapters/tls/trust.h"
+#include "streams/protocol/http/target.h"
+
+namespace app {
+namespace {
+
+/// What stands before the last colon, and a port behind it.
+bool is_host_and_port(const std::string& text) {
+  const std::size_t colon = text.rfind(':');
+  if (colon == std::string::npos || colon == 0 || text.size() - colon > 6) return false;
+  const std::string port = text.substr(colon + 1);
+  return !port.empty() &&
+         std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; }) &&
+         std::stoul(port) > 0 && std::stoul(port) <= 65'535;
+}
+
+core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
+  TRY(const bool is_off, flags.on("no-kafka"));
+  for (const auto* name :
+       {"kafka-listen", "kafka-advertise", "kafka-partitions", "no-auto-topics"}) {
+    if (is_off && flags.is_set(name)) return flags.refuse(name, "--no-kafka says the opposite");
+  }
+  if (is_off) return {};
+  TRY(options.kafka_listen, flags.listener("kafka-listen"));
+  options.is_kafka_optional = !flags.is_set("kafka-listen");
+  options.kafka_advertise = flags.text("kafka-advertise");
+  if (!options.kafka_advertise.empty() && !is_host_and_port(options.kafka_advertise)) {
+    return flags.refuse("kafka-advertise", "must be HOST:PORT");
+  }
+  TRY(const std::uint64_t partitions, flags.count("kafka-partitions", 1, 10'000));
+  options.kafka_partitions = static_cast<std::int32_t>(partitions);
+  TRY(const bool makes_none, flags.on("no-auto-topics"));
+  options.makes_asked_topics = !makes_none;
+  return {};
+}
+
+/// As a browser names where a page comes from: `https://dash.example:8443`.
+bool is_origin(const std::string& text) {
+  const auto url = parse_http_url(text);
+  return url && url->path.empty() && !text.ends_with('/');
+}
+
+/// The flag of the first listener that other machines can reach; null: none is.
+const char* remote_listener(const ServeOptions& options) {
+  if (!options.listen.is_loopback()) return "listen";
+  if (!options.admin_listen.is_loopback()) return "admin-listen";
+  const bool has_kafka = options.kafka_listen && !options.kafka_listen->is_loopback();
+  return has_kafka ? "kafka-listen" : nullptr;
+}
+
+/// Beyond this machine somebody may listen in, and anybody may come.
+core::Result<void> parse_access(const Flags& flags, ServeOptions& options) {
+  TRY(options.trusts_everybody, flags.on("insecure-allow-remote"));
+  TRY(options.asks_everybody, flags.on("require-token"));
+  if (options.trusts_everybody && options.asks_everybody) {
+    return flags.refuse("require-token", "--insecure-allow-remote says the opposite");
+  }
+  options.first_token_file = flags.text("bootstrap-token-file");
+  const char* remote = remote_listener(options);
+  if (remote == nullptr || options.trusts_everybody || flags.is_set("tls-cert")) return {};
+  return flags.refuse(remote,
+                      "reaches beyond this machine, where clients show tokens, which others could "
+                      "read on the way: it needs --tls-cert and --tls-key. "
+                      "--insecure-allow-remote permits everybody everything instead");
+}
+
+core::Result<void> parse_tls(const Flags& flags, ServeOptions& options) {
+  options.tls_certificate = flags.text("tls-cert");
+  options.tls_key = flags.text("tls-key");
+  options.tls_authorities = flags.text("tls-ca");
+  const bool has_certificate = !options.tls_certificate.empty();
+  if (has_certificate != !options.tls_key.empty()) {
+    return flags.refuse(has_certificate ? "tls-cert" : "tls-key",
+                        "a certificate and its key come together: --tls-cert and --tls-key");
+  }
+  if (has_certificate && remote_listener(options) == nullptr) {
+    return flags.refuse("tls-cert",
+                        "no listener would use it: all are on loopback, where nothing is "
+                        "encrypted; --listen 0.0.0.0:4437 is one that other machines reach");
+  }
+  if (options.tls_authorities.empty()) return {};
+  const auto read = adapters::TlsTrust(options.tls_authorities).context();
+  if (!read) return flags.refuse("tls-ca", read.error().context);
+  return {};
+}
+
+}  // namespace
+
+core::Result<void> parse_listeners(const Flags& flags, ServeOptions& options) {
+  TRY(options.listen, flags.listener("listen"));
+  TRY(options.admin_listen, flags.listener("admin-listen"));
+  if (options.listen == options.admin_listen && options.listen.port != 0) {
+    return flags.refuse("admin-listen", "must differ from --listen");
+  }
+  TRY_VOID(parse_kafka(flags, options));
+  TRY_VOID(parse_access(flags, options));
+  TRY_VOID(parse_tls(flags, options));
+  options.stream_prefixes = flags.list("stream-prefix");
+  for (const std::string& prefix : options.stream_prefixes) {
+    if (const char* rule = durable::StreamRoots::broken_rule(prefix); rule != nullptr) {
+      return flags.refuse("stream-prefix", rule);
+    }
+  }
+  options.admin_origins = flags.list("admin-origin");
+  for (const std::string& origin : options.admin_origins) {
+    if (origin == "*" || is_origin(origin)) continue;
+    return flags.refuse("admin-origin", "must be http://HOST, https://HOST:PORT or the like, or *");
+  }
+  if (flags.is_set("http-address")) {
+    TRY(options.http_address, flags.http_url("http-address"));
+  }
+  return {};
+}
+
+}  // namespace app

@@ -1,0 +1,126 @@
+#include "streams/cli/server/listeners.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/cli/server/take_port.h"
+#include "streams/protocol/http/answer.h"
+
+namespace app {
+namespace {
+
+constexpr const char* kStarting = "the node is starting";
+
+core::HttpResponse streams_closed() {
+  return durable::answer_unavailable(kStarting);
+}
+
+core::HttpResponse admin_closed() {
+  core::HttpResponse response = durable::answer(503);
+  response.headers.add("Content-Type", "application/json");
+  response.headers.add("Retry-After", "1");
+  response.headers.add("Cache-Control", "no-store");
+  response.body.emplace_back(fmt::format(R"({{"error":"unavailable","message":"{}"}})", kStarting) +
+                             "\n");
+  return response;
+}
+
+}  // namespace
+
+Listeners::Listeners(const ServeOptions& options, std::size_t threads,
+                     boost::asio::io_context& logic)
+    : options_(options),
+      stream_gate_(streams_closed, durable::common_headers()),
+      admin_gate_(admin_closed, durable::common_headers()) {
+  http_ = threads == 0 ? std::make_unique<adapters::HttpServer>(logic)
+                       : std::make_unique<adapters::HttpServer>(threads);
+  if (options_.kafka_listen) {
+    kafka_ = std::make_unique<adapters::FrameServer>(http_->executors());
+  }
+}
+
+core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
+  if (!options_.tls_certificate.empty()) {
+    auto files = adapters::CertificateFiles::open(options_.tls_certificate, options_.tls_key);
+    if (!files) return core::fail(core::Errc::invalid, "--tls-cert " + files.error().context);
+    certificate_ = std::move(*files);
+  }
+  TRY(stream_port_,
+      take(options_.listen, stream_gate_, descriptors.streams, options_.max_body_bytes));
+  TRY(admin_port_,
+      take(options_.admin_listen, admin_gate_, descriptors.admin, adapters::HttpLimits().max_body));
+  if (!kafka_) return {};
+  adapters::FrameLimits limits;
+  limits.max_connections = descriptors.streams / 4;
+  const HostPort& where = *options_.kafka_listen;
+  const auto bind_port = [&] {
+    return kafka_->listen(where.host, where.port, limits, certificate_for(where));
+  };
+  const auto port = options_.is_kafka_optional ? try_port(bind_port) : take_port(bind_port);
+  if (!port && options_.is_kafka_optional && port.error().code == core::Errc::conflict) {
+    spdlog::warn(
+        "{}; running without Kafka: Kafka clients cannot reach the streams that this node owns. "
+        "Choose a free port with --kafka-listen, or pass --no-kafka",
+        port.error().context);
+    kafka_.reset();
+    return {};
+  }
+  TRY(kafka_port_, port);
+  return {};
+}
+
+core::Result<std::uint16_t> Listeners::take(const HostPort& where, Gate& gate,
+                                            std::size_t connections, std::uint64_t max_body) {
+  adapters::HttpLimits limits;
+  limits.max_body = max_body;
+  limits.max_connections = connections;
+  const std::string headers(durable::common_headers());
+  return take_port([&] {
+    return http_->listen(where.host, where.port, gate, limits, headers, certificate_for(where));
+  });
+}
+
+const adapters::CertificateFiles* Listeners::certificate_for(const HostPort& where) const {
+  return where.is_loopback() ? nullptr : certificate_.get();
+}
+
+std::string Listeners::http_address() const {
+  if (options_.http_address) return options_.http_address->text();
+  const bool is_secure = certificate_for(options_.listen) != nullptr;
+  return (is_secure ? "https://" : "http://") + options_.listen.text();
+}
+
+std::string Listeners::kafka_address() const {
+  if (!kafka_) return "";
+  if (!options_.kafka_advertise.empty()) return options_.kafka_advertise;
+  return HostPort{options_.kafka_listen->host, kafka_port_}.text();
+}
+
+std::string Listeners::text() const {
+  const auto one = [this](const char* what, HostPort where, std::uint16_t port) {
+    where.port = port;
+    return fmt::format("{} on {}{}", what, where.text(),
+                       certificate_for(where) == nullptr ? "" : " with TLS");
+  };
+  std::string all = one("streams", options_.listen, stream_port_) + ", " +
+                    one("admin", options_.admin_listen, admin_port_);
+  if (kafka_) all += ", " + one("Kafka", *options_.kafka_listen, kafka_port_);
+  return all;
+}
+
+ports::Task<bool> Listeners::drain(core::Time at_most, ports::Timers& timers) {
+  const core::Time give_up = timers.now() + at_most;
+  http_->stop();
+  if (kafka_) kafka_->stop();
+  bool is_drained = co_await http_->drain(at_most);
+  if (kafka_) {
+    const core::Time left = std::max(give_up - timers.now(), core::Time::zero());
+    is_drained = co_await kafka_->drain(left) && is_drained;
+  }
+  co_return is_drained;
+}
+
+}  // namespace app

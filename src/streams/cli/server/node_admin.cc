@@ -1,0 +1,352 @@
+#include "streams/cli/server/node_admin.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/cli/server/access_samples.h"
+#include "base/cli/server/process_samples.h"
+#include "base/drivers/slice.h"
+#include "streams/cli/stream_count.h"
+#include "streams/http/admin_handler.h"
+#include "streams/protocol/http/stored_name.h"
+
+namespace app {
+namespace {
+
+using drivers::Sample;
+
+constexpr std::size_t kMostLags = 1'000;  // Each is a series that somebody keeps.
+
+Sample sample(const char* name, const char* help, Sample::Kind kind, double value) {
+  Sample made;
+  made.name = std::string("clouduler_") + name;
+  made.help = help;
+  made.kind = kind;
+  made.value = value;
+  return made;
+}
+
+Sample counter(const char* name, const char* help, std::uint64_t value) {
+  return sample(name, help, Sample::Kind::counter, static_cast<double>(value));
+}
+
+Sample gauge(const char* name, const char* help, std::uint64_t value) {
+  return sample(name, help, Sample::Kind::gauge, static_cast<double>(value));
+}
+
+}  // namespace
+
+bool NodeAdmin::is_fenced() const {
+  return !context().view()->nodes.is_live(context().life);
+}
+
+/// As this node knows it; one that is alone needs no lease.
+std::optional<core::NodeId> NodeAdmin::lease_holder() const {
+  if (node_.lease() == nullptr) return context().life.node;
+  const auto holder = node_.lease()->holder();
+  return holder ? std::optional(holder->node) : std::nullopt;
+}
+
+drivers::Readiness NodeAdmin::readiness() {
+  drivers::Readiness readiness;
+  readiness.fenced = is_fenced();
+  readiness.ready = !readiness.fenced && !is_stopping_;
+  if (is_stopping_) readiness.reason = "the node is shutting down";
+  if (readiness.fenced) readiness.reason = "the node was fenced";
+  return readiness;
+}
+
+ports::Task<drivers::ClusterFacts> NodeAdmin::cluster() {
+  const stream::ViewPtr view = context().view();
+  drivers::ClusterFacts facts;
+  facts.cluster_id = options_.cluster_id;
+  facts.life = context().life;
+  facts.applied = view->applied;
+  facts.lease_holder = lease_holder();
+  facts.pending_transfers = view->transfers.size();
+  facts.nodes = view->nodes.rows.size();
+  facts.streams = streams_of_users(*view);
+  drivers::Slice slice(context().ports.executor);
+  for (const auto& [id, row] : view->objects) {
+    if (slice.is_full()) co_await slice.pause();
+    if (row.state != stream::ObjectState::committed) continue;
+    facts.objects += 1;
+    facts.object_bytes += row.bytes;
+  }
+  facts.backlog_bytes = context().active.dirty_bytes();
+  const std::set<core::StreamId>& dirty = context().active.dirty();
+  core::StreamId last{};
+  for (auto at = dirty.begin(); at != dirty.end(); at = dirty.upper_bound(last)) {
+    last = *at;
+    const drivers::ActiveStream* stream = context().active.find(last);
+    facts.backlog_records += stream->durable - stream->uploaded;
+    if (slice.is_full()) co_await slice.pause();
+  }
+  facts.damage = damage();
+  const LossList lost = co_await losses_in(view, context().ports.executor);
+  facts.damage.insert(facts.damage.end(), lost.lines.begin(), lost.lines.end());
+  facts.format_level = view->nodes.cluster.format_level;
+  facts.has_kafka = kafka_ != nullptr;
+  facts.clock_doubted_ms = context().clock.doubted();
+  co_return facts;
+}
+
+/// What readers met so far, and what recovery found: known to this node alone.
+std::vector<std::string> NodeAdmin::damage() const {
+  std::vector<std::string> found;
+  for (const auto& [id, why] : context().blocks.damaged()) {
+    const auto object = context().data_object(id);
+    if (object) found.push_back(fmt::format("object {}: {}", name_of(*object), why));
+  }
+  for (const core::StreamId id : context().damaged_streams) {
+    const drivers::ActiveStream* stream = context().active.find(id);
+    if (stream != nullptr && stream->damage) found.push_back(*stream->damage);
+  }
+  return found;
+}
+
+ports::Task<std::vector<drivers::NodeFacts>> NodeAdmin::nodes() {
+  const stream::ViewPtr view = context().view();
+  std::map<core::NodeId, stream::Owned> owned;  // Of all lives.
+  for (const auto& [life, counts] : view->owned) {
+    owned[life.node].streams += counts.streams;
+    owned[life.node].open += counts.open;
+  }
+  std::vector<drivers::NodeFacts> nodes;
+  for (const auto& [id, row] : view->nodes.rows) {
+    drivers::NodeFacts facts;
+    facts.id = id;
+    facts.epoch = row.epoch;
+    facts.address = row.address;
+    facts.slots = row.slots;
+    facts.streams = owned[id].streams;
+    facts.open_streams = owned[id].open;
+    facts.heartbeats = row.beats;
+    facts.fenced = row.fenced;
+    facts.local = id == context().life.node;
+    facts.lease_holder = lease_holder() == id;
+    nodes.push_back(std::move(facts));
+  }
+  co_return nodes;
+}
+
+std::optional<drivers::StreamPlace> NodeAdmin::stream(const std::string& name) {
+  const stream::ViewPtr view = context().view();
+  const core::StreamId* id = view->names.find(name);
+  if (id == nullptr) id = view->names.find(durable::stored_name(name));
+  const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
+  if (row == nullptr) return std::nullopt;
+  drivers::StreamPlace place;
+  place.name = name;
+  place.id = *id;
+  place.owner = row->owner.node;
+  place.state = row->deleted ? "deleted" : row->open ? "open" : "closed";
+  place.epoch = row->epoch;
+  place.start = row->start;
+  const drivers::ActiveStream* active = context().active.find(*id);
+  place.end = active != nullptr ? active->durable : row->end;
+  place.ended = active != nullptr ? active->ended.has_value() : row->ended.has_value();
+  place.content_type = row->config.content_type;
+  place.transfer_to = row->transfer;
+  place.loss = row->loss;
+  return place;
+}
+
+std::vector<drivers::FailoverFacts> NodeAdmin::failovers() {
+  std::vector<drivers::FailoverFacts> found;
+  if (node_.failover() == nullptr) return found;
+  for (const drivers::FailoverReport& report : node_.failover()->reports()) {
+    drivers::FailoverFacts facts;
+    facts.of = report.of;
+    facts.why = report.why;
+    facts.at_ms = report.at_ms;
+    facts.placed = report.placed;
+    facts.failure = report.failure;
+    if (report.takeover) {
+      const drivers::TakeoverReport& done = *report.takeover;
+      const auto after = [&](core::Time when) {
+        return static_cast<std::uint64_t>(
+            std::chrono::duration_cast<std::chrono::milliseconds>(when - done.began).count());
+      };
+      facts.replayed_ms = after(done.replayed);
+      facts.stored_ms = after(done.stored);
+      facts.released_ms = after(done.released);
+      facts.wal_records = done.records;
+      facts.wal_bytes = done.bytes;
+      facts.streams = done.streams;
+    }
+    found.push_back(std::move(facts));
+  }
+  return found;
+}
+
+/// Of the cluster, as this node sees it.
+void NodeAdmin::add_cluster(std::vector<Sample>& samples) const {
+  if (node_.failover() == nullptr) return;
+  const stream::ViewPtr view = context().view();
+  samples.push_back(gauge("lease_held", "1 if this node holds the cluster's lease",
+                          node_.lease()->is_held() ? 1 : 0));
+  samples.push_back(
+      gauge("pending_transfers", "Streams that are being handed over", view->transfers.size()));
+  samples.push_back(gauge(
+      "wal_stuck_milliseconds", "How long the oldest write-ahead log write has waited",
+      static_cast<std::uint64_t>(
+          std::chrono::duration_cast<std::chrono::milliseconds>(engine_.wal_stuck_for()).count())));
+  const drivers::TakeoverTotals& totals = node_.failover()->totals();
+  const auto ms = [](core::Time time) {
+    return static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
+  };
+  samples.push_back(counter("takeovers_total", "Takeovers that this node has ended", totals.count));
+  samples.push_back(
+      counter("takeover_streams_total", "Streams that were open then", totals.streams));
+  samples.push_back(
+      counter("takeover_bytes_total", "Bytes of write-ahead logs in them", totals.bytes));
+  samples.push_back(counter("takeover_replay_milliseconds_total",
+                            "Time of them until the logs were sealed and replayed",
+                            ms(totals.replaying)));
+  samples.push_back(counter("takeover_store_milliseconds_total",
+                            "Time until what was in them was stored", ms(totals.storing)));
+  samples.push_back(counter("takeover_release_milliseconds_total",
+                            "Time until the streams were closed", ms(totals.releasing)));
+  for (const auto& [id, row] : view->nodes.rows) {
+    samples.push_back(gauge("node_silence_heartbeats",
+                            "Heartbeats of this node since it last saw one of that node",
+                            node_.failover()->clock().silence(id)));
+    samples.back().labels = {{"node", std::to_string(raw(id))}};
+  }
+}
+
+std::vector<Sample> NodeAdmin::samples() {
+  const drivers::EngineStats& stats = context().stats;
+  const drivers::BlockReaderStats& blocks = context().blocks.stats();
+  const stream::ViewPtr view = context().view();
+  const std::size_t damaged = context().blocks.damaged().size();
+  const auto& lives = view->nodes.lives;
+  const auto is_over = [&](const cluster::LifeRow& row) { return !view->nodes.is_live(row.life); };
+  const auto unrecovered =
+      static_cast<std::uint64_t>(std::count_if(lives.begin(), lives.end(), is_over));
+  std::vector<Sample> samples{
+      counter("appends_total", "Appends acknowledged", stats.appends),
+      counter("append_records_total", "Records in them", stats.append_records),
+      counter("append_bytes_total", "Bytes of their batches", stats.append_bytes),
+      counter("append_failures_total", "Appends that failed for the node's sake",
+              stats.append_failures),
+      counter("reads_total", "Reads served", stats.reads),
+      counter("uploads_total", "Data objects uploaded and committed", stats.uploads),
+      counter("upload_bytes_total", "Bytes of them", stats.upload_bytes),
+      counter("upload_failures_total", "Uploads that must be tried again", stats.upload_failures),
+      counter("wal_trim_failures_total", "Failed attempts to delete from a write-ahead log",
+              stats.wal_trim_failures),
+      counter("compactions_total", "Merges of small data objects", stats.compactions),
+      counter("replayed_records_total", "Write-ahead log records replayed at start",
+              stats.replayed_records),
+      counter("replayed_bytes_total", "Bytes of them", stats.replayed_bytes),
+      counter("block_hits_total", "Blocks of data objects found in memory", blocks.block_hits),
+      counter("block_misses_total", "Blocks fetched from the object store", blocks.block_misses),
+      counter("block_fetched_bytes_total", "Bytes fetched from the object store",
+              blocks.bytes_fetched),
+      gauge("applied_index", "Last command applied", core::raw(view->applied)),
+      gauge("streams", "Streams that exist", streams_of_users(*view)),
+      gauge("active_streams", "Streams in memory", context().active.size()),
+      gauge("damaged_streams", "Streams that lost records to damage", stats.damaged_streams),
+      gauge("damaged_objects", "Data objects that were asked for and are missing or damaged",
+            damaged),
+      gauge("unrecovered_logs", "Write-ahead logs of lives that are over and not recovered",
+            unrecovered),
+      gauge("abandoned_logs", "Write-ahead logs that an operator gave up",
+            view->nodes.abandoned.size()),
+      gauge("objects", "Data objects known", view->objects.size()),
+      gauge("backlog_bytes", "Bytes that are only in the write-ahead log",
+            context().active.dirty_bytes()),
+      gauge("log_cache_bytes", "Bytes of batches in memory", context().active.cached_bytes()),
+      gauge("block_cache_bytes", "Bytes of blocks in memory", context().blocks.cached_bytes()),
+      gauge("epoch", "Epoch of this node's life", core::raw(context().life.epoch)),
+      gauge("fenced", "1 if this life is over", is_fenced() ? 1 : 0),
+  };
+  if (const auto lost = losses_.get(view, context().ports.executor)) {
+    samples.push_back(gauge("given_up_streams",
+                            "Streams that may have lost records with a log that was given up",
+                            *lost));
+  }
+  for (Sample& one : process_samples()) samples.push_back(std::move(one));
+  add_cluster(samples);
+  add_connections(samples);
+  for (Sample& one : access_samples(tokens_, certificate_)) samples.push_back(std::move(one));
+  add_kafka(samples);
+  if (const drivers::Histogram* times = engine_.flush_times()) {
+    samples.push_back(
+        drivers::sample_of("clouduler_wal_flush_seconds",
+                           "How long the write-ahead log took to make appends durable", *times));
+  }
+  return samples;
+}
+
+void NodeAdmin::add_kafka(std::vector<Sample>& samples) const {
+  if (kafka_ == nullptr) return;
+  const adapters::FrameServerStats stats = kafka_server_->stats();
+  samples.push_back(
+      gauge("kafka_connections", "Open connections of Kafka's clients", stats.connections));
+  samples.push_back(counter("kafka_connections_turned_away_total",
+                            "New connections that found no room", stats.turned_away));
+  samples.push_back(counter("kafka_connections_cut_total",
+                            "Those whose frame was too large or too slow", stats.cut));
+  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+    samples.push_back(counter("kafka_requests_total", "Requests of Kafka's clients",
+                              kafka_->meter(i).requests.load()));
+    samples.back().labels = {{"api", kafka::apis()[i].name}};
+  }
+  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+    samples.push_back(counter("kafka_malformed_total", "Those of them that made no sense",
+                              kafka_->meter(i).malformed.load()));
+    samples.back().labels = {{"api", kafka::apis()[i].name}};
+  }
+  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+    const auto& errors = kafka_->meter(i).errors;
+    for (std::size_t place = 0; place < errors.size(); ++place) {
+      const std::uint64_t count = errors[place].load();
+      if (count == 0) continue;  // Most errors are none of most requests.
+      samples.push_back(
+          counter("kafka_errors_total", "Errors in answers to Kafka's clients", count));
+      samples.back().labels = {{"api", kafka::apis()[i].name},
+                               {"error", kafka::name_of(drivers::KafkaApiMeter::code_at(place))}};
+    }
+  }
+  for (const drivers::GroupLag& lag : kafka_->groups().lags(kMostLags)) {
+    samples.push_back(
+        gauge("kafka_group_lag", "Records that a group has yet to commit", lag.records));
+    samples.back().labels = {
+        {"group", lag.group}, {"topic", lag.topic}, {"partition", std::to_string(lag.partition)}};
+  }
+}
+
+/// Of the two listeners, as `listener` says.
+void NodeAdmin::add_connections(std::vector<Sample>& samples) const {
+  const std::vector<adapters::HttpListenerStats> listeners = server_.stats();
+  const auto add = [&](auto make, const char* name, const char* help, auto value_of) {
+    for (std::size_t i = 0; i < listeners.size(); ++i) {
+      samples.push_back(make(name, help, value_of(listeners[i])));
+      samples.back().labels = {{"listener", i == 0 ? "streams" : "admin"}};
+    }
+  };
+  using Stats = adapters::HttpListenerStats;
+  add(gauge, "connections", "Open connections", [](const Stats& s) { return s.connections; });
+  add(gauge, "connections_idle", "Those between two requests",
+      [](const Stats& s) { return s.idle; });
+  add(gauge, "connections_max", "As many as may be open, by the limit on open files",
+      [](const Stats& s) { return s.max_connections; });
+  add(counter, "connections_closed_idle_total", "Idle connections closed to make room for new ones",
+      [](const Stats& s) { return s.closed_idle; });
+  add(counter, "connections_turned_away_total", "New connections that found no room",
+      [](const Stats& s) { return s.turned_away; });
+  add(counter, "http_refusals_total", "Answers to what never became a request: 400 to 505",
+      [](const Stats& s) { return s.refused; });
+  samples.push_back(gauge("request_buffer_bytes", "Memory of requests that are being received",
+                          server_.buffered()));
+}
+
+}  // namespace app

@@ -1,0 +1,96 @@
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+
+#include "streams/cli/server/node_admin.h"
+
+// What an operator has the cluster do.
+
+namespace app {
+
+ports::Task<core::Result<void>> NodeAdmin::transfer(std::string name, core::NodeId to) {
+  const stream::ViewPtr view = context().view();
+  const core::StreamId* id = view->names.find(name);
+  if (id == nullptr)
+    co_return core::fail(core::Errc::not_found, "there is no stream '" + name + "'");
+  const stream::Command command =
+      stream::TransferStream{.life = context().life, .stream = *id, .to = to};
+  CO_TRY(const cmdlog::Outcome outcome, co_await node_.proposer().propose(command));
+  using cmdlog::Verdict;
+  if (outcome.holds()) co_return core::Result<void>{};
+  if (outcome.verdict == Verdict::not_found) {
+    co_return core::fail(core::Errc::not_found, "there is no stream '" + name + "'");
+  }
+  const std::string target = "node " + std::to_string(raw(to));
+  if (outcome.verdict == Verdict::not_live && view->nodes.find(to) == nullptr) {
+    co_return core::fail(core::Errc::not_found, "there is no " + target);
+  }
+  if (outcome.verdict == Verdict::not_live) {
+    co_return core::fail(core::Errc::unavailable, target + ", or this node, is fenced");
+  }
+  co_return core::fail(core::Errc::unavailable,
+                       "the stream's owner is fenced: it is placed once it is recovered");
+}
+
+ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uint32_t slots) {
+  const stream::Command command =
+      cluster::SetSlots{.by = context().life, .node = node, .slots = slots};
+  CO_TRY(const cmdlog::Outcome outcome, co_await node_.proposer().propose(command));
+  if (outcome.holds()) co_return core::Result<void>{};
+  if (outcome.verdict == cmdlog::Verdict::not_found) {
+    co_return core::fail(core::Errc::not_found, "there is no node " + std::to_string(raw(node)));
+  }
+  const bool is_invalid = outcome.verdict == cmdlog::Verdict::invalid;
+  co_return core::fail(is_invalid ? core::Errc::invalid : core::Errc::unavailable,
+                       std::string("the log refuses it: ") + cmdlog::name_of(outcome.verdict));
+}
+
+ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
+  const std::uint32_t level = options_.newest_format;
+  const stream::Command command = cluster::SetFormatLevel{.by = context().life, .level = level};
+  CO_TRY(const cmdlog::Outcome outcome, co_await node_.proposer().propose(command));
+  if (outcome.holds()) co_return level;
+  if (outcome.verdict != cmdlog::Verdict::changed_since) {
+    co_return core::fail(core::Errc::unavailable, "this node is fenced");
+  }
+  std::string old;
+  const stream::ViewPtr view = context().view();
+  for (const auto& [id, row] : view->nodes.rows) {
+    if (row.fenced || row.newest_format >= level) continue;
+    old += fmt::format("{}node {} ({})", old.empty() ? "" : ", ", raw(id), row.build);
+  }
+  if (!old.empty()) {
+    co_return core::fail(core::Errc::unavailable, "older builds are still running: " + old);
+  }
+  for (const cluster::LifeRow& row : view->nodes.lives) {
+    if (row.newest_format >= level) continue;
+    old += fmt::format("{}node {}, epoch {}", old.empty() ? "" : "; ", raw(row.life.node),
+                       raw(row.life.epoch));
+  }
+  co_return core::fail(core::Errc::unavailable,
+                       "a write-ahead log of an older build is not recovered yet: " + old);
+}
+
+core::WallMs NodeAdmin::believe_clock() {
+  drivers::ExpiryClock& clock = node_.engine()->context().clock;
+  const core::WallMs doubted = clock.doubted();
+  clock.believe();
+  return doubted;
+}
+
+void NodeAdmin::begin_fsck() {
+  if (is_stopping_ || fsck().is_running) return;
+  fsck_ = std::make_unique<OnlineFsck>(context().ports.executor, log_, options_);
+}
+
+drivers::FsckFacts NodeAdmin::fsck() {
+  return fsck_ ? fsck_->facts() : drivers::FsckFacts();
+}
+
+bool NodeAdmin::end_fsck() {
+  if (fsck_) fsck_->give_up();
+  return !fsck().is_running;
+}
+
+}  // namespace app

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/core/result.h"
+#include "base/ports/timers.h"
+#include "streams/ports/object_store.h"
+
+namespace app {
+
+bool is_s3(const std::string& place);
+bool is_postgres(const std::string& place);
+
+/// Whether there are credentials for the bucket that `flag` names; asks nobody, writes nothing.
+/// Nothing to do for a directory.
+core::Result<void> check_credentials(const std::string& flag, const std::string& place);
+
+/// The object store at `place`, a directory, an s3:// or a postgres:// URL. The timers must outlive
+/// it. An error says what is wrong; of a bucket nothing is asked yet.
+core::Result<std::unique_ptr<ports::ObjectStore>> open_objects(const std::string& place,
+                                                               ports::Timers& timers);
+
+/// The same for who only reads: makes and removes nothing.
+core::Result<std::unique_ptr<ports::ObjectStore>> open_objects_as_found(const std::string& place,
+                                                                        ports::Timers& timers);
+
+/// Before a node rests on a bucket: proves that it keeps what it must, removes what dead uploads
+/// left, and logs what an operator should know of it. Nothing to do for a directory.
+ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& timers);
+
+}  // namespace app

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "base/ports/command_log.h"
+#include "streams/cli/server/serve_options.h"
+#include "streams/http/admin_service.h"
+
+namespace app {
+
+/// `clouduler fsck --online`: looks at everything that this node has stored while it works. On a
+/// thread and with stores of its own, so that requests do not wait for it; only the command log is
+/// asked on the logic thread. It applies that log once more, which takes as much memory as the
+/// state has.
+class OnlineFsck {
+ public:
+  /// Begins at once.
+  OnlineFsck(ports::asio::any_io_executor logic, ports::CommandLog& log,
+             const ServeOptions& options);
+  OnlineFsck(const OnlineFsck&) = delete;
+  OnlineFsck& operator=(const OnlineFsck&) = delete;
+  ~OnlineFsck();
+
+  drivers::FsckFacts facts() const;
+
+  /// Ends soon, whatever is left to be looked at. The logic thread must run until it has.
+  void give_up() { is_given_up_ = true; }
+
+ private:
+  struct Look;
+  void run();
+  Look look(const drivers::SeenDamage* before);
+  ports::Task<void> walk(drivers::FindingSink& sink, core::Result<void>& done);
+
+  const ports::asio::any_io_executor logic_;
+  ports::CommandLog& log_;
+  const ServeOptions options_;
+  std::atomic<bool> is_given_up_ = false;
+  mutable std::mutex mutex_;
+  drivers::FsckFacts facts_;  // Guarded by mutex_.
+  /// One for each pass. They outlive their pass, because the logic thread still uses a pass's
+  /// executor for a moment after it has delivered the last result.
+  std::list<ports::asio::io_context> loops_;
+  std::thread thread_;  // Last: uses all of the above.
+};
+
+}  // namespace app

@@ -1,0 +1,348 @@
+#include "streams/cli/server/serve_options.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <limits>
+#include <string_view>
+
+#include "base/cli/server/log_lines.h"
+#include "streams/adapters/postgres/place.h"
+#include "streams/adapters/s3/place.h"
+#include "streams/cli/server/listener_options.h"
+#include "streams/cli/server/object_stores.h"
+#include "streams/protocol/http/body.h"
+
+namespace app {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
+
+/// At most twenty objects a second: docs/decisions/0015 has what that costs.
+constexpr core::Time kS3Flush = 50ms;
+
+bool has_scheme(const std::string& url, std::string_view scheme) {
+  return url.starts_with(scheme);
+}
+
+/// The directory or file behind a scheme; only plain paths.
+core::Result<std::string> path_of(const Flags& flags, const std::string& name,
+                                  std::string_view scheme) {
+  const std::string path = flags.text(name).substr(scheme.size());
+  if (path.empty()) return flags.refuse(name, "must name a path after " + std::string(scheme));
+  for (const char letter : path) {
+    const auto c = static_cast<unsigned char>(letter);
+    if (std::iscntrl(c) != 0 || c == '?' || c == '#') {
+      return flags.refuse(name, "a path takes no ?options, #fragment or control characters");
+    }
+  }
+  return path;
+}
+
+core::Result<MetaUrl> parse_meta(const Flags& flags, const std::string& data_dir) {
+  if (!flags.is_set("meta-url")) return MetaUrl{.in_memory = false, .path = data_dir + "/meta.db"};
+  const std::string& url = flags.text("meta-url");
+  if (is_postgres(url)) {
+    auto place = adapters::parse_postgres_url(url);
+    if (!place) return flags.refuse("meta-url", place.error().context);
+    return MetaUrl{.in_memory = false, .path = {}, .postgres = std::move(*place)};
+  }
+  if (url == "sqlite::memory:") return MetaUrl{.in_memory = true, .path = {}};
+  if (!has_scheme(url, "sqlite:")) {
+    return flags.refuse("meta-url",
+                        "must be sqlite:PATH, sqlite::memory: or postgres://USER@HOST/DATABASE");
+  }
+  TRY(auto path, path_of(flags, "meta-url", "sqlite:"));
+  return MetaUrl{.in_memory = false, .path = std::move(path)};
+}
+
+/// Nothing of the URL is repeated: whoever does not know that it takes no secrets may put one
+/// there.
+core::Result<std::string> bucket_of(const std::string& name, const std::string& url) {
+  const auto place = adapters::s3::parse_place(url);
+  if (place) return adapters::s3::text_of(*place);
+  return core::fail(core::Errc::invalid, "--" + name + " s3://...: " + place.error().context);
+}
+
+core::Result<std::string> parse_storage(const Flags& flags, const std::string& data_dir) {
+  if (!flags.is_set("storage")) return data_dir + "/objects";
+  const std::string& url = flags.text("storage");
+  if (has_scheme(url, "s3://")) return bucket_of("storage", url);
+  if (!has_scheme(url, "file://")) {
+    return flags.refuse("storage", "must be file://DIR or s3://BUCKET");
+  }
+  return path_of(flags, "storage", "file://");
+}
+
+core::Result<WalUrl> parse_wal(const Flags& flags, const std::string& data_dir,
+                               const std::string& storage) {
+  if (!flags.is_set("wal")) {
+    if (has_scheme(storage, "s3://")) return WalUrl{.kind = WalKind::chain, .path = storage};
+    return WalUrl{.kind = WalKind::local, .path = data_dir + "/wal"};
+  }
+  const std::string& url = flags.text("wal");
+  const std::string choices =
+      "file://DIR, chain+file://DIR, s3://BUCKET or postgres://USER:PASSWORD@HOST/DB";
+  if (is_postgres(url)) {
+    if (const auto place = adapters::parse_postgres_url(url); !place) {
+      return flags.refuse("wal", place.error().context);
+    }
+    return WalUrl{.kind = WalKind::chain, .path = url};
+  }
+  if (has_scheme(url, "s3://")) {
+    TRY(auto bucket, bucket_of("wal", url));
+    return WalUrl{.kind = WalKind::chain, .path = std::move(bucket)};
+  }
+  if (has_scheme(url, "chain+file://")) {
+    TRY(auto path, path_of(flags, "wal", "chain+file://"));
+    return WalUrl{.kind = WalKind::chain, .path = std::move(path)};
+  }
+  if (!has_scheme(url, "file://")) return flags.refuse("wal", "must be " + choices);
+  TRY(auto path, path_of(flags, "wal", "file://"));
+  return WalUrl{.kind = WalKind::local, .path = std::move(path)};
+}
+
+core::Result<void> parse_stores(const Flags& flags, ServeOptions& options) {
+  TRY(const auto data_dir, path_of(flags, "data-dir", ""));
+  TRY(options.meta, parse_meta(flags, data_dir));
+  TRY(options.storage_path, parse_storage(flags, data_dir));
+  TRY(options.wal, parse_wal(flags, data_dir, options.storage_path));
+  if (options.meta.postgres && options.wal.kind == WalKind::local) {
+    return flags.refuse(
+        "wal",
+        fmt::format("with the command log in PostgreSQL, others take this node's streams "
+                    "over when it is gone, and nobody else reads files of this machine{}; "
+                    "use chain+file://DIR in a directory that all nodes share, or s3://BUCKET",
+                    flags.is_set("wal") ? "" : " (the default, " + options.wal.path + ")"));
+  }
+  if (options.meta.postgres && is_postgres(options.wal.path)) {
+    // An outage of the one would be an outage of the other: S36 and S37 say that it is not.
+    const auto wal = adapters::parse_postgres_url(options.wal.path);
+    if (wal && wal->name == options.meta.postgres->name) {
+      return flags.refuse("wal",
+                          fmt::format("the command log is in PostgreSQL {} too; a write-ahead log "
+                                      "there needs a database of its own, best on a server of its "
+                                      "own, so that appends go on while the command log is away",
+                                      wal->name));
+    }
+  }
+  const bool is_bucket = has_scheme(options.wal.path, "s3://");  // Where names keep them apart.
+  if (options.wal.path == options.storage_path && !is_bucket) {
+    return flags.refuse("wal", "must not be the directory of --storage");
+  }
+  return {};
+}
+
+core::Result<bool> parse_routing(const Flags& flags) {
+  const std::string& routing = flags.text("routing");
+  if (routing == "redirect") return false;
+  if (routing == "proxy") return true;
+  return flags.refuse("routing", "must be redirect or proxy");
+}
+
+core::Result<void> parse_times(const Flags& flags, ServeOptions& options) {
+  TRY(options.heartbeat_interval, flags.seconds("heartbeat-interval-sec", 10ms));
+  TRY(options.node_timeout, flags.seconds("node-timeout-sec", 10ms));
+  if (options.node_timeout <= options.heartbeat_interval) {
+    return flags.refuse("node-timeout-sec", "must be greater than --heartbeat-interval-sec (" +
+                                                flags.text("heartbeat-interval-sec") + ")");
+  }
+  TRY(options.lease_ttl, flags.seconds("lease-ttl-sec", 100ms));
+  TRY(options.shutdown_drain, flags.seconds("shutdown-drain-sec", 0s));
+  TRY(options.shutdown_timeout, flags.seconds("shutdown-timeout-sec", 0s));
+  TRY(options.long_poll_timeout, flags.seconds("long-poll-timeout-sec", 1us));
+  TRY(options.sse_max_duration, flags.seconds("sse-max-duration-sec", 1us));
+  TRY(options.sse_heartbeat, flags.seconds("sse-heartbeat-sec", 1ms));
+  return {};
+}
+
+core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
+  if (!flags.text("network-threads").empty()) {
+    TRY(options.network_threads, flags.count("network-threads", 0, 256));
+  }
+  TRY(options.max_body_bytes, flags.bytes("max-body-bytes", 1, kMost));
+  if (options.max_body_bytes > durable::kLargestBody) {
+    return flags.refuse(
+        "max-body-bytes",
+        fmt::format("must be at most {} bytes: a body of small JSON messages grows "
+                    "sixfold as it is stored, and one append is at most 1 GiB there",
+                    durable::kLargestBody));
+  }
+  if (!flags.text("max-answer-bytes").empty()) {
+    TRY(options.max_answer_bytes, flags.bytes("max-answer-bytes", 64 << 10, 64 << 20));
+  }
+  TRY(options.log_cache_bytes, flags.bytes("log-cache-bytes", 1 << 20, kMost));
+  TRY(options.block_cache_bytes, flags.bytes("block-cache-bytes", 1 << 20, kMost));
+  TRY(options.upload_bytes, flags.bytes("upload-bytes", 1, kMost));
+  TRY(options.upload_records, flags.count("upload-records", 1, 1'000'000'000));
+  TRY(options.wal_queue_bytes, flags.bytes("wal-queue-bytes", 1 << 20, kMost));
+  TRY(options.append_timeout, flags.seconds("append-timeout-sec", 10ms));
+  TRY(options.upload_interval, flags.seconds("upload-interval-sec", 10ms));
+  TRY(options.backlog_bytes, flags.bytes("backlog-bytes", 1, kMost));
+  if (!flags.is_set("backlog-bytes")) {
+    // A command line that predates this flag may have a larger --upload-bytes than its default.
+    options.backlog_bytes = std::max<std::uint64_t>(options.backlog_bytes, options.upload_bytes);
+  }
+  if (options.backlog_bytes < options.upload_bytes) {
+    return flags.refuse("backlog-bytes", "must be at least --upload-bytes (" +
+                                             flags.text("upload-bytes") +
+                                             "), or nothing would be uploaded before it");
+  }
+  TRY(options.producer_expiry, flags.seconds("producer-expiry-sec", 1s));
+  TRY(options.snapshot_entries, flags.count("snapshot-entries", 10, kMost));
+  TRY(options.wal_segment_bytes, flags.bytes("wal-segment-bytes", 64 << 10, 1 << 30));
+  options.wal_flush = has_scheme(options.wal.path, "s3://") ? kS3Flush : core::Time(0);
+  if (!flags.text("wal-flush-ms").empty()) {
+    TRY(const std::uint64_t flush_ms, flags.count("wal-flush-ms", 0, 10'000));
+    options.wal_flush = std::chrono::milliseconds(flush_ms);
+  }
+  TRY(options.compact_count, flags.count("compact-count", 2, 1'000));
+  TRY(options.sweep_interval, flags.seconds("sweep-interval-sec", 10ms));
+  options.phase_file = flags.text("phase-file");
+  if (!flags.text("newest-format").empty()) {
+    TRY(const std::uint64_t level, flags.count("newest-format", cluster::kOldestFormat, 1'000));
+    options.newest_format = static_cast<std::uint32_t>(level);
+  }
+  options.log_level = flags.text("log-level");
+  if (std::find(kLogLevels.begin(), kLogLevels.end(), options.log_level) == kLogLevels.end()) {
+    return flags.refuse("log-level", "must be trace, debug, info, warn or error");
+  }
+  return {};
+}
+
+core::Result<std::string> parse_cluster_id(const Flags& flags) {
+  const std::string& id = flags.text("cluster-id");
+  const bool plain = std::all_of(id.begin(), id.end(), [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  });
+  if (id.empty() || id.size() > 64 || !plain) {
+    return flags.refuse("cluster-id", "must be 1 to 64 letters, digits, dots, dashes, underscores");
+  }
+  return id;
+}
+
+}  // namespace
+
+const std::vector<FlagSpec>& serve_flags() {
+  static const std::vector<FlagSpec> flags{
+      {"node-id", "N", "1", "Which node this is; unique in the cluster"},
+      {"cluster-id", "NAME", "clouduler", "Names the cluster; a node refuses another one's data"},
+      {"slots", "N", "1", "This node's share of the streams, relative to others"},
+      {"listen", "ADDRESS:PORT", "127.0.0.1:4437", "Where clients reach the streams over HTTP"},
+      {"admin-listen", "ADDRESS:PORT", "127.0.0.1:9090", "Where /health, /metrics and /admin are"},
+      {"admin-origin", "ORIGIN", "",
+       "A web page from elsewhere may read administration: https://dash.example, or * for any; may "
+       "be repeated",
+       true},
+      {"http-address", "URL", "", "Where other nodes send clients to (default: --listen)"},
+      {"data-dir", "DIR", "./data", "Where the three below lie unless they say otherwise"},
+      {"meta-url", "URL", "",
+       "The command log: sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DB"},
+      {"storage", "URL", "", "The object store: file://DIR or s3://BUCKET/PREFIX?endpoint=URL"},
+      {"wal", "URL", "",
+       "The write-ahead log: file://DIR, chain+file://DIR, s3://... or postgres://... (default: "
+       "with "
+       "s3:// storage in the same bucket)"},
+      {"heartbeat-interval-sec", "SECONDS", "5", "How often the node says that it lives"},
+      {"node-timeout-sec", "SECONDS", "30", "Silence after which a node counts as dead"},
+      {"lease-ttl-sec", "SECONDS", "10",
+       "How long who works for the whole cluster may be silent before another one does"},
+      {"routing", "HOW", "redirect",
+       "What becomes of requests for another node's streams: redirect answers 307, proxy fetches "
+       "the answer"},
+      {"shutdown-drain-sec", "SECONDS", "0",
+       "How long a stopping node is unready but still serves"},
+      {"shutdown-timeout-sec", "SECONDS", "30", "How long a stop waits for requests in flight"},
+      {"long-poll-timeout-sec", "SECONDS", "25", "How long a long poll waits for data"},
+      {"sse-max-duration-sec", "SECONDS", "55",
+       "After how long an SSE client is asked to reconnect"},
+      {"sse-heartbeat-sec", "SECONDS", "15",
+       "How long an SSE connection may be silent; then a comment says that it lives"},
+      {"stream-prefix", "PATH", "",
+       "A path to serve streams below, beside /v1/stream/: / or /v1/streams/; may be repeated",
+       true},
+      {"network-threads", "N", "",
+       "Threads for connections alone (default: cores - 1, or 0 with two cores or fewer)"},
+      {"max-body-bytes", "BYTES", "10MiB", "Largest request body; above it the answer is 413"},
+      {"max-answer-bytes", "BYTES", "",
+       "About so much of a stream in one answer (default: all up to its tail)"},
+      {"log-cache-bytes", "BYTES", "256MiB", "Memory for records that are not in objects yet"},
+      {"block-cache-bytes", "BYTES", "256MiB", "Memory for blocks read back from objects"},
+      {"upload-bytes", "BYTES", "16MiB", "Records are packed into an object when so many wait"},
+      {"upload-records", "N", "10000", "Or when the write-ahead log has so many more records"},
+      {"upload-interval-sec", "SECONDS", "5", "Or when the oldest has waited so long"},
+      {"backlog-bytes", "BYTES", "4GiB",
+       "Appends are answered 503 while so much is not in objects yet"},
+      {"wal-queue-bytes", "BYTES", "256MiB",
+       "Appends are answered 503 while so much waits for the write-ahead log"},
+      {"append-timeout-sec", "SECONDS", "30",
+       "An append that waits for it so long is answered 503 with Stream-Outcome: unknown"},
+      {"producer-expiry-sec", "SECONDS", "604800",
+       "A producer that did not append for so long is forgotten"},
+      {"snapshot-entries", "N", "100000",
+       "The command log is shortened to a snapshot after so many commands"},
+      {"wal-segment-bytes", "BYTES", "64MiB", "Of one file of a file:// write-ahead log"},
+      {"wal-flush-ms", "MILLISECONDS", "",
+       "Least time between two objects of a log of objects (default: 50 on s3://, else 0)"},
+      {"compact-count", "N", "8", "Small objects are merged when there are so many"},
+      {"sweep-interval-sec", "SECONDS", "1",
+       "How often the node looks for what to merge or delete"},
+      {"phase-file", "FILE", "", "For crash tests: what is under way is counted there"},
+      {"newest-format", "LEVEL", "", "For tests of upgrades: be a release that reads up to this"},
+      {"log-level", "LEVEL", "info", "trace, debug, info, warn or error; the log goes to stderr"},
+      {"insecure-allow-remote", "", "",
+       "Let other machines do everything without a token, and without TLS if there is no "
+       "certificate"},
+      {"require-token", "", "", "Ask for a token on loopback, too"},
+      {"bootstrap-token-file", "FILE", "",
+       "A token that may do everything on this node, to make the first ones with; made if it is "
+       "not "
+       "there"},
+      {"tls-cert", "FILE", "",
+       "Certificate for listeners that other machines can reach, as PEM, with those between it and "
+       "an authority; read again when it changes"},
+      {"tls-key", "FILE", "", "Its key, as PEM"},
+      {"tls-ca", "FILE", "",
+       "Who signed the certificates of the other nodes, as PEM (default: whom this system trusts)"},
+      {"kafka-listen", "ADDRESS:PORT", "127.0.0.1:9092",
+       "Address for Kafka clients. If it is not given and the default port is taken, the node runs "
+       "without Kafka"},
+      {"kafka-advertise", "HOST:PORT", "",
+       "What they are told, to reach this node (default: --kafka-listen)"},
+      {"kafka-partitions", "N", "1", "Of a topic that is made without a number of them"},
+      {"no-auto-topics", "", "",
+       "Do not make topics that clients write to or read, only those they create"},
+      {"no-kafka", "", "", "Serve HTTP alone"},
+  };
+  return flags;
+}
+
+core::Result<ServeOptions> parse_store_places(const Flags& flags) {
+  ServeOptions options;
+  TRY_VOID(parse_stores(flags, options));
+  return options;
+}
+
+core::Result<MetaUrl> parse_meta_url(const Flags& flags) {
+  TRY(const auto data_dir, path_of(flags, "data-dir", ""));
+  return parse_meta(flags, data_dir);
+}
+
+core::Result<ServeOptions> parse_serve_options(const Flags& flags) {
+  ServeOptions options;
+  TRY(const auto node_id, flags.count("node-id", 1, std::numeric_limits<std::uint32_t>::max()));
+  options.node_id = core::NodeId{static_cast<std::uint32_t>(node_id)};
+  TRY(options.cluster_id, parse_cluster_id(flags));
+  TRY(options.slots, flags.count("slots", 1, 1'000'000));
+  TRY_VOID(parse_listeners(flags, options));
+  TRY_VOID(parse_stores(flags, options));
+  TRY_VOID(parse_times(flags, options));
+  TRY(options.relays, parse_routing(flags));
+  TRY_VOID(parse_limits(flags, options));
+  return options;
+}
+
+}  // namespace app

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "base/cli/command.h"
+
+namespace app {
+
+// The top-level commands of the stream service.
+CommandSpec serve_command();
+std::vector<CommandSpec> stream_commands();
+std::vector<CommandSpec> admin_commands();
+CommandSpec abandon_wal_command();
+CommandSpec fsck_command();
+CommandSpec bench_command();
+CommandSpec verify_command();
+
+// `clouduler stream ...`, one function for each; stream_commands() lists them.
+CommandSpec stream_create_command();
+CommandSpec stream_append_command();
+CommandSpec stream_read_command();
+CommandSpec stream_tail_command();
+CommandSpec stream_head_command();
+CommandSpec stream_ls_command();
+CommandSpec stream_close_command();
+CommandSpec stream_delete_command();
+CommandSpec stream_trim_command();
+
+}  // namespace app

@@ -1,0 +1,161 @@
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/cluster/clock_comparison.h"
+#include "base/core/ids.h"
+#include "base/ports/signal.h"
+#include "base/ports/timers.h"
+#include "streams/engine/active_streams.h"
+#include "streams/engine/lifecycle/expiry.h"
+#include "streams/engine/lifecycle/expiry_clock.h"
+#include "streams/engine/options.h"
+#include "streams/engine/storage/block_reader.h"
+#include "streams/engine/storage/reservations.h"
+#include "streams/node/proposer.h"
+#include "streams/ports/object_store.h"
+#include "streams/ports/wal.h"
+
+namespace drivers {
+
+/// What the engine works on. All of it outlives the engine.
+struct EnginePorts {
+  ports::asio::any_io_executor executor;
+  Proposer& proposer;
+  ports::ObjectStore& store;
+  ports::WalStore& wals;
+  ports::Timers& timers;
+  // As Admission found them.
+  core::WalPlace wal_place;
+  bool is_store_checked = false;
+};
+
+/// What happened so far, for /metrics and /admin. Counts since the start of the process.
+struct EngineStats {
+  std::uint64_t appends = 0;  // Acknowledged.
+  std::uint64_t append_records = 0;
+  std::uint64_t append_bytes = 0;
+  std::uint64_t append_failures = 0;
+  std::uint64_t reads = 0;
+  std::uint64_t read_slices = 0;
+  std::uint64_t uploads = 0;
+  std::uint64_t upload_bytes = 0;
+  std::uint64_t upload_failures = 0;
+  std::uint64_t wal_trim_failures = 0;
+  std::uint64_t compactions = 0;
+  std::uint64_t replayed_records = 0;
+  std::uint64_t replayed_bytes = 0;
+  std::uint64_t damaged_streams = 0;
+};
+
+/// A removal that may happen yet, or have happened.
+struct Doubt {
+  stream::ViewPtr before;  // Still has the stream.
+  bool is_expiry = false;  // Nobody asked for it, so a use still prevents it.
+};
+
+/// What the engine's parts share: the ports, this life, and the streams in memory.
+struct EngineContext {
+  EngineContext(EnginePorts with, core::Life who, const EngineOptions& how)
+      : ports(std::move(with)),
+        life(who),
+        of(who),
+        options(how),
+        active(how.log_cache_bytes),
+        blocks(
+            ports.executor, ports.store, [this](core::ObjectId id) { return data_object(id); },
+            how.block_cache_bytes, how.readahead_blocks),
+        expiry(how.least_slack_ms),
+        clock(ports.timers.now(), ports.timers.wall_now(), told_ms()),
+        clocks(who.node),
+        upload_wanted(ports.executor),
+        expiry_settled(ports.executor) {}
+
+  EngineContext(const EngineContext&) = delete;
+  EngineContext& operator=(const EngineContext&) = delete;
+
+  stream::ViewPtr view() const { return ports.proposer.view(); }
+  core::ClusterIdentity cluster() const { return view()->nodes.cluster.identity; }
+
+  /// None: the view does not have it.
+  std::optional<stream::DataObject> data_object(core::ObjectId id) const {
+    const stream::ObjectRow* row = view()->objects.find(id);
+    if (row == nullptr) return std::nullopt;
+    return stream::DataObject{cluster(), row->life, id};
+  }
+
+  bool is_takeover() const { return of != life; }
+  bool owns(const stream::StreamRow& row) const {
+    return is_takeover() ? row.owner.node == of.node : row.owner == life;
+  }
+
+  /// By which streams expire.
+  core::WallMs now_ms() { return clock.look(ports.timers.now(), ports.timers.wall_now()); }
+  /// Any use so far may be one that nobody knows of.
+  void assume_all_used() {
+    expiry.assume_used(now_ms());
+    lacks_uses = true;
+  }
+  /// When this node, in an earlier life, said last what time it was; 0: never.
+  core::WallMs told_ms() const {
+    const cluster::NodeRow* row = view()->nodes.find(life.node);
+    return row == nullptr ? 0 : row->told_ms;
+  }
+
+  /// Producers that did not append since then are forgotten.
+  core::WallMs producers_since(const stream::ProducerTable& table) const {
+    return table.newest_ms() - options.producer_expiry.count();
+  }
+  /// Whoever was lost before then, with a data object, would be forgotten by now. By the clock: it
+  /// may be that nobody but those who are refused appends to the stream.
+  core::WallMs losses_since() { return now_ms() - options.producer_expiry.count(); }
+
+  EnginePorts ports;
+  core::Life life;  // Who speaks to the command log...
+  core::Life of;    // ...and whose streams and logs it is about: its own, or a fenced node's.
+  EngineOptions options;
+  ActiveStreams active;
+  BlockReader blocks;
+  Expiry expiry;
+  ExpiryClock clock;
+  cluster::ClockComparison clocks;  // This one and those of the other nodes.
+  EngineStats stats;
+  ports::Signal upload_wanted;        // Somebody wants the uploader to look now.
+  std::set<core::StreamId> expiring;  // The log was asked to delete them, and has not answered.
+  ports::Signal expiry_settled;       // One of them is decided.
+  /// Of all that this life does, takeovers included.
+  std::shared_ptr<Reservations> reservations = std::make_shared<Reservations>();
+  /// Streams whose removal was asked for and not answered.
+  std::map<core::StreamId, Doubt> in_doubt;
+  std::set<core::StreamId> damaged_streams;  // ActiveStream::damage says what they lost.
+  /// The command log may lack uses of streams with a TTL that only the write-ahead logs tell of, by
+  /// a record without entries. See UseKeeper.
+  bool lacks_uses = false;
+  /// Meanwhile: this life's log has such a mark at this sequence or behind it, which has to stay.
+  /// None: all of the logs has to.
+  std::optional<std::uint64_t> mark;
+  bool is_stopping = false;
+  core::Time alive_at{0};  // When the newest heartbeat was sent that the log took.
+  /// Whether this node does what one node does for all; see ports::Lease.
+  std::function<bool()> is_holder = [] { return true; };
+  std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
+  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+};
+
+/// The view says that an object is there and the store has none: what was in it is lost, and its
+/// readers are told which one.
+inline tl::unexpected<core::Error> missing_object(const EngineContext& context, core::ObjectId id) {
+  const auto object = context.data_object(id);
+  return core::fail(core::Errc::corrupt, "object " +
+                                             (object ? name_of(*object) : std::to_string(raw(id))) +
+                                             " is missing from the store: put it back");
+}
+
+}  // namespace drivers

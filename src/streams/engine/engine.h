@@ -1,0 +1,223 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/drivers/rounds.h"
+#include "streams/engine/append_line.h"
+#include "streams/engine/context.h"
+#include "streams/engine/storage/wal_writer.h"
+#include "streams/engine/stream_service.h"
+#include "streams/model/plan/route.h"
+#include "streams/model/producer/append_check.h"
+#include "streams/model/record/marker.h"
+
+namespace drivers {
+
+class Caretaker;
+class Uploader;
+class Recovery;
+class UseKeeper;
+
+/// The stream engine of one life of one node: everything between a protocol's request and the
+/// write-ahead log, the data objects and the command log.
+///
+///     append ──> check, assign ──> WAL (group commit) ──> durable: acknowledge, publish
+///                                                            │
+///     read  <── log cache <──────────────────────────────────┤
+///           <── data objects <── commit (command log) <── upload
+///
+/// Lives on the logic thread. `start` first; nothing else before it succeeded.
+class Engine final : public StreamService, private WalWriterEvents {
+ public:
+  Engine(EnginePorts ports, core::Life life, const EngineOptions& options);
+  ~Engine() override;
+
+  /// Replays what earlier lives of this node left in their write-ahead logs, makes their streams
+  /// its own, opens a log for this life, and starts the background loops. `has_left`: the life
+  /// before this one stopped in order.
+  ports::Task<core::Result<void>> start(bool has_left);
+
+  /// Refuses new appends, waits for those under way, uploads everything, closes the streams and
+  /// removes the empty logs. With `unavailable` it may be called again.
+  ports::Task<core::Result<void>> stop();
+
+  ports::Task<core::Result<stream::CreateReply>> create(stream::CreateRequest request) override;
+  ports::Task<core::Result<stream::AppendReply>> append(stream::AppendRequest request) override;
+  /// The same; decided after all that were called before for this stream.
+  ports::Task<core::Result<stream::AppendReply>> append_in_line(stream::AppendRequest request);
+  ports::Task<core::Result<stream::ReadReply>> read(stream::ReadRequest request) override;
+  ports::Task<core::Result<stream::StreamFacts>> facts(std::string name) override;
+  ports::Task<core::Result<DeleteStatus>> remove(std::string name) override;
+  ports::Task<core::Result<TrimStatus>> trim(std::string name, core::Offset start) override;
+  ports::Task<core::Result<std::vector<ListedStream>>> list(ListRequest request) override;
+  void follow(std::string name, std::weak_ptr<TailListener> listener) override;
+
+  // What Kafka's administration asks for, engine_topics.cc.
+  /// A stream of bytes of that name becomes that of the least loaded node. conflict: it is there.
+  ports::Task<core::Result<void>> create_anywhere(
+      std::string name, stream::TopicSettings topic = stream::TopicSettings());
+  /// conflict: the settings are not `seen` any more, or the topic's first stream is gone.
+  ports::Task<core::Result<void>> configure_topic(core::StreamId first, stream::TopicSettings seen,
+                                                  stream::TopicSettings wanted);
+  /// Deletes a stream whoever owns it: it is handed over to this node first.
+  ports::Task<core::Result<DeleteStatus>> remove_anywhere(std::string name);
+  /// The first of `count` ids of producers, used by nobody else, ever.
+  ports::Task<core::Result<std::uint64_t>> reserve_producers(std::uint32_t count);
+
+  // Transactions of Kafka's producers, engine_transactions.cc.
+  /// Has the stream say how a producer's transaction ended, unless none is open there: then it does
+  /// already, or never had records of it. Returns once that is durable.
+  ports::Task<core::Result<void>> end_transaction(core::StreamId id, stream::Marker marker);
+  /// What comes before it is of no transaction that is open. The tail, if none is.
+  ports::Task<core::Result<core::Offset>> decided_end(std::string name);
+  /// The same at once, of a stream whose tail this node tells; its start, if it was not looked at.
+  core::Offset decided_end_of(core::StreamId id) const;
+  /// What the stream remembers of those who append to it.
+  ports::Task<core::Result<stream::ProducerTable>> producers_of(std::string name);
+
+  /// Hears of every newer view: what other nodes say about the time.
+  void observe(const stream::View& view);
+
+  /// How long the oldest write to the write-ahead log has been under way.
+  core::Time wal_stuck_for() const { return writer_ ? writer_->stuck_for() : core::Time::zero(); }
+  /// Whether the most recently finished write to the write-ahead log failed.
+  bool is_wal_failing() const { return writer_ && writer_->is_failing(); }
+  /// False before the start, after the stop, and while a log for this life cannot be made.
+  bool has_wal() const { return writer_ != nullptr; }
+  /// Writes to the write-ahead log, at most once a second however many ask. Success proves that
+  /// nobody had taken over when this was called.
+  ports::Task<core::Result<void>> prove_wal() { return wal_proof_.ask(); }
+  /// Of the write-ahead log; null before the start and after the stop.
+  const Histogram* flush_times() const { return writer_ ? &writer_->flush_times() : nullptr; }
+  EngineContext& context() { return context_; }
+  const EngineContext& context() const { return context_; }
+
+ private:
+  struct Found {
+    core::StreamId id{};
+    const stream::StreamRow* row = nullptr;  // Into `view`.
+    stream::ViewPtr view;
+    bool is_expired = false;  // Its time is up, but the command log does not know it yet.
+  };
+
+  ports::Task<core::Result<std::unique_ptr<ports::Wal>>> open_wal();
+  ports::Task<core::Result<void>> has_begun();
+  void begin_writing(std::unique_ptr<ports::Wal> wal);
+  ports::Task<void> open_wal_later();
+  core::Result<void> can_write() const;
+  bool did_last_life_write() const;
+  void assume_uses(const Recovery& recovery, bool has_left);
+  ports::Task<core::Result<std::uint64_t>> leave_mark();
+
+  // Finding streams. Before anybody is told that an expired stream is gone, `expire` it: a crash
+  // must not bring it back.
+  std::optional<Found> find(const stream::ViewPtr& view, const std::string& name);
+  stream::StreamFacts facts_of(const Found& found);
+  /// Notes that it was used. True: to be kept (UseKeeper::keep) before anybody is answered.
+  bool use(const Found& found);
+
+  // Which streams are this node's to answer for, engine_route.cc.
+  std::optional<Found> at_hand(const std::string& name);
+  ports::Task<core::Result<std::optional<Found>>> look_up(std::string name);
+  ports::Task<core::Result<void>> wait_for(stream::Route route, core::Index seen,
+                                           std::optional<core::Time>& patience);
+  bool is_fresh() const;
+  ports::Task<core::Result<void>> write_proof();
+
+  // Handing streams over, engine_transfer.cc.
+  ports::Task<void> run_transfers();
+  std::vector<core::StreamId> leaving() const;
+  ports::Task<core::Result<void>> hand_over(std::vector<core::StreamId> streams);
+  ports::Task<core::Result<void>> store_all_of(core::StreamId id);
+  ports::Task<core::Result<void>> take_back(core::StreamId id);
+  ports::Task<core::Result<void>> release(std::vector<core::StreamId> streams);
+  ports::Task<core::Result<void>> release_all();
+  bool is_releasing(core::StreamId id) const { return releasing_.contains(id); }
+  void forget_released(core::StreamId id);
+  void forget_if_stale(core::StreamId id, const stream::StreamRow& row);
+  void drop(core::StreamId id);
+
+  // Appending. Who has a place in a line leaves it when it is decided.
+  ports::Task<core::Result<stream::AppendReply>> find_and_append(stream::AppendRequest request,
+                                                                 AppendLine::Place* place);
+  ports::Task<core::Result<ActiveStream*>> writable(core::StreamId id);
+  ports::Task<core::Result<void>> open(core::StreamId id);
+  bool take_opened(core::StreamId id);
+  ports::Task<core::Result<stream::AppendReply>> append_to(core::StreamId id,
+                                                           stream::AppendRequest request,
+                                                           AppendLine::Place* place);
+  ports::Task<core::Result<stream::AppendReply>> submit(core::StreamId id,
+                                                        stream::AppendDecision decision,
+                                                        stream::AppendRequest request,
+                                                        AppendLine::Place* place);
+  ports::Task<core::Result<bool>> settled(core::StreamId id);
+  ports::Task<std::optional<core::Offset>> base_of_repeat(core::StreamId id,
+                                                          const stream::AppendRequest& request);
+  core::Result<void> backlog_room() const;
+  core::Result<void> queue_room() const;
+
+  // WalWriterEvents.
+  void on_durable(const stream::WalEntry& entry, const WalPlace& place) override;
+  void on_flushed(std::uint64_t sequence) override;
+  void on_failed(const stream::WalEntry& entry) override;
+  void on_wal_lost(const core::Error& error) override;
+
+  // Creating.
+  ports::Task<core::Result<stream::CreateReply>> create_alone(stream::CreateRequest request);
+  bool awaits_its_first(const Found& found);
+  ports::Task<core::Result<stream::CreateReply>> answer_existing(Found found,
+                                                                 stream::CreateRequest request);
+  ports::Task<core::Result<stream::CreateStatus>> resolve_fork(const stream::CreateRequest& request,
+                                                               stream::CreateStream& command,
+                                                               stream::FramedBatch& content);
+  ports::Task<core::Result<void>> store_up_to(stream::ForkPoint point);
+  ports::Task<core::Result<stream::CreateStatus>> place_sub_offset(stream::ForkPoint& point,
+                                                                   stream::StreamConfig config,
+                                                                   core::Offset tail);
+  ports::Task<core::Result<stream::CreateStatus>> add_fork_prefix(stream::ForkPoint point,
+                                                                  stream::StreamConfig config,
+                                                                  core::WallMs at_ms,
+                                                                  stream::FramedBatch& content);
+  ports::Task<core::Result<stream::CreateReply>> finish_creation(core::StreamId id,
+                                                                 stream::FramedBatch content,
+                                                                 bool closed, core::WallMs at_ms);
+
+  // Reading.
+  ports::Task<core::Result<std::vector<stream::BatchSlice>>> collect(core::StreamId id,
+                                                                     core::Offset from,
+                                                                     core::Offset until,
+                                                                     std::size_t max_bytes);
+  ports::Task<core::Result<std::vector<stream::BatchSlice>>> collect_once(core::StreamId id,
+                                                                          core::Offset from,
+                                                                          core::Offset until,
+                                                                          std::size_t max_bytes);
+
+  // Managing.
+  ports::Task<core::Result<void>> expire(Found found);
+  void forget_gone(const stream::View& before, core::StreamId id);
+  void publish(ActiveStream& stream, std::shared_ptr<const stream::TailUpdate> update);
+
+  EngineContext context_;
+  std::unique_ptr<WalWriter> writer_;
+  std::unique_ptr<Uploader> uploader_;
+  std::unique_ptr<UseKeeper> uses_;
+  std::unique_ptr<Caretaker> caretaker_;
+  Rounds wal_proof_;
+  Rounds log_end_;
+  bool is_moving_ = false;                  // run_transfers() has not ended.
+  std::set<core::StreamId> releasing_;      // The log was asked to close them, and may do so yet.
+  std::optional<core::Error> wal_missing_;  // Why this life has no write-ahead log yet.
+  bool is_opening_wal_ = false;             // open_wal_later() has not ended.
+  ports::Signal wal_change_;                // It is to look, or has ended.
+  std::set<std::string> creating_;          // Names whose creation is under way: one at a time.
+  ports::Signal created_;
+  AppendLine line_;
+  std::map<core::StreamId, std::shared_ptr<stream::TailUpdate>> updates_;  // Of this flush.
+};
+
+}  // namespace drivers

@@ -1,0 +1,58 @@
+#include "streams/engine/engine.h"
+#include "streams/engine/topic_streams.h"
+
+namespace drivers {
+namespace {
+
+core::Error refused(const char* what, cmdlog::Verdict verdict) {
+  return {core::Errc::fenced,
+          std::string("the command log refuses ") + what + ": " + cmdlog::name_of(verdict)};
+}
+
+}  // namespace
+
+ports::Task<core::Result<void>> Engine::create_anywhere(std::string name,
+                                                        stream::TopicSettings topic) {
+  std::vector<std::string> names(1, std::move(name));
+  CO_TRY(const std::vector<bool> made,
+         co_await create_streams(context_, std::move(names), std::move(topic)));
+  if (!made.front()) co_return core::fail(core::Errc::conflict, "there is such a stream");
+  co_return core::Result<void>{};
+}
+
+ports::Task<core::Result<void>> Engine::configure_topic(core::StreamId first,
+                                                        stream::TopicSettings seen,
+                                                        stream::TopicSettings wanted) {
+  const stream::Command command =
+      stream::ConfigureTopic{context_.life, first, std::move(seen), std::move(wanted)};
+  CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
+  if (outcome.holds()) co_return core::Result<void>{};
+  if (outcome.verdict == cmdlog::Verdict::not_live) {
+    co_return tl::unexpected<core::Error>(refused("the settings", outcome.verdict));
+  }
+  co_return core::fail(core::Errc::conflict, "the topic has changed meanwhile");
+}
+
+ports::Task<core::Result<DeleteStatus>> Engine::remove_anywhere(std::string name) {
+  const stream::ViewPtr view = context_.view();
+  const core::StreamId* id = view->names.find(name);
+  const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
+  if (row != nullptr && !row->deleted && row->owner != context_.life) {
+    const stream::Command command =
+        stream::TransferStream{.life = context_.life, .stream = *id, .to = context_.life.node};
+    CO_TRY_VOID(co_await context_.ports.proposer.propose(command));
+  }
+  // Waits until it has come.
+  co_return co_await remove(std::move(name));
+}
+
+ports::Task<core::Result<std::uint64_t>> Engine::reserve_producers(std::uint32_t count) {
+  const stream::Command command = stream::ReserveProducers{context_.life, count};
+  CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
+  if (!outcome.holds()) {
+    co_return tl::unexpected<core::Error>(refused("ids of producers", outcome.verdict));
+  }
+  co_return outcome.value;
+}
+
+}  // namespace drivers

@@ -1,0 +1,111 @@
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "streams/engine/engine.h"
+#include "streams/model/plan/transaction_plan.h"
+#include "streams/model/state/participation.h"
+
+// What transactions are to the streams of this node. Who has one, and how it ended, is in the
+// command log; where its records begin is in ActiveStream::producers.
+
+namespace drivers {
+namespace {
+
+/// Where the transaction begins that the producer has open in what is durable. Its marker counts
+/// only then: until it is there, readers would miss it.
+core::Offset open_from(const ActiveStream& stream, const std::string& producer) {
+  if (stream.undo) {
+    for (const Undo& undo : *stream.undo) {
+      if (undo.producers.id != producer) continue;
+      return undo.producers.state ? undo.producers.state->open_from : stream::kNoTransaction;
+    }
+  }
+  return stream.producers.open_from(producer);
+}
+
+core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream,
+                            core::Offset start) {
+  core::Offset end = stream.durable;
+  const stream::Participation first{.stream = stream.id};
+  for (auto at = view.participations.from(first); at != std::default_sentinel; ++at) {
+    const stream::Participation one = (*at).key;
+    if (one.stream != stream.id) break;
+    // What is known of producers may be lost with a data object: then all may be of a transaction.
+    if (stream.producers.has_loss()) return std::min(start, end);
+    const auto producer = stream::kafka_producer(static_cast<std::int64_t>(one.producer));
+    end = std::min(end, open_from(stream, producer));
+  }
+  return std::max(end, start);
+}
+
+}  // namespace
+
+ports::Task<core::Result<void>> Engine::end_transaction(core::StreamId id, stream::Marker marker) {
+  const std::string producer = stream::kafka_producer(marker.producer);
+  for (;;) {
+    if (context_.is_stopping) co_return core::fail(core::Errc::unavailable, "shutting down");
+    CO_TRY_VOID(can_write());
+    CO_TRY(ActiveStream* const stream, co_await writable(id));
+    if (context_.is_stopping) continue;  // Opening may have taken long.
+    if (!is_owed(*context_.view(), id, marker)) co_return core::Result<void>{};
+    const bool is_open = stream->producers.open_from(producer) != stream::kNoTransaction;
+    if (!is_open && !stream->producers.has_loss()) {
+      // Its marker may be under way, and may yet fail.
+      CO_TRY(const bool is_settled, co_await settled(id));
+      if (is_settled) co_return core::Result<void>{};
+      continue;
+    }
+    constexpr core::WallMs kEver = std::numeric_limits<core::WallMs>::min();
+    const stream::ProducerState* known = stream->producers.find(producer, kEver);
+    stream::AppendRequest request;
+    request.batch = stream::frame_marker(marker, context_.ports.timers.wall_now());
+    // The marker is the server's: the producer's own sequences go on as if it were not there.
+    if (known != nullptr) {
+      request.producer = stream::ProducerClaim{producer, known->epoch, known->sequence};
+    }
+    const stream::AppendDecision decision{.action = stream::AppendAction::append, .reply = {}};
+    const auto written = co_await submit(id, decision, std::move(request), nullptr);
+    if (!written) co_return tl::unexpected<core::Error>(written.error());
+    co_return core::Result<void>{};
+  }
+}
+
+ports::Task<core::Result<stream::ProducerTable>> Engine::producers_of(std::string name) {
+  CO_TRY(const std::optional<Found> found, co_await look_up(name));
+  if (!found || found->row->deleted) co_return core::fail(core::Errc::not_found, "no such stream");
+  const core::StreamId id = found->id;
+  CO_TRY(const ActiveStream* const stream, co_await writable(id));
+  co_return stream->producers;
+}
+
+ports::Task<core::Result<core::Offset>> Engine::decided_end(std::string name) {
+  for (;;) {
+    std::optional<Found> found = at_hand(name);
+    if (!found) {
+      CO_TRY(found, co_await look_up(name));
+    }
+    if (!found || found->row->deleted) {
+      co_return core::fail(core::Errc::not_found, "no such stream");
+    }
+    const core::StreamId id = found->id;
+    if (!stream::is_in_transaction(*found->view, id)) co_return facts_of(*found).tail;
+    const auto ready = co_await writable(id);
+    if (!ready) co_return tl::unexpected<core::Error>(ready.error());
+    const stream::ViewPtr view = context_.view();
+    const stream::StreamRow* row = view->find(id);
+    if (row == nullptr) continue;
+    co_return decided_end_in(*view, **ready, row->start);
+  }
+}
+
+core::Offset Engine::decided_end_of(core::StreamId id) const {
+  const stream::ViewPtr view = context_.view();
+  const stream::StreamRow* row = view->find(id);
+  if (row == nullptr) return 0;
+  const ActiveStream* stream = context_.active.find(id);
+  const bool is_known = stream != nullptr && stream->has_producers;
+  return is_known ? decided_end_in(*view, *stream, row->start) : row->start;
+}
+
+}  // namespace drivers

@@ -1,0 +1,216 @@
+#include "streams/engine/lifecycle/caretaker.h"
+
+#include <algorithm>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "streams/engine/lifecycle/expire_stream.h"
+#include "streams/model/state/rollback_audit.h"
+
+namespace drivers {
+namespace {
+
+using namespace ports::asio::experimental::awaitable_operators;
+
+// A pass does not grow with what piled up; the rest waits for the next pass.
+constexpr std::size_t kObjectsPerPass = 64;
+constexpr std::size_t kStreamsPerPass = 1024;
+// Many may expire together: if each waited for the log by itself, those that come next would pile
+// up.
+constexpr std::size_t kExpiredAtOnce = 256;
+
+}  // namespace
+
+ports::Task<void> Caretaker::run() {
+  is_running_ = true;
+  while (!is_stopping_) {
+    const core::Time wake = context_.ports.timers.now() + context_.options.sweep_interval;
+    co_await (changed_.wait() || context_.ports.timers.sleep_until(wake));
+    if (!is_stopping_) co_await pass();
+  }
+  is_running_ = false;
+  changed_.notify_all();
+}
+
+ports::Task<void> Caretaker::stop() {
+  is_stopping_ = true;
+  changed_.notify_all();
+  while (is_running_) co_await changed_.wait();
+}
+
+ports::Task<void> Caretaker::pass() {
+  context_.blocks.forget_unread(context_.ports.timers.now());
+  settle_doubts();
+  co_await expire_due();
+  co_await uses_.save();
+  co_await give_up_reservations();
+  if (!context_.is_holder()) co_return;  // What follows is one node's work for all (rule P14).
+  const auto compacted = co_await compactor_.pass();
+  if (!compacted) context_.log_line("compaction failed: " + compacted.error().context);
+  co_await remove_doomed();
+  co_await remove_orphans();
+}
+
+/// Removals whose answer was lost: those that happened are carried on here.
+void Caretaker::settle_doubts() {
+  const stream::ViewPtr view = context_.view();
+  std::erase_if(context_.in_doubt, [&](const auto& one) {
+    const auto& [id, doubt] = one;
+    const stream::StreamRow* row = view->find(id);
+    if (row != nullptr && !row->deleted) return false;
+    forget_(*doubt.before, id);
+    return true;
+  });
+}
+
+ports::Task<void> Caretaker::watch_streams() {
+  const stream::ViewPtr view = context_.view();
+  for (auto at = view->streams.from(next_unwatched_); at != std::default_sentinel; ++at) {
+    const auto [id, row] = *at;
+    context_.expiry.watch(id, row);
+    if (slice_.is_full()) co_await slice_.pause();
+  }
+  next_unwatched_ = view->next_stream;
+}
+
+ports::Task<void> Caretaker::expire_due() {
+  co_await watch_streams();
+  const stream::ViewPtr before = context_.view();
+  const core::WallMs now = context_.now_ms();
+  doubt_clock();
+  if (!context_.clocks.apart().empty()) context_.expiry.assume_used(now);
+  const std::vector<core::StreamId> due = context_.expiry.due(*before, now, kStreamsPerPass);
+  for (std::size_t at = 0; at < due.size();) {
+    const stream::ViewPtr view = context_.view();
+    std::vector<core::StreamId> over;
+    for (; at < due.size() && over.size() < kExpiredAtOnce; ++at) {
+      if (may_expire(*view, due[at], now)) over.push_back(due[at]);
+    }
+    if (over.empty()) continue;
+    const auto outcomes = co_await expire_streams(context_, over, now);
+    if (!outcomes) co_return;
+    for (std::size_t i = 0; i < over.size(); ++i) {
+      if ((*outcomes)[i].holds()) forget_(*view, over[i]);
+    }
+  }
+}
+
+bool Caretaker::may_expire(const stream::View& view, core::StreamId id, core::WallMs now) const {
+  const stream::StreamRow* row = view.find(id);
+  if (row == nullptr || row->deleted || !context_.owns(*row)) return false;
+  if (context_.expiring.contains(id) || !context_.expiry.is_expired(id, *row, now)) return false;
+  const ActiveStream* stream = context_.active.find(id);
+  return stream == nullptr || !stream->undo;  // Else an append is under way.
+}
+
+/// Says once that the clock jumped, and once that it is believed again.
+void Caretaker::doubt_clock() {
+  const core::WallMs doubted = context_.clock.doubted();
+  const bool is_news = (doubted != 0) != (doubted_ != 0);
+  doubted_ = doubted;
+  if (!is_news) return;
+  context_.log_line(doubted == 0
+                        ? std::string("the wall clock is believed again")
+                        : "the wall clock jumped by " + std::to_string(doubted / 1000) +
+                              " seconds: no stream expires by it before it has held for an hour");
+}
+
+/// Reservations that nobody uploads for: of this life, which nobody else can tell, if the answer to
+/// the reservation, or to giving it up, was lost; and, as one node's work for all, of lives that
+/// are over.
+ports::Task<void> Caretaker::give_up_reservations() {
+  const stream::ViewPtr view = context_.view();
+  const bool is_holder = context_.is_holder();
+  std::vector<core::ObjectId> abandoned;
+  for (const auto& [id, row] : view->objects) {
+    if (abandoned.size() >= kObjectsPerPass) break;
+    if (slice_.is_full()) co_await slice_.pause();
+    if (row.state != stream::ObjectState::reserved) continue;
+    const bool mine = row.life == context_.life;
+    const bool is_left =
+        mine ? context_.reservations->is_left(id) : is_holder && !view->nodes.is_live(row.life);
+    if (!is_left) continue;
+    // This life knows that its own upload was not committed, so the WAL still has the records.
+    if (!mine) {
+      const stream::DataObject object{context_.cluster(), row.life, id};
+      const bool may_delete = co_await deletions_.may_delete(object);
+      if (!may_delete) continue;
+    }
+    abandoned.push_back(id);
+  }
+  if (abandoned.empty()) co_return;
+  const stream::Command command = stream::AbandonObjects{context_.life, std::move(abandoned)};
+  (void)co_await context_.ports.proposer.propose(command);
+}
+
+/// The oldest view that another node may still read from, as its last heartbeat said. This node's
+/// own readers take a newer view when they miss an object.
+core::Index Caretaker::oldest_in_use(const stream::View& view) const {
+  core::Index oldest = view.applied;
+  for (const auto& [id, row] : view.nodes.rows) {
+    if (id != context_.life.node && !row.fenced) oldest = std::min(oldest, row.used);
+  }
+  return oldest;
+}
+
+/// Logs at most one failure per minute.
+ports::Task<bool> Caretaker::remove_object(std::string name) {
+  const auto removed = co_await context_.ports.store.remove(std::move(name));
+  const core::Time now = context_.ports.timers.now();
+  if (!removed && now >= next_failure_line_) {
+    next_failure_line_ = now + std::chrono::minutes(1);
+    context_.log_line("deleting a data object failed and will be retried: " +
+                      removed.error().context);
+  }
+  co_return removed.has_value();
+}
+
+/// An object goes once every node has passed the entry that doomed it (rule P15).
+ports::Task<void> Caretaker::remove_doomed() {
+  const stream::ViewPtr view = context_.view();
+  const core::Index oldest = oldest_in_use(*view);
+  std::vector<core::ObjectId> removed;
+  std::size_t tries = 0;
+  auto at = view->objects.from(next_doomed_);
+  for (; at != std::default_sentinel && tries < kObjectsPerPass; ++at) {
+    if (slice_.is_full()) co_await slice_.pause();
+    const auto [id, row] = *at;
+    if (row.state != stream::ObjectState::doomed || row.doomed_at > oldest) continue;
+    const stream::DataObject object{context_.cluster(), row.life, id};
+    if (co_await remove_object(name_of(object))) removed.push_back(id);
+    next_doomed_ = core::ObjectId{raw(id) + 1};
+    ++tries;
+  }
+  if (at == std::default_sentinel) next_doomed_ = core::ObjectId{};
+  if (removed.empty()) co_return;
+  const stream::Command command = stream::ForgetObjects{context_.life, std::move(removed)};
+  (void)co_await context_.ports.proposer.propose(command);
+}
+
+/// Objects that arrived in the store after their ids had been forgotten.
+ports::Task<void> Caretaker::remove_orphans() {
+  if (context_.ports.timers.now() < next_search_) co_return;
+  next_search_ = context_.ports.timers.now() + context_.options.orphan_interval;
+  const auto listed = co_await context_.ports.store.list(stream::data_prefix(context_.cluster()));
+  if (!listed) co_return;
+  // What another node reserved before the listing must be in the view.
+  if (context_.options.is_log_shared && !co_await context_.ports.proposer.sync()) co_return;
+  const stream::ViewPtr view = context_.view();
+  for (const ports::ObjectInfo& info : *listed) {
+    if (slice_.is_full()) co_await slice_.pause();
+    const auto object = stream::data_object_of(context_.cluster(), info.name);
+    if (!object) continue;
+    if (const auto ahead = stream::check_object_name(*view, *object)) {
+      context_.on_fatal(stream::rollback_error(view->applied, {*ahead}));
+      co_return;
+    }
+    if (view->objects.contains(object->id)) continue;
+    const bool may_delete = co_await deletions_.may_delete(*object);
+    if (!may_delete) continue;
+    (void)co_await remove_object(info.name);
+  }
+}
+
+}  // namespace drivers

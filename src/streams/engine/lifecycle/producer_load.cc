@@ -1,0 +1,94 @@
+#include "streams/engine/lifecycle/producer_load.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace drivers {
+namespace {
+
+/// The table in the newest object of a stream.
+ports::Task<core::Result<stream::ProducerTable>> table_in(EngineContext& context, core::StreamId id,
+                                                          core::ObjectId object) {
+  CO_TRY(const auto index, co_await context.blocks.index(object));
+  const stream::ObjectStream* part = index->find(id);
+  if (part == nullptr) {
+    co_return core::fail(core::Errc::corrupt, name_of(*context.data_object(object)) +
+                                                  ": its index does not list stream " +
+                                                  std::to_string(raw(id)));
+  }
+  co_return index->producers(*part);
+}
+
+/// The object is damaged or gone: the stream goes on without what it said of producers.
+stream::ProducerTable lost_table(EngineContext& context, const stream::StreamRow& row,
+                                 const std::string& why) {
+  context.log_line("stream " + row.name + ": what is known of its producers is lost: " + why +
+                   "; appends go on, but a producer has to begin anew with Stream-Expected-Offset");
+  stream::ProducerLoss loss;
+  // What is in an object was appended by the time that its id was reserved, or moments later.
+  const stream::ObjectRow* object = context.view()->objects.find(row.extents.back().object);
+  loss.at_ms = object != nullptr ? object->reserved_ms : context.now_ms();
+  loss.newest_ms = row.extents.front().newest_ms;
+  for (const stream::Extent& extent : row.extents) {
+    loss.newest_ms = std::max(loss.newest_ms, extent.newest_ms);
+  }
+  stream::ProducerTable table;
+  table.note_loss(loss);
+  return table;
+}
+
+}  // namespace
+
+ports::Task<core::Result<stream::ProducerTable>> stored_producers(
+    EngineContext& context, core::StreamId id, std::vector<stream::Extent> extents) {
+  CO_TRY(stream::ProducerTable table, co_await table_in(context, id, extents.back().object));
+  extents.pop_back();
+  // Each table has all that the one before had, unless that could not be read when it was made.
+  while (table.has_loss() && !extents.empty()) {
+    auto earlier = co_await table_in(context, id, extents.back().object);
+    if (!earlier) break;
+    earlier->take_later(table);
+    table = std::move(*earlier);
+    extents.pop_back();
+  }
+  co_return table;
+}
+
+ports::Task<core::Result<void>> load_producers(EngineContext& context, core::StreamId id) {
+  for (;;) {
+    stream::ViewPtr view = context.view();
+    const stream::StreamRow* row = view->find(id);
+    ActiveStream* stream = context.active.find(id);
+    if (row == nullptr || stream == nullptr) {
+      co_return core::fail(core::Errc::not_found, "the stream was deleted");
+    }
+    if (stream->has_producers) co_return core::Result<void>{};
+    stream::ProducerTable table;
+    if (!row->extents.empty()) {
+      const core::ObjectId last = row->extents.back().object;
+      auto found = co_await stored_producers(context, id, row->extents);
+      const bool is_gone = !found && found.error().code == core::Errc::not_found;
+      if (is_gone && context.view() != view) continue;  // Compacted away meanwhile.
+      const bool is_lost = is_gone || (!found && found.error().code == core::Errc::corrupt);
+      if (!found && !is_lost) co_return tl::unexpected<core::Error>(found.error());
+      if (is_gone) found = missing_object(context, last);
+      if (is_lost) found = lost_table(context, *row, found.error().context);
+      table = std::move(*found);
+    }
+    // A compaction or a trim may have changed what to look at while this waited: then look again.
+    const stream::StreamRow* now = context.view()->find(id);
+    stream = context.active.find(id);
+    if (now == nullptr || stream == nullptr) {
+      co_return core::fail(core::Errc::not_found, "the stream was deleted");
+    }
+    if (stream->has_producers) co_return core::Result<void>{};  // Somebody else was quicker.
+    if (now->extents != row->extents) continue;
+    table.take_later(stream->producers);  // What recovery found in write-ahead logs.
+    stream->producers = std::move(table);
+    stream->has_producers = true;
+    co_return core::Result<void>{};
+  }
+}
+
+}  // namespace drivers

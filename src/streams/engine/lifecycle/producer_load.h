@@ -1,0 +1,21 @@
+#pragma once
+
+#include <vector>
+
+#include "streams/engine/context.h"
+
+namespace drivers {
+
+/// What a stream's data objects say of its producers as of the end of the last of these extents. Of
+/// what was lost with an object an earlier one may tell, once that is back.
+///
+/// corrupt, not_found: the last object is damaged or gone.
+ports::Task<core::Result<stream::ProducerTable>> stored_producers(
+    EngineContext& context, core::StreamId id, std::vector<stream::Extent> extents);
+
+/// Makes `ActiveStream::producers` of a stream complete: the newest data object has the producers
+/// as of its end, the batches after it carry the rest. Nothing must be under way on the stream.
+/// not_found: the stream was deleted.
+ports::Task<core::Result<void>> load_producers(EngineContext& context, core::StreamId id);
+
+}  // namespace drivers

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/core/time.h"
+#include "base/drivers/phases.h"
+
+namespace drivers {
+
+struct EngineOptions {
+  /// Bytes of batches kept in memory for tail readers and for the next upload.
+  std::size_t log_cache_bytes = 256u << 20;
+  /// Bytes of data blocks kept in memory for catch-up readers.
+  std::size_t block_cache_bytes = 256u << 20;
+  /// Blocks fetched ahead of a sequential reader.
+  std::size_t readahead_blocks = 4;
+  /// An upload starts when so much waits for it, when the write-ahead log has grown by so many
+  /// records, each of which a takeover reads (rule P19), or when the oldest has waited so long.
+  std::size_t upload_bytes = 16u << 20;
+  std::uint64_t upload_records = 10'000;
+  std::chrono::milliseconds upload_interval{5'000};
+  /// Appends are refused while so much is only in write-ahead logs.
+  std::uint64_t backlog_bytes = std::uint64_t{4} << 30;
+  /// Appends are refused while so much waits for the write-ahead log...
+  std::size_t wal_queue_bytes = 256u << 20;
+  /// ...and who has waited so long for it is told that the outcome is unknown.
+  core::Time wal_patience = std::chrono::seconds(30);
+  /// No data object grows beyond about this.
+  std::size_t object_bytes = 64u << 20;
+  /// Objects below this size are merged once there are `compact_count` of them.
+  std::size_t small_object_bytes = 16u << 20;
+  std::size_t compact_count = 8;
+  /// A producer that has not appended to a stream for so long is forgotten there.
+  std::chrono::milliseconds producer_expiry{std::chrono::hours(7 * 24)};
+  /// By so much, or by a tenth of its TTL, a stream may outlive that after a crash. Nobody minds a
+  /// minute, and it saves the command log from hearing of each use. The same on all nodes.
+  std::uint32_t least_slack_ms = 60'000;
+  std::chrono::milliseconds sweep_interval{1'000};
+  /// How often the store is searched for objects that nothing refers to: a request may arrive there
+  /// long after its sender gave it up.
+  std::chrono::milliseconds orphan_interval{600'000};
+  /// Other nodes write to the command log too: what this node's view lacks may be there.
+  bool is_log_shared = false;
+  /// After so long without a heartbeat in the log, others may have taken over: reads then ask the
+  /// write-ahead log first (rule P06). 0: nobody can take over.
+  core::Time fresh_for{0};
+  /// How long a request waits for a stream that is being handed over to this node.
+  core::Time transfer_patience = std::chrono::seconds(10);
+  /// Told what is under way; outlives the engine. Null: nobody wants to know.
+  Phases* phases = nullptr;
+};
+
+}  // namespace drivers

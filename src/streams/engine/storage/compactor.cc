@@ -1,0 +1,190 @@
+#include "streams/engine/storage/compactor.h"
+
+#include <limits>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "streams/engine/lifecycle/producer_load.h"
+#include "streams/engine/storage/object_writer.h"
+
+namespace drivers {
+namespace {
+
+// A pass does not grow with the number of streams.
+constexpr std::size_t kRowsPerPass = 4096;
+
+// Of a slice: what a look at a row costs is a step.
+constexpr std::size_t kExtentsPerStep = 16;
+constexpr std::size_t kStepsPerRead = 4;
+constexpr std::size_t kBytesPerStep = 1'024;
+
+}  // namespace
+
+ports::Task<core::Result<void>> Compactor::pass() {
+  stream::CompactionSearch search(limits(), stuck_);
+  const stream::ViewPtr view = context_.view();
+  for (const auto& [id, row] : view->objects) {
+    search.look(id, row);
+    if (slice_.is_full()) co_await slice_.pause();
+  }
+  if (auto small = search.small_ones(); !small.empty()) {
+    co_return co_await rewrite(std::move(small), 2);
+  }
+  if (auto fragmented = co_await find_fragmented(); !fragmented.empty()) {
+    co_return co_await merge(std::move(fragmented));
+  }
+  if (auto hollow = search.hollow_ones(); !hollow.empty()) {
+    co_return co_await rewrite(std::move(hollow), 1);
+  }
+  co_return core::Result<void>{};
+}
+
+stream::CompactionLimits Compactor::limits() const {
+  return {.small_bytes = context_.options.small_object_bytes,
+          .count = context_.options.compact_count,
+          .output_bytes = context_.options.object_bytes};
+}
+
+/// Moves what lives in `objects`, if that leaves so many of them empty. What led nowhere, or cannot
+/// be read, must not hold up the others: the next pass tries those behind it.
+ports::Task<core::Result<void>> Compactor::rewrite(std::vector<core::ObjectId> objects,
+                                                   std::size_t emptied) {
+  const core::ObjectId oldest = objects.front();
+  auto found = co_await rewrites(std::move(objects));
+  const bool is_worth_it = found && stream::count_emptied(*context_.view(), *found) >= emptied;
+  core::Result<void> moved;
+  if (!found) moved = tl::unexpected<core::Error>(found.error());
+  if (is_worth_it) moved = co_await merge(std::move(*found));
+  const bool is_stuck = moved ? !is_worth_it : moved.error().code == core::Errc::corrupt;
+  if (is_stuck) stuck_.insert(oldest);
+  co_return moved;
+}
+
+/// As many streams with many extents as fit into one object, of the next rows in turn.
+ports::Task<std::vector<stream::StreamRewrite>> Compactor::find_fragmented() {
+  const stream::ViewPtr view = context_.view();
+  std::vector<stream::StreamRewrite> found;
+  std::uint64_t bytes = 0;
+  std::size_t extents = 0;
+  std::size_t looked = 0;
+  auto at = view->streams.from(next_looked_at_);
+  for (; at != std::default_sentinel && looked < kRowsPerPass; ++at, ++looked) {
+    const auto [id, row] = *at;
+    if (slice_.is_full(1 + row.extents.size() / kExtentsPerStep)) co_await slice_.pause();
+    stream::StreamRewrite run =
+        stream::plan_defragmentation(id, row, context_.options.object_bytes);
+    if (run.from.empty()) continue;
+    for (const stream::Extent& extent : run.from) bytes += extent.bytes;
+    extents += run.from.size();
+    const bool fits = bytes <= context_.options.object_bytes && extents <= limits().extents;
+    if (!fits && !found.empty()) break;
+    found.push_back(std::move(run));
+  }
+  next_looked_at_ = at == std::default_sentinel ? core::StreamId{} : (*at).key;
+  co_return found;
+}
+
+/// The objects' own indexes say which streams may have extents there; the view says which still do.
+ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrites(
+    std::vector<core::ObjectId> objects) {
+  std::set<core::StreamId> streams;
+  for (const core::ObjectId object : objects) {
+    CO_TRY(const auto index, co_await context_.blocks.index(object));
+    for (const stream::ObjectStream& part : index->streams()) {
+      streams.insert(part.id);
+      if (slice_.is_full()) co_await slice_.pause();
+    }
+  }
+  const stream::ViewPtr view = context_.view();
+  std::vector<stream::StreamRewrite> found;
+  for (const core::StreamId id : streams) {
+    if (slice_.is_full()) co_await slice_.pause();
+    const stream::StreamRow* row = view->find(id);
+    if (row == nullptr) continue;
+    stream::StreamRewrite rewrite = stream::plan_rewrite(id, *row, objects);
+    if (!rewrite.from.empty()) found.push_back(std::move(rewrite));
+  }
+  co_return found;
+}
+
+ports::Task<core::Result<void>> Compactor::copy(const stream::StreamRewrite& rewrite,
+                                                stream::ObjectBuilder& builder) {
+  const core::StreamId id = rewrite.stream;
+  builder.begin();
+  CO_TRY_VOID(co_await copy_records(rewrite, builder));
+  const stream::Extent last = rewrite.from.back();
+  CO_TRY(const auto index, co_await context_.blocks.index(last.object));
+  const stream::ObjectStream* part = index->find(id);
+  if (part == nullptr) {
+    co_return core::fail(core::Errc::corrupt, name_of(*context_.data_object(last.object)) +
+                                                  ": its index does not list stream " +
+                                                  std::to_string(raw(id)));
+  }
+  CO_TRY(const stream::ProducerTable producers,
+         co_await stored_producers(context_, id, rewrite.from));
+  builder.end(id, part->epoch, producers);
+  co_return core::Result<void>{};
+}
+
+ports::Task<core::Result<void>> Compactor::copy_records(const stream::StreamRewrite& rewrite,
+                                                        stream::ObjectBuilder& builder) {
+  const core::StreamId id = rewrite.stream;
+  const std::uint64_t before = builder.size();
+  for (const stream::Extent& extent : rewrite.from) {
+    const stream::BatchTimes times = co_await times_.of(extent.object);
+    for (core::Offset from = extent.base; from < extent.end;) {
+      const stream::Extent in = extent;
+      CO_TRY(const auto slices, co_await context_.blocks.read(
+                                    id, in, from, in.end, std::numeric_limits<std::size_t>::max()));
+      from = slices.back().end;
+      for (const stream::BatchSlice& slice : slices) {
+        CO_TRY_VOID(builder.append(id, {slice.batches}, times));
+        const std::size_t steps = kStepsPerRead + slice.batches.size() / kBytesPerStep;
+        if (slice_.is_full(steps)) co_await slice_.pause();
+      }
+    }
+  }
+  if (builder.size() > before) co_return core::Result<void>{};
+  co_return core::fail(core::Errc::corrupt,
+                       "the extents of stream " + std::to_string(raw(id)) + " have no records");
+}
+
+ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewrite> rewrites) {
+  const PhaseHold merging(context_.options.phases, Phase::compaction);
+  ObjectWriter writer(context_);
+  CO_TRY(const core::ObjectId object, co_await writer.reserve());
+  stream::ObjectBuilder builder(writer.object(object));
+  core::Result<void> copied;
+  for (const stream::StreamRewrite& rewrite : rewrites) {
+    copied = co_await copy(rewrite, builder);
+    if (!copied) break;
+  }
+  if (!copied) {
+    co_await writer.abandon(object);
+    co_return copied;
+  }
+  const stream::BuiltObject built = builder.finish();
+  const auto stored = co_await writer.store(object, built);
+  if (!stored) {
+    co_await writer.abandon(object);
+    co_return stored;
+  }
+  stream::CompactObjects compact{context_.life, object, built.size, std::move(rewrites)};
+  for (std::size_t i = 0; i < compact.streams.size(); ++i) {
+    compact.streams[i].to = built.extents[i].second;
+  }
+  const stream::Command command = std::move(compact);
+  CO_TRY(const cmdlog::Outcome outcome,
+         co_await context_.ports.proposer.propose_until_known(command));
+  if (outcome.holds()) {
+    writer.done(object);
+    stuck_.clear();
+    context_.stats.compactions += 1;
+  } else {
+    co_await writer.abandon(object);
+  }
+  co_return core::Result<void>{};
+}
+
+}  // namespace drivers

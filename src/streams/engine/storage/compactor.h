@@ -1,0 +1,45 @@
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "base/drivers/slice.h"
+#include "streams/engine/context.h"
+#include "streams/engine/storage/object_times.h"
+#include "streams/model/object/builder.h"
+#include "streams/model/plan/compaction_plan.h"
+
+namespace drivers {
+
+/// Merges small data objects, and extents of streams that have many, so that a reader needs few
+/// requests and the view does not grow with age; rewrites objects that are mostly garbage. Readers
+/// never notice: an object is removed only after the commit that replaces it, and who still reads
+/// it then looks at the view again.
+class Compactor {
+ public:
+  explicit Compactor(EngineContext& context)
+      : context_(context), slice_(context.ports.executor), times_(context) {}
+
+  /// One merge, if there is one to do. An error: it could not, and all is as before.
+  ports::Task<core::Result<void>> pass();
+
+ private:
+  stream::CompactionLimits limits() const;
+  ports::Task<std::vector<stream::StreamRewrite>> find_fragmented();
+  ports::Task<core::Result<void>> rewrite(std::vector<core::ObjectId> objects, std::size_t emptied);
+  ports::Task<core::Result<std::vector<stream::StreamRewrite>>> rewrites(
+      std::vector<core::ObjectId> objects);
+  ports::Task<core::Result<void>> copy(const stream::StreamRewrite& rewrite,
+                                       stream::ObjectBuilder& builder);
+  ports::Task<core::Result<void>> copy_records(const stream::StreamRewrite& rewrite,
+                                               stream::ObjectBuilder& builder);
+  ports::Task<core::Result<void>> merge(std::vector<stream::StreamRewrite> rewrites);
+
+  EngineContext& context_;
+  core::StreamId next_looked_at_{};  // For fragments: the rows go round.
+  std::set<core::ObjectId> stuck_;   // A merge with these led nowhere since the last that did.
+  Slice slice_;
+  ObjectTimes times_;
+};
+
+}  // namespace drivers

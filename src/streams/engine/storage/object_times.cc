@@ -1,0 +1,35 @@
+#include "streams/engine/storage/object_times.h"
+
+#include <optional>
+#include <string>
+
+#include "streams/model/object/index.h"
+
+namespace drivers {
+namespace {
+
+// A node start adds one writer. Forgetting them costs one small read each.
+constexpr std::size_t kMaxWriters = 10'000;
+
+}  // namespace
+
+ports::Task<stream::BatchTimes> ObjectTimes::of(core::ObjectId id) {
+  using stream::BatchTimes;
+  const std::optional<stream::DataObject> object = context_.data_object(id);
+  if (!object) co_return BatchTimes::unchecked;
+  if (object->life == context_.life) co_return BatchTimes::checked;
+  if (const auto known = by_writer_.find(object->life); known != by_writer_.end()) {
+    co_return known->second;
+  }
+  const std::string name = name_of(*object);
+  const auto head = co_await context_.ports.store.get_range(name, 0, stream::kObjectHeaderSize);
+  if (!head) co_return BatchTimes::unchecked;
+  const auto is_checked = stream::has_checked_times(*object, head->view());
+  if (!is_checked) co_return BatchTimes::unchecked;
+  const BatchTimes times = *is_checked ? BatchTimes::checked : BatchTimes::unchecked;
+  if (by_writer_.size() >= kMaxWriters) by_writer_.clear();
+  by_writer_.emplace(object->life, times);
+  co_return times;
+}
+
+}  // namespace drivers

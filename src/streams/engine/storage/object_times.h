@@ -1,0 +1,24 @@
+#pragma once
+
+#include <map>
+
+#include "streams/engine/context.h"
+#include "streams/model/object/builder.h"
+
+namespace drivers {
+
+/// Finds out whether the maximum timestamps in a data object can be trusted. One incarnation is one
+/// build and flags all of its objects alike, so only one object header of each is read.
+class ObjectTimes {
+ public:
+  explicit ObjectTimes(EngineContext& context) : context_(context) {}
+
+  /// Returns `unchecked` also if the object's header cannot be read.
+  ports::Task<stream::BatchTimes> of(core::ObjectId id);
+
+ private:
+  EngineContext& context_;
+  std::map<core::Life, stream::BatchTimes> by_writer_;
+};
+
+}  // namespace drivers

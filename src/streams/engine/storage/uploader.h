@@ -1,0 +1,107 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/drivers/slice.h"
+#include "streams/engine/context.h"
+#include "streams/model/object/builder.h"
+
+namespace drivers {
+
+/// Moves what is only in the write-ahead log into data objects: builds one object for many streams,
+/// stores it, commits it, and trims the log. Also commits the ends of streams.
+///
+/// Everything may fail and is tried again; nothing is forgotten before the command log has it.
+class Uploader {
+ public:
+  explicit Uploader(EngineContext& context)
+      : context_(context), slice_(context.ports.executor), finished_(context.ports.executor) {}
+
+  /// Until `stop`: uploads when enough waits, or when the oldest has waited long enough.
+  ports::Task<void> run();
+
+  /// To be called whenever something became durable; wakes `run` if that changes what it waits for.
+  void look() {
+    if (is_waiting_for_work_ || is_enough()) context_.upload_wanted.notify_all();
+  }
+
+  /// One round now: all that waits, or as much as goes into one object. An error: it could not, for
+  /// now, and all is as before.
+  ports::Task<core::Result<void>> upload_now();
+
+  /// Ends `run`; returns when it has ended.
+  ports::Task<void> stop();
+
+  /// Trims this life's log, and removes those of earlier lives once nothing in them is needed.
+  ports::Task<void> trim_logs();
+
+  void set_wal(ports::Wal* wal) { wal_ = wal; }
+  void add_earlier_life(core::Life life) { earlier_.push_back(life); }
+  /// Logs of earlier lives that are not removed yet.
+  std::size_t earlier_lives() const { return earlier_.size(); }
+  /// After the last durable record of this life's log.
+  std::uint64_t next_sequence() const { return next_sequence_; }
+  void note_durable(std::uint64_t sequence) { next_sequence_ = sequence + 1; }
+
+ private:
+  // Of a slice: batches of one stream, and what a stream costs besides.
+  static constexpr std::size_t kBatchesAtOnce = 1'024;
+  static constexpr std::size_t kStepsPerStream = 4;
+
+  /// What one object, or one commit of ends, has of a stream.
+  struct Part {
+    core::StreamId id{};
+    core::Offset upto = 0;
+    bool with_end = false;
+    std::optional<stream::StreamEnd> ended;
+  };
+  struct Load {
+    core::ObjectId object{};  // 0: only ends, nothing to store.
+    stream::BuiltObject built;
+    std::vector<Part> parts;
+  };
+
+  bool is_enough() const {
+    return context_.active.dirty_bytes() >= context_.options.upload_bytes ||
+           next_sequence_ - uploaded_sequence_ >= context_.options.upload_records;
+  }
+  ports::Task<core::Result<void>> upload_alone();
+  void learn_commits(const std::vector<core::StreamId>& streams);
+  bool may_wait(const ActiveStream& stream, const CachedBatch& first) const;
+  ports::Task<std::vector<core::StreamId>> choose();
+  static std::vector<CachedBatch> next_batches(const ActiveStream& stream, core::Offset from,
+                                               core::Offset until);
+  stream::ProducerTable durable_producers(const ActiveStream& stream);
+  ports::Task<core::Result<void>> check_life();
+  void set_aside(core::StreamId id, const std::string& why);
+  ports::Task<core::Result<void>> fill(core::StreamId id, stream::ObjectBuilder& builder,
+                                       std::vector<Part>& parts);
+  ports::Task<core::Result<void>> pack(Part& part, core::Offset until,
+                                       stream::ObjectBuilder& builder);
+  ports::Task<core::Result<bool>> commit(const Load& load);
+  stream::CommitObject commit_command(const Load& load) const;
+  ports::Task<void> mark(const Load& load);
+  void forget_producers(ActiveStream& stream);
+  ports::Task<void> remove_log(core::Life life);
+  void note_trim_failure(const core::Error& error);
+
+  EngineContext& context_;
+  ports::Wal* wal_ = nullptr;
+  std::vector<core::Life> earlier_;
+  std::uint64_t next_sequence_ = 0;
+  std::uint64_t uploaded_sequence_ = 0;  // What it was when the last upload began.
+  std::uint64_t trimmed_ = 0;
+  std::optional<core::Time> trim_failure_logged_at_;
+  int removals_ = 0;  // Of earlier lives' logs, under way.
+  bool is_uploading_ = false;
+  bool is_running_ = false;
+  bool is_stopping_ = false;
+  bool is_waiting_for_work_ = false;
+  bool is_rest_left_ = false;  // More waits than the last object took.
+  Slice slice_;
+  ports::Signal finished_;  // A round, or `run`, is over.
+};
+
+}  // namespace drivers

@@ -1,0 +1,174 @@
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/core/check.h"
+#include "streams/engine/lifecycle/producer_load.h"
+#include "streams/engine/storage/batch_load.h"
+#include "streams/engine/storage/uploader.h"
+
+// What goes into the next object, and how it gets there: in slices, for others use the logic
+// thread.
+
+namespace drivers {
+namespace {
+
+// A commit is applied at once, for all its streams: more wait for the next object.
+constexpr std::size_t kStreamsPerObject = 4'096;
+// With its records a stream's whole table of producers is stored. Where that is large, and larger
+// than they are, they wait for this many uploads.
+constexpr std::uint8_t kMostPassedOver = 15;
+constexpr std::size_t kLargeTable = 64u << 10;
+constexpr std::size_t kBytesPerProducer = 40;
+
+// Of one stream, between two pauses.
+constexpr std::uint64_t kBytesAtOnce = 2u << 20;
+// So many cost as much as a small batch does.
+constexpr std::uint64_t kBytesPerStep = 1'024;
+
+/// Batches from the WAL of another incarnation may have been written by an earlier release.
+stream::BatchTimes times_of(const std::vector<CachedBatch>& batches, core::Life self) {
+  const bool are_own = std::all_of(batches.begin(), batches.end(),
+                                   [self](const CachedBatch& batch) { return batch.life == self; });
+  return are_own ? stream::BatchTimes::checked : stream::BatchTimes::unchecked;
+}
+
+}  // namespace
+
+/// Not if it holds back more of the log than what a takeover should have to read.
+bool Uploader::may_wait(const ActiveStream& stream, const CachedBatch& first) const {
+  const std::size_t table = stream.producers.size() * kBytesPerProducer;
+  return table > std::max(kLargeTable, stream.dirty_bytes) &&
+         stream.passed_over < kMostPassedOver && first.life == context_.life &&
+         next_sequence_ - first.place.sequence < context_.options.upload_records;
+}
+
+/// Those whose records hold the log back come first; what does not fit waits for the next round.
+ports::Task<std::vector<core::StreamId>> Uploader::choose() {
+  struct Candidate {
+    core::Life life;
+    std::uint64_t sequence = 0;
+    core::StreamId id{};
+    std::uint64_t bytes = 0;
+  };
+  std::vector<Candidate> candidates;
+  const std::set<core::StreamId>& dirty = context_.active.dirty();
+  core::StreamId last{};
+  for (auto at = dirty.begin(); at != dirty.end(); at = dirty.upper_bound(last)) {
+    last = *at;
+    ActiveStream* stream = context_.active.find(last);
+    const CachedBatch* first = ActiveStreams::first_dirty(*stream);
+    CHECK(first != nullptr);
+    if (may_wait(*stream, *first)) {
+      stream->passed_over += 1;
+    } else {
+      candidates.push_back({first->life, first->place.sequence, last, stream->dirty_bytes});
+    }
+    if (slice_.is_full()) co_await slice_.pause();
+  }
+  const auto is_older = [](const Candidate& left, const Candidate& right) {
+    return std::tie(left.life, left.sequence, left.id) <
+           std::tie(right.life, right.sequence, right.id);
+  };
+  const std::size_t most = std::min(candidates.size(), kStreamsPerObject);
+  const auto end = candidates.begin() + static_cast<std::ptrdiff_t>(most);
+  std::partial_sort(candidates.begin(), end, candidates.end(), is_older);
+  std::vector<core::StreamId> chosen;
+  std::uint64_t bytes = 0;
+  for (auto one = candidates.begin(); one != end && bytes < context_.options.object_bytes; ++one) {
+    bytes += one->bytes;
+    chosen.push_back(one->id);
+  }
+  is_rest_left_ = chosen.size() < candidates.size();
+  std::sort(chosen.begin(), chosen.end());
+  co_return chosen;
+}
+
+/// Records of the stream from `from` on and up to `until`, as many as are packed at once.
+std::vector<CachedBatch> Uploader::next_batches(const ActiveStream& stream, core::Offset from,
+                                                core::Offset until) {
+  std::vector<CachedBatch> found;
+  if (!stream.batches) return found;
+  std::uint64_t bytes = 0;
+  auto at = std::partition_point(stream.batches->begin(), stream.batches->end(),
+                                 [from](const CachedBatch& batch) { return batch.end <= from; });
+  for (; at != stream.batches->end() && at->end <= until; ++at) {
+    if (at->kind == stream::WalEntryKind::close) continue;
+    if (found.size() >= kBatchesAtOnce || bytes >= kBytesAtOnce) break;
+    bytes += at->place.location.length;
+    found.push_back(*at);
+  }
+  return found;
+}
+
+/// The stream's producers as of what is durable: the table is ahead of that by the appends that are
+/// under way.
+stream::ProducerTable Uploader::durable_producers(const ActiveStream& stream) {
+  stream::ProducerTable producers = stream.producers;
+  if (stream.undo) {
+    for (auto undo = stream.undo->rbegin(); undo != stream.undo->rend(); ++undo) {
+      producers.undo(undo->producers);
+    }
+  }
+  producers.forget_before(context_.producers_since(producers));
+  producers.forget_loss_before(context_.losses_since());
+  return producers;
+}
+
+ports::Task<core::Result<void>> Uploader::fill(core::StreamId id, stream::ObjectBuilder& builder,
+                                               std::vector<Part>& parts) {
+  const auto loaded = co_await load_producers(context_, id);
+  if (!loaded && loaded.error().code == core::Errc::not_found) {
+    // Deleted in the name of an earlier owner, say: there is nothing left to store, ever.
+    if (context_.view()->find(id) == nullptr) context_.active.erase(id);
+    co_return core::Result<void>{};
+  }
+  if (!loaded) co_return loaded;
+  const ActiveStream* stream = context_.active.find(id);
+  if (stream == nullptr || !stream->is_dirty()) co_return core::Result<void>{};
+  const core::Epoch epoch = stream->epoch;
+  const core::Offset until = stream->durable;
+  const stream::ProducerTable producers = durable_producers(*stream);
+  Part part{.id = id, .upto = stream->uploaded, .with_end = false, .ended = std::nullopt};
+  const core::Offset from = part.upto;
+  builder.begin();
+  const auto packed = co_await pack(part, until, builder);
+  stream = context_.active.find(id);
+  if (!packed || stream == nullptr || part.upto == from) builder.cancel();
+  if (!packed || stream == nullptr) co_return packed;
+  if (part.upto > from) builder.end(id, epoch, producers);
+  part.with_end = stream->ended && !stream->end_committed && part.upto == stream->durable;
+  if (part.with_end) part.ended = stream->ended;
+  if (part.upto > from || part.with_end) parts.push_back(part);
+  co_return core::Result<void>{};
+}
+
+/// Packs the stream's records from `part.upto` on, and moves that.
+ports::Task<core::Result<void>> Uploader::pack(Part& part, core::Offset until,
+                                               stream::ObjectBuilder& builder) {
+  const std::uint64_t most = builder.size() + context_.options.object_bytes;
+  while (part.upto < until && builder.size() < most) {
+    const ActiveStream* stream = context_.active.find(part.id);
+    if (stream == nullptr) break;
+    std::vector<CachedBatch> batches = next_batches(*stream, part.upto, until);
+    if (batches.empty()) break;
+    const core::Offset upto = batches.back().end;
+    const std::size_t steps = batches.size();
+    const stream::BatchTimes times = times_of(batches, context_.life);
+    auto contents = co_await load_batches(context_, std::move(batches));
+    if (!contents) {
+      core::Error error = std::move(contents).error();
+      // Nothing that is still needed was trimmed: the file itself is gone.
+      if (error.code == core::Errc::not_found) error.code = core::Errc::corrupt;
+      co_return tl::unexpected<core::Error>(std::move(error));
+    }
+    const std::uint64_t before = builder.size();
+    CO_TRY_VOID(builder.append(part.id, *contents, times));
+    part.upto = upto;
+    const std::uint64_t bytes = builder.size() - before;
+    if (slice_.is_full(steps + bytes / kBytesPerStep)) co_await slice_.pause();
+  }
+  co_return core::Result<void>{};
+}
+
+}  // namespace drivers

@@ -1,0 +1,237 @@
+#include "streams/engine/storage/wal_writer.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <iterator>
+#include <utility>
+
+#include "base/core/check.h"
+
+namespace drivers {
+namespace {
+
+namespace asio = ports::asio;
+
+// One flush is one record, which is read back whole after a crash.
+constexpr std::size_t kFlushBytes = 8u << 20;
+constexpr std::size_t kFlushEntries = 8192;
+// Between two looks at who has waited too long.
+constexpr core::Time kShortestLook = std::chrono::milliseconds(10);
+// How soon a log that takes nothing at the moment, to save requests, is asked again.
+constexpr core::Time kAskAgain = std::chrono::milliseconds(1);
+
+}  // namespace
+
+WalWriter::WalWriter(asio::any_io_executor executor, ports::Timers& timers,
+                     std::unique_ptr<ports::Wal> wal, WalWriterEvents& events,
+                     WalWriterOptions options)
+    : executor_(std::move(executor)),
+      timers_(timers),
+      wal_(std::move(wal)),
+      events_(events),
+      options_(options),
+      idle_(executor_),
+      life_(std::make_shared<Life>(executor_)) {}
+
+WalWriter::~WalWriter() {
+  life_->is_over = true;
+  life_->ended.notify_all();
+}
+
+ports::Task<void> WalWriter::wait_until_idle() {
+  while (!is_idle()) co_await idle_.wait();
+}
+
+ports::Task<core::Result<void>> WalWriter::append(stream::WalEntry entry) {
+  return submit(std::move(entry));
+}
+
+ports::Task<core::Result<void>> WalWriter::prove() {
+  return submit(std::nullopt);
+}
+
+core::Time WalWriter::stuck_for() const {
+  return in_flight_.empty() ? core::Time::zero() : timers_.now() - in_flight_.front()->began;
+}
+
+ports::Task<core::Result<void>> WalWriter::submit(std::optional<stream::WalEntry> entry) {
+  using Signature = void(core::Result<void>);
+  return asio::async_initiate<const asio::use_awaitable_t<>, Signature>(
+      [this](auto handler, std::optional<stream::WalEntry> taken) {
+        // Not at once: what else is ready now (the other batches of a request, the appends of other
+        // connections) would have to wait for the flush that began with the first of them.
+        if (pending_.empty()) {
+          asio::post(executor_, [this, life = life_] {
+            if (life->is_over) return;
+            start_flushes();
+            if (is_idle()) idle_.notify_all();  // The log is lost, and so was what came.
+          });
+        }
+        waiting_bytes_ += taken ? taken->batch.size() : 0;
+        pending_.push_back(Pending{std::move(taken), Waiter(std::move(handler)), timers_.now()});
+        watch();
+      },
+      asio::use_awaitable, std::move(entry));
+}
+
+void WalWriter::start_flushes() {
+  if (lost_) {
+    fail_everything(*lost_);
+    return;
+  }
+  // After a failure the port takes nothing new until all that was under way has come back.
+  if (!in_flight_.empty() && in_flight_.front()->is_undone) return;
+  const std::size_t most = std::max<std::size_t>(wal_->max_in_flight(), 1);
+  while (!pending_.empty() && in_flight_.size() < most) {
+    std::shared_ptr<Flush> flush = next_flush();
+    in_flight_.push_back(flush);
+    asio::co_spawn(executor_, run_flush(std::move(flush)), asio::detached);
+  }
+}
+
+std::shared_ptr<WalWriter::Flush> WalWriter::next_flush() {
+  auto flush = std::make_shared<Flush>();
+  std::size_t bytes = 0;
+  while (!pending_.empty() && flush->entries.size() < kFlushEntries) {
+    const auto& entry = pending_.front().entry;
+    bytes += entry ? entry->batch.size() : 0;
+    if (bytes > kFlushBytes && !flush->entries.empty()) break;
+    // A proof is a record without entries, also to who reads it back.
+    const bool is_alike =
+        flush->entries.empty() || flush->entries.back().entry.has_value() == entry.has_value();
+    if (!is_alike) break;
+    flush->entries.push_back(std::move(pending_.front()));
+    pending_.pop_front();
+  }
+  return flush;
+}
+
+ports::Task<void> WalWriter::run_flush(std::shared_ptr<Flush> flush) {
+  flush->began = timers_.now();
+  if (wal_->max_in_flight() == 0) {
+    // Nothing else is under way. What comes while this waits goes with it.
+    const std::shared_ptr<Life> life = life_;
+    std::move(flush->entries.rbegin(), flush->entries.rend(), std::front_inserter(pending_));
+    flush->entries.clear();
+    while (wal_->max_in_flight() == 0) {
+      co_await timers_.sleep_until(timers_.now() + kAskAgain);
+      if (life->is_over) co_return;
+    }
+    flush->entries = std::move(next_flush()->entries);
+  }
+  stream::WalBatchBuilder builder;
+  for (const Pending& pending : flush->entries) {
+    if (pending.entry) builder.add(*pending.entry);
+  }
+  stream::WalPayload built = builder.finish();
+  std::vector<std::uint64_t> positions = std::move(built.positions);
+  flush->began = timers_.now();
+  std::optional<PhaseHold> writing(std::in_place, options_.phases, Phase::wal_write);
+  const auto result = co_await wal_->append(std::move(built.parts));
+  writing.reset();
+  if (result) flush_times_.add(timers_.now() - flush->began);
+  finish(*flush, result, positions);
+  start_flushes();
+  if (is_idle()) idle_.notify_all();
+}
+
+void WalWriter::finish(Flush& flush, const core::Result<ports::WalRecord>& result,
+                       const std::vector<std::uint64_t>& positions) {
+  CHECK(!in_flight_.empty() && in_flight_.front().get() == &flush);
+  const std::shared_ptr<Flush> held = std::move(in_flight_.front());
+  in_flight_.pop_front();
+  is_failing_ = !result;
+  if (flush.is_undone) {
+    CHECK(!result);  // The port promised that what follows a failed append fails too.
+    return;
+  }
+  if (!result) {
+    in_flight_.push_front(held);
+    fail_everything(result.error());
+    in_flight_.pop_front();
+    return;
+  }
+  auto position = positions.begin();
+  for (const Pending& pending : flush.entries) {
+    if (!pending.entry) continue;
+    ports::WalLocation location = result->location;
+    location.position += *position++;
+    location.length = pending.entry->batch.size();
+    events_.on_durable(*pending.entry, WalPlace{result->sequence, location});
+  }
+  events_.on_flushed(result->sequence);
+  answer(std::move(flush.entries), {});
+}
+
+void WalWriter::fail_everything(const core::Error& error) {
+  std::vector<Pending> fallen;
+  for (const std::shared_ptr<Flush>& flush : in_flight_) {
+    if (flush->is_undone) continue;
+    flush->is_undone = true;
+    std::move(flush->entries.begin(), flush->entries.end(), std::back_inserter(fallen));
+    flush->entries.clear();
+  }
+  std::move(pending_.begin(), pending_.end(), std::back_inserter(fallen));
+  pending_.clear();
+  for (auto pending = fallen.rbegin(); pending != fallen.rend(); ++pending) {
+    if (pending->entry) events_.on_failed(*pending->entry);
+  }
+  if (!lost_ && error.code != core::Errc::full && error.code != core::Errc::unavailable) {
+    lost_ = error;
+    events_.on_wal_lost(error);
+  }
+  answer(std::move(fallen), tl::unexpected<core::Error>(error));
+}
+
+/// Sees to it that somebody looks at who waits, as long as somebody does.
+void WalWriter::watch() {
+  if (is_watched_ || is_idle()) return;
+  is_watched_ = true;
+  asio::co_spawn(executor_, watch_waiters(life_), asio::detached);
+}
+
+ports::Task<void> WalWriter::watch_waiters(std::shared_ptr<Life> life) {
+  using namespace ports::asio::experimental::awaitable_operators;
+  ports::Timers& timers = timers_;
+  const core::Time interval = std::max(options_.patience / 8, kShortestLook);
+  while (!life->is_over && !is_idle()) {
+    const core::Time wake = timers.now() + interval;
+    co_await (life->ended.wait() || timers.sleep_until(wake));
+    if (life->is_over) co_return;
+    const core::Time since = timers.now() - options_.patience;
+    for (const std::shared_ptr<Flush>& flush : in_flight_) {
+      for (Pending& pending : flush->entries) lose_patience(pending, since);
+    }
+    for (Pending& pending : pending_) lose_patience(pending, since);
+  }
+  if (!life->is_over) is_watched_ = false;
+}
+
+void WalWriter::lose_patience(Pending& pending, core::Time since) {
+  if (pending.since > since || !pending.waiter) return;
+  core::Error late{core::Errc::unknown,
+                   fmt::format("the write-ahead log has not confirmed it within {} s; it may yet",
+                               std::chrono::duration<double>(options_.patience).count())};
+  asio::post(executor_, [waiter = std::move(pending.waiter), late = std::move(late)]() mutable {
+    std::move(waiter)(tl::unexpected<core::Error>(std::move(late)));
+  });
+  pending.waiter = nullptr;
+}
+
+void WalWriter::answer(std::vector<Pending> entries, const core::Result<void>& result) {
+  for (Pending& pending : entries) {
+    waiting_bytes_ -= pending.entry ? pending.entry->batch.size() : 0;
+    if (!pending.waiter) continue;
+    asio::post(executor_, [waiter = std::move(pending.waiter), result]() mutable {
+      std::move(waiter)(std::move(result));
+    });
+  }
+}
+
+}  // namespace drivers

@@ -1,0 +1,32 @@
+#include "streams/http/legacy_name.h"
+
+#include "streams/protocol/http/answer.h"
+#include "streams/protocol/http/stored_name.h"
+#include "streams/protocol/http/target.h"
+
+namespace drivers {
+
+core::HttpResponse answer_reserved() {
+  core::HttpResponse response = durable::answer(404);
+  response.headers.add("Content-Type", "application/json");
+  response.headers.add("Cache-Control", "no-store");
+  response.body.emplace_back(
+      std::string(R"({"error":{"code":"NOT_FOUND","message":"this server has no subscriptions"}})"
+                  "\n"));
+  return response;
+}
+
+ports::Task<std::optional<core::HttpResponse>> refuse_unless_stored(ServeThread& thread,
+                                                                    std::string name,
+                                                                    std::string_view target) {
+  const auto facts = co_await thread.on_logic(thread.service().facts(name));
+  // A corrupt stream exists, and it must be possible to delete it.
+  if (facts || facts.error().code == core::Errc::corrupt) co_return std::nullopt;
+  if (facts.error().code != core::Errc::not_found) {
+    co_return durable::answer_error(facts.error(), target);
+  }
+  if (durable::public_name(name) != name) co_return answer_reserved();
+  co_return durable::answer_text(400, durable::broken_name_rule(name));
+}
+
+}  // namespace drivers

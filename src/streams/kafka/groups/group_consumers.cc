@@ -1,0 +1,218 @@
+#include <algorithm>
+#include <utility>
+
+#include "streams/kafka/groups/group_coordinator.h"
+
+// Groups whose partitions the server shares out. What a member is told is stored first: whoever
+// coordinates next goes on with the same members, epochs and shares.
+
+namespace drivers {
+
+using kafka::ErrorCode;
+using stream::ConsumerBeat;
+using stream::ConsumerGroup;
+using stream::GroupError;
+
+namespace {
+
+constexpr std::int32_t kBeatMs = 3'000;
+// While a member waits for partitions, or is to give some up.
+constexpr std::int32_t kQuickBeatMs = 500;
+constexpr core::Time kTopicsLook = std::chrono::seconds(1);
+// Patterns are tried on the names of all topics.
+constexpr core::Time kPatternsLook = std::chrono::seconds(10);
+
+stream::GroupParts parts_of(const std::vector<kafka::IdentifiedPartitions>& topics) {
+  stream::GroupParts parts;
+  for (const auto& [topic, partitions] : topics) {
+    for (const std::int32_t index : partitions) parts.insert({{topic.high, topic.low}, index});
+  }
+  return parts;
+}
+
+std::vector<kafka::IdentifiedPartitions> told_of(const stream::GroupParts& parts) {
+  std::vector<kafka::IdentifiedPartitions> topics;
+  for (const auto& [id, index] : parts) {
+    const kafka::Uuid topic{id.first, id.second};
+    if (topics.empty() || topics.back().topic != topic) topics.push_back({topic, {}});
+    topics.back().partitions.push_back(index);
+  }
+  return topics;
+}
+
+ConsumerBeat beat_of(kafka::ConsumerHeartbeatRequest request, GroupClient client) {
+  ConsumerBeat beat;
+  beat.member = std::move(request.member);
+  beat.epoch = request.epoch;
+  beat.instance = std::move(request.instance);
+  beat.client_id = std::move(client.id);
+  beat.client_host = std::move(client.host);
+  if (request.rebalance_ms) {
+    beat.rebalance_timeout = std::chrono::milliseconds(*request.rebalance_ms);
+  }
+  beat.topics = std::move(request.topics);
+  if (request.pattern) beat.pattern = {std::move(*request.pattern), std::move(request.readable)};
+  beat.assignor = std::move(request.assignor);
+  if (request.owned) beat.owned = parts_of(*request.owned);
+  return beat;
+}
+
+const char* state_name(const ConsumerGroup& group) {
+  if (group.members().empty()) return "Empty";
+  const bool is_settled =
+      std::all_of(group.members().begin(), group.members().end(), [&group](const auto& one) {
+        return one.second.is_settled() && one.second.epoch == group.epoch();
+      });
+  return is_settled ? "Stable" : "Reconciling";
+}
+
+}  // namespace
+
+ConsumerGroup::FindTopics GroupCoordinator::finder() const {
+  return [this](const stream::TopicWishes& wishes) {
+    return stream::find_topics(*engine_.context().view(), wishes);
+  };
+}
+
+ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
+    kafka::ConsumerHeartbeatRequest request, GroupClient client) {
+  kafka::ConsumerHeartbeatAnswer answer;
+  const bool joins = request.epoch == ConsumerBeat::kJoins;
+  if (engine_.context().view()->nodes.cluster.format_level < stream::kConsumerGroupsFormat) {
+    answer.error = ErrorCode::unsupported_version;
+    answer.message = "an upgrade of the cluster is not finalized: clouduler admin finalize-upgrade";
+    co_return answer;
+  }
+  const Found found = co_await look_up(request.group, joins);
+  answer.error = found.error;
+  if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
+  if (answer.error != ErrorCode::none) co_return answer;
+  Entry& entry = *found.entry;
+  if (!entry.consumers && (!joins || entry.has_members())) {
+    answer.error = joins ? ErrorCode::group_id_not_found : ErrorCode::unknown_member_id;
+    answer.message = "the group has members of the classic protocol";
+    co_return answer;
+  }
+  if (joins && request.member.empty()) request.member = fresh_id(client.id);
+  answer.member = request.member;
+  const ConsumerBeat heartbeat = beat_of(std::move(request), std::move(client));
+  // An invalid request must not change the group's protocol.
+  if (!entry.consumers && stream::check_beat(heartbeat).error == GroupError::none) {
+    entry.become_consumers(found.shard->ledger.find(entry.group.name()), now());
+  }
+  const auto verdict = entry.consumers ? entry.consumers->beat(heartbeat, finder(), now())
+                                       : stream::check_beat(heartbeat);
+  answer.error = error_of(verdict.error);
+  answer.message = verdict.why;
+  answer.epoch = verdict.epoch;
+  answer.interval_ms = verdict.is_settled ? kBeatMs : kQuickBeatMs;
+  if (verdict.assigned) answer.assigned = told_of(*verdict.assigned);
+  if (!entry.consumers) co_return answer;
+  if (co_await settle(found.shard, found.entry)) co_return answer;
+  kafka::ConsumerHeartbeatAnswer failed;
+  failed.error = ErrorCode::not_coordinator;
+  co_return failed;
+}
+
+/// Returns once everything is stored that the group's members may have been told. What several of
+/// them change meanwhile is one record.
+ports::Task<bool> GroupCoordinator::settle(ShardPtr shard, EntryPtr entry) {
+  const std::shared_ptr<ConsumerGroup> group = entry->consumers;
+  const std::uint64_t wanted = group->version();
+  while (!group->is_stored(wanted)) {
+    if (shard->is_gone) co_return false;
+    // The group was empty and has been deleted; another record would recreate it.
+    if (!is_listed(*shard, *entry)) co_return true;
+    if (entry->is_storing) {
+      co_await entry->moved.wait();
+      continue;
+    }
+    entry->is_storing = true;
+    const std::uint64_t version = group->version();
+    stream::GroupRecord record = group->changes(wall_now());
+    const auto done = co_await store(shard, std::move(record));
+    entry->is_storing = false;
+    if (done) group->note_stored(version);
+    entry->moved.notify_all();
+    if (!done) co_return false;
+  }
+  co_return true;
+}
+
+GroupError GroupCoordinator::check_commit(const ConsumerGroup& group,
+                                          const kafka::OffsetCommitRequest& request) const {
+  const GroupError error = group.check(request.member, request.generation);
+  if (error != GroupError::stale_epoch) return error;
+  stream::TopicWishes wishes;
+  for (const auto& topic : request.topics) wishes.names.insert(topic.name);
+  const stream::FoundTopics found = finder()(wishes);
+  stream::GroupParts parts;
+  for (const auto& topic : request.topics) {
+    const auto shape = found.shapes.find(topic.name);
+    if (shape == found.shapes.end()) return error;
+    for (const auto& one : topic.partitions) parts.insert({shape->second.id, one.index});
+  }
+  const bool is_owner = group.has_owned_since(request.member, request.generation, parts);
+  return is_owner ? GroupError::none : error;
+}
+
+/// Lets go silent members and looks at the topics that there are.
+ports::Task<void> GroupCoordinator::look_after_consumers(ShardPtr shard, EntryPtr entry) {
+  ConsumerGroup& group = *entry->consumers;
+  group.tick(now());
+  if (now() >= entry->topics_look) {
+    group.look_at_topics(finder());
+    entry->topics_look = now() + (group.has_patterns() ? kPatternsLook : kTopicsLook);
+  }
+  (void)co_await settle(shard, entry);
+}
+
+ports::Task<std::vector<kafka::DescribedConsumerGroup>> GroupCoordinator::describe_consumers(
+    kafka::GroupNames request) {
+  std::vector<kafka::DescribedConsumerGroup> all;
+  for (const std::string& name : request.groups) {
+    auto& told = all.emplace_back();
+    told.id = name;
+    const Found found = co_await look_up(name, false);
+    told.error = found.error;
+    if (found.error != ErrorCode::none) continue;
+    if (!found.entry || !found.entry->consumers) {
+      told.error = ErrorCode::group_id_not_found;
+      told.message = found.entry ? "the group is one of the classic protocol" : "";
+      continue;
+    }
+    const ConsumerGroup& group = *found.entry->consumers;
+    told.state = state_name(group);
+    told.epoch = group.epoch();
+    told.assignor = group.assignor();
+    std::map<kafka::Uuid, std::string> names;
+    for (const auto& [topic, shape] : group.topics().shapes) {
+      names[{shape.id.first, shape.id.second}] = topic;
+    }
+    const auto named = [&names](const stream::GroupParts& parts) {
+      std::vector<kafka::DescribedConsumerGroup::Partitions> topics;
+      for (auto& [topic, partitions] : told_of(parts)) {
+        topics.push_back({topic, names[topic], std::move(partitions)});
+      }
+      return topics;
+    };
+    for (const auto& [id, member] : group.members()) {
+      told.members.push_back({.id = id,
+                              .instance = member.instance,
+                              .epoch = member.epoch,
+                              .client_id = member.client_id,
+                              .client_host = member.client_host,
+                              .topics = member.topics,
+                              .pattern = member.pattern.text,
+                              .assigned = named(member.assigned),
+                              .target = named(member.target)});
+    }
+  }
+  co_return all;
+}
+
+std::string GroupCoordinator::state_of(const Entry& entry) {
+  return entry.consumers ? state_name(*entry.consumers) : name_of(entry.group.state());
+}
+
+}  // namespace drivers

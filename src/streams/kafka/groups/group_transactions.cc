@@ -1,0 +1,103 @@
+#include <algorithm>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <utility>
+
+#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/model/state/participation.h"
+#include "streams/model/topic.h"
+
+// Positions that are part of a producer's transaction: the group's internal stream has a part in
+// it, as partitions have, and what ends it is a record of its own.
+
+namespace drivers {
+
+using kafka::ErrorCode;
+
+ports::Task<void> GroupCoordinator::run() {
+  using namespace ports::asio::experimental::awaitable_operators;
+  MarkerKeeper keeper(engine_.context(), stream::MarkerKind::groups,
+                      [this](stream::MarkerDebt debt) { return end_transaction(std::move(debt)); });
+  co_await (run_groups() || keeper.run());
+}
+
+ports::Task<std::optional<core::StreamId>> GroupCoordinator::stream_of(std::string group) {
+  if (group.empty() || !co_await make_streams()) co_return std::nullopt;
+  const core::StreamId* id = engine_.context().view()->names.find(stream_name(index_of(group)));
+  co_return id == nullptr ? std::nullopt : std::optional(*id);
+}
+
+/// Whether the producer may commit positions here, by what this node knows.
+ErrorCode GroupCoordinator::standing_of(const Shard& shard,
+                                        const kafka::TransactionalProducer& who) const {
+  const stream::ViewPtr view = engine_.context().view();
+  const core::StreamId* stream = view->names.find(shard.stream);
+  const auto producer = static_cast<std::uint64_t>(who.id);
+  const stream::TransactionRow* row = view->transactions.find(producer);
+  if (row == nullptr || row->name != who.transactional_id || stream == nullptr) {
+    return ErrorCode::invalid_producer_id_mapping;
+  }
+  if (static_cast<std::int64_t>(row->epoch) != who.epoch) return ErrorCode::invalid_producer_epoch;
+  const bool has_part = row->state == stream::TransactionState::ongoing &&
+                        view->participations.contains(stream::Participation{*stream, producer});
+  return has_part ? ErrorCode::none : ErrorCode::invalid_txn_state;
+}
+
+ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
+    kafka::TransactionOffsetsRequest request) {
+  const kafka::OffsetCommitRequest& commit = request.commit;
+  Found found = co_await look_up(commit.group, true);
+  ErrorCode error = found.error;
+  if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
+    // Another node may have heard of the transaction a moment ago.
+    const auto heard = co_await engine_.context().ports.proposer.sync();
+    found = co_await look_up(commit.group, true);  // The group may have been deleted meanwhile.
+    error = heard ? found.error : ErrorCode::coordinator_not_available;
+  }
+  // From here to the log nothing may come between: the end of the transaction is behind it there,
+  // and so is a generation that gives the partition to another member. Older clients do not say
+  // which member of the group they are.
+  const bool says_who = commit.generation >= 0 || !commit.member.empty() || commit.instance;
+  if (error == ErrorCode::none && says_who) {
+    error =
+        found.entry->consumers
+            ? error_of(check_commit(*found.entry->consumers, commit))
+            : error_of(found.entry->group.check(commit.member, commit.instance, commit.generation));
+    // Producers know no other word for it.
+    if (error == ErrorCode::stale_member_epoch) error = ErrorCode::illegal_generation;
+  }
+  if (error == ErrorCode::none) error = standing_of(*found.shard, request.producer);
+  stream::StoredPending record{static_cast<std::uint64_t>(request.producer.id),
+                               {commit.group, {}, wall_now()}};
+  kafka::OffsetCommitAnswer answer = answer_to(commit, error, record.commit.offsets);
+  if (error != ErrorCode::none || record.commit.offsets.empty()) co_return answer;
+  found.shard->pending_in_flight += 1;
+  stream::GroupRecord whole = std::move(record);
+  const auto done = co_await store_offsets(found, std::move(whole));
+  found.shard->pending_in_flight -= 1;
+  if (!done) fail_all(answer, ErrorCode::not_coordinator);
+  found.shard->changed.notify_all();
+  co_return answer;
+}
+
+ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::MarkerDebt debt) {
+  const stream::ViewPtr view = engine_.context().view();
+  const stream::StreamRow* row = view->find(debt.stream);
+  if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream is gone");
+  const std::string name = row->name;
+  std::size_t index = 0;
+  while (index < kStreams && stream_name(index) != name) ++index;
+  if (index == kStreams) co_return core::Result<void>{};  // Of no group that anybody can have.
+  CO_TRY(const ShardPtr held, co_await shard(index));
+  while ((held->pending_in_flight > 0 || held->is_rewriting) && !held->is_gone) {
+    co_await held->changed.wait();
+  }
+  // Then the stream may have positions that are not in memory.
+  if (!is_mine(*held)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
+  const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
+  if (!held->ledger.has_transaction(producer)) co_return core::Result<void>{};
+  stream::GroupRecord record = stream::StoredOutcome{producer, debt.marker.commits};
+  co_return co_await store(held, std::move(record));
+}
+
+}  // namespace drivers

@@ -1,0 +1,132 @@
+#include <utility>
+
+#include "streams/kafka/kafka_service.h"
+#include "streams/model/state/retention.h"
+
+namespace drivers {
+
+using kafka::ErrorCode;
+using Found = kafka::ListOffsetsAnswer::Partition;
+
+namespace {
+
+/// Returns the leader epoch that Fetch reports for the record at `offset`: 0 for a record that a
+/// fork inherits, and the current epoch at the tail.
+std::int32_t leader_epoch_at(const stream::StreamRow& row, core::Offset offset, core::Offset tail) {
+  const core::Epoch epoch =
+      offset >= tail ? row.epoch : stream::epoch_at(row, offset).value_or(core::Epoch{});
+  return static_cast<std::int32_t>(raw(epoch));
+}
+
+}  // namespace
+
+ports::Task<core::Result<Found>> KafkaService::offset_at(std::string name, std::int64_t timestamp,
+                                                         bool is_committed) {
+  Found found;
+  CO_TRY(const stream::StreamFacts facts, co_await engine_.facts(name));
+  const stream::ViewPtr now = view();
+  const stream::StreamRow* row = now->find(facts.id);
+  if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
+  if (timestamp == kafka::kLatest) {
+    core::Offset end = facts.tail;
+    if (is_committed) {
+      CO_TRY(end, co_await engine_.decided_end(name));
+    }
+    found.offset = static_cast<std::int64_t>(end);
+    found.epoch = static_cast<std::int32_t>(raw(row->epoch));
+    co_return found;
+  }
+  if (timestamp == kafka::kEarliest || timestamp == kafka::kEarliestLocal) {
+    found.offset = static_cast<std::int64_t>(facts.start);
+    found.epoch = leader_epoch_at(*row, facts.start, facts.tail);
+    co_return found;
+  }
+  auto search = timestamp == kafka::kLargestTime ? times_.newest(name, facts)
+                                                 : times_.first_since(name, facts, timestamp);
+  CO_TRY(const std::optional<TimedOffset> record, co_await std::move(search));
+  if (!record) co_return found;
+  found.offset = static_cast<std::int64_t>(record->offset);
+  found.timestamp = record->timestamp;
+  found.epoch = leader_epoch_at(*row, record->offset, facts.tail);
+  co_return found;
+}
+
+ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
+    kafka::ListOffsetsRequest request) {
+  kafka::ListOffsetsAnswer answer;
+  for (const auto& topic : request.topics) {
+    auto& told = answer.topics.emplace_back();
+    told.name = topic.name;
+    for (const auto& wanted : topic.partitions) {
+      Found one;
+      const stream::ViewPtr now = view();
+      const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
+      if (partition.row == nullptr) {
+        one.error = ErrorCode::unknown_topic_or_partition;
+      } else if (wanted.timestamp < kafka::kEarliestLocal) {
+        one.error = ErrorCode::unsupported_version;
+      } else {
+        auto found =
+            co_await offset_at(partition.row->name, wanted.timestamp, request.is_committed);
+        if (found) {
+          one = *found;
+        } else {
+          one.error = kafka_error(found.error());
+        }
+      }
+      one.index = wanted.index;
+      told.partitions.push_back(one);
+    }
+  }
+  co_return answer;
+}
+
+ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
+    kafka::LeaderEpochRequest request) {
+  kafka::LeaderEpochAnswer answer;
+  for (const auto& topic : request.topics) {
+    auto& told = answer.topics.emplace_back();
+    told.name = topic.name;
+    for (const auto& wanted : topic.partitions) {
+      auto& one = told.partitions.emplace_back();
+      one.index = wanted.index;
+      const stream::ViewPtr before = view();
+      const stream::Partition partition = stream::partition_of(*before, topic.name, wanted.index);
+      if (partition.row == nullptr) {
+        one.error = ErrorCode::unknown_topic_or_partition;
+        continue;
+      }
+      const std::string name = partition.row->name;
+      const auto facts = co_await engine_.facts(name);
+      if (!facts) {
+        one.error = kafka_error(facts.error());
+        continue;
+      }
+      // What is true of the owner alone is asked of the owner; this view is as new as its answer.
+      const stream::ViewPtr now = view();
+      const stream::StreamRow* row = now->find(facts->id);
+      if (row == nullptr) {
+        one.error = ErrorCode::unknown_topic_or_partition;
+        continue;
+      }
+      // Of an epoch that is yet to come nobody can say where it ends: a consumer that names one has
+      // read what was lost since.
+      const bool is_known =
+          wanted.epoch >= 0 && wanted.epoch <= static_cast<std::int64_t>(raw(row->epoch));
+      if (!is_known) continue;
+      one.epoch = wanted.epoch;
+      one.end = static_cast<std::int64_t>(facts->tail);
+      for (const stream::EpochStart& epoch : row->epochs) {
+        if (static_cast<std::int64_t>(raw(epoch.epoch)) <= wanted.epoch) {
+          one.epoch = static_cast<std::int32_t>(raw(epoch.epoch));
+          continue;
+        }
+        one.end = static_cast<std::int64_t>(epoch.start);
+        break;
+      }
+    }
+  }
+  co_return answer;
+}
+
+}  // namespace drivers

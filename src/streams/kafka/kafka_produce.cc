@@ -1,0 +1,186 @@
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <memory>
+#include <utility>
+
+#include "streams/kafka/kafka_service.h"
+#include "streams/model/content_type.h"
+#include "streams/model/record/plain_batch.h"
+
+namespace drivers {
+
+using kafka::ErrorCode;
+using Partition = kafka::ProduceAnswer::Partition;
+
+/// Batches under way together, and those of one request.
+struct KafkaService::Producing {
+  explicit Producing(ports::asio::any_io_executor executor) : ended(std::move(executor)) {}
+  std::vector<Partition> answers;
+  std::size_t left = 0;
+  ports::Signal ended;
+};
+
+namespace {
+
+ErrorCode error_of(stream::AppendStatus status) {
+  using stream::AppendStatus;
+  switch (status) {
+    case AppendStatus::appended:
+    case AppendStatus::duplicate:
+    case AppendStatus::closed: return ErrorCode::none;
+    case AppendStatus::not_found:
+    case AppendStatus::deleted: return ErrorCode::unknown_topic_or_partition;
+    case AppendStatus::already_closed: return ErrorCode::policy_violation;
+    case AppendStatus::stale_epoch: return ErrorCode::invalid_producer_epoch;
+    case AppendStatus::bad_epoch_start:
+    case AppendStatus::gap: return ErrorCode::out_of_order_sequence;
+    case AppendStatus::producer_lost: return ErrorCode::unknown_producer_id;
+    case AppendStatus::not_in_transaction: return ErrorCode::invalid_txn_state;
+    case AppendStatus::wrong_type:
+    case AppendStatus::stale_seq:
+    case AppendStatus::wrong_offset:
+    case AppendStatus::invalid_body: return ErrorCode::invalid_record;
+  }
+  return ErrorCode::invalid_record;
+}
+
+/// Who sent the batch, as the stream remembers it.
+void claim(const stream::BatchHeader& header, stream::AppendRequest& request) {
+  if (header.producer < 0) return;
+  constexpr std::uint64_t kSequences = std::uint64_t{1} << 31;
+  const auto first = static_cast<std::uint64_t>(header.first_sequence);
+  stream::ProducerClaim producer;
+  producer.id = stream::kafka_producer(header.producer);
+  producer.epoch = static_cast<std::uint64_t>(header.producer_epoch);
+  producer.sequence = (first + (header.end - header.base) - 1) % kSequences;
+  request.producer = std::move(producer);
+  request.first_sequence = first;
+}
+
+}  // namespace
+
+/// What is written to streams of JSON is a message in each record, whoever writes it, and each
+/// record of a compacted topic has a key. Returns those for which the batch is refused.
+core::Result<std::vector<kafka::ProduceAnswer::RecordError>> KafkaService::check_records(
+    std::string_view batch, bool is_json, bool needs_keys) {
+  std::vector<kafka::ProduceAnswer::RecordError> rejected;
+  TRY(const stream::PlainBatch plain, stream::PlainBatch::open(batch));
+  stream::RecordReader reader = plain.records();
+  std::vector<std::string_view> messages;
+  std::int32_t index = 0;
+  for (stream::Record record; reader.next(record); ++index) {
+    if (needs_keys && !record.key) {
+      rejected.push_back(
+          {index, "a record without a key, and the topic's cleanup.policy is compact"});
+    } else if (is_json && !record.value) {
+      rejected.push_back({index, "a null is no JSON message"});
+    } else if (is_json) {
+      // Of an array the splitter tells the elements; as one message it is an array all the same.
+      const auto good = splitter_.split(*record.value, messages);
+      if (!good) rejected.push_back({index, good.error().context});
+    }
+  }
+  if (!reader.ok()) return core::fail(core::Errc::corrupt, "a record makes no sense");
+  return rejected;
+}
+
+ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
+  Partition answer;
+  answer.index = batch.partition;
+  answer.error = batch.error;
+  answer.message = std::move(batch.message);
+  if (answer.error != ErrorCode::none) co_return answer;
+  const stream::ViewPtr now = view();
+  const stream::Partition partition = stream::partition_of(*now, batch.topic, batch.partition);
+  if (partition.row == nullptr) {
+    answer.error = ErrorCode::unknown_topic_or_partition;
+    co_return answer;
+  }
+  stream::AppendRequest request;
+  request.name = partition.row->name;
+  request.content_type = partition.row->config.content_type;
+  const stream::TopicRules rules = stream::rules_of(stream::settings_of(*now, batch.topic));
+  if (rules.max_batch && batch.bytes.size() > *rules.max_batch) {
+    answer.error = ErrorCode::message_too_large;
+    answer.message = "a batch has " + std::to_string(batch.bytes.size()) +
+                     " bytes, the topic's max.message.bytes is " + std::to_string(*rules.max_batch);
+    co_return answer;
+  }
+  if (rules.stamps && (batch.header.attributes & stream::kAppendTimeBit) != 0) {
+    answer.error = ErrorCode::invalid_timestamp;
+    answer.message = "a producer must not set the timestamp type LogAppendTime; the server sets it";
+    co_return answer;
+  }
+  const bool is_json = stream::is_json(request.content_type);
+  if (is_json || rules.needs_keys) {
+    auto rejected = check_records(batch.bytes, is_json, rules.needs_keys);
+    if (!rejected || !rejected->empty()) {
+      answer.error = ErrorCode::invalid_record;
+      answer.message = rejected ? rejected->front().message : rejected.error().context;
+      if (rejected) answer.rejected = std::move(*rejected);
+      co_return answer;
+    }
+  }
+  request.at_ms = wall_now();
+  if (rules.stamps) stream::set_append_time(batch.bytes, request.at_ms);
+  const core::Offset records = batch.header.end - batch.header.base;
+  claim(batch.header, request);
+  request.batch = stream::FramedBatch{std::move(batch.bytes), static_cast<std::uint32_t>(records)};
+  const core::Offset start = partition.row->start;
+  const core::WallMs at_ms = request.at_ms;
+  const auto reply = co_await engine_.append_in_line(std::move(request));
+  if (!reply) {
+    answer.error = kafka_error(reply.error());
+    answer.message = reply.error().context;
+    answer.leader = other_leader(batch.topic, batch.partition);
+    co_return answer;
+  }
+  answer.error = error_of(reply->status);
+  answer.log_start = static_cast<std::int64_t>(start);
+  if (reply->status == stream::AppendStatus::appended) {
+    answer.base_offset = static_cast<std::int64_t>(reply->next_offset - records);
+    if (rules.stamps) answer.append_time = at_ms;
+  } else if (reply->duplicate_base) {
+    answer.base_offset = static_cast<std::int64_t>(*reply->duplicate_base);
+  } else if (reply->status == stream::AppendStatus::duplicate) {
+    answer.error = ErrorCode::duplicate_sequence;  // It is there, and where is not known any more.
+  } else if (reply->status == stream::AppendStatus::already_closed) {
+    answer.message = "the stream is closed";
+  }
+  co_return answer;
+}
+
+ports::Task<void> KafkaService::produce_one(ProducedBatch batch, std::size_t index,
+                                            std::shared_ptr<Producing> all) {
+  Partition answer = co_await append(std::move(batch));
+  all->answers[index] = std::move(answer);
+  if (--all->left == 0) all->ended.notify_all();
+}
+
+ports::Task<kafka::ProduceAnswer> KafkaService::produce(std::vector<ProducedBatch> batches) {
+  const auto executor = engine_.context().ports.executor;
+  const auto all = std::make_shared<Producing>(executor);
+  all->answers.resize(batches.size());
+  all->left = batches.size();
+  std::vector<std::string> topics;
+  for (const ProducedBatch& batch : batches) topics.push_back(batch.topic);
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    ports::asio::co_spawn(executor, produce_one(std::move(batches[i]), i, all),
+                          ports::asio::detached);
+  }
+  while (all->left > 0) co_await all->ended.wait();
+  kafka::ProduceAnswer answer;
+  bool has_leaders = false;
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    if (answer.topics.empty() || answer.topics.back().name != topics[i]) {
+      answer.topics.emplace_back();
+      answer.topics.back().name = topics[i];
+    }
+    has_leaders = has_leaders || all->answers[i].leader.has_value();
+    answer.topics.back().partitions.push_back(std::move(all->answers[i]));
+  }
+  if (has_leaders) answer.leaders = brokers(*view());
+  co_return answer;
+}
+
+}  // namespace drivers

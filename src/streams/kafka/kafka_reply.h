@@ -1,0 +1,16 @@
+#pragma once
+
+#include "streams/ports/frames.h"
+#include "streams/protocol/kafka/api.h"
+#include "streams/protocol/kafka/wire.h"
+
+namespace drivers {
+
+/// What every answer begins with, and an answer that is written.
+kafka::Writer begin_answer(const kafka::RequestHeader& header);
+ports::FrameReply reply_of(kafka::Writer& out);
+
+/// No answer, and the end of the connection.
+ports::FrameReply closing_reply();
+
+}  // namespace drivers

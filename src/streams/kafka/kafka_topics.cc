@@ -1,0 +1,257 @@
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "streams/engine/topic_streams.h"
+#include "streams/kafka/kafka_service.h"
+
+// Topics are made, grow and go: their partitions are streams.
+
+namespace drivers {
+
+using kafka::ErrorCode;
+using kafka::TopicOutcome;
+
+namespace {
+
+constexpr const char* kNoAssignments =
+    "nodes are chosen by their load; name a number of partitions instead";
+
+/// Takes the topics out of a request that it names more than once, and refuses them: nobody knows
+/// which of the two is meant.
+template <class Topic>
+std::vector<TopicOutcome> refuse_twins(std::vector<Topic>& topics) {
+  std::map<std::optional<std::string>, int> times;
+  for (const Topic& topic : topics) times[topic.name] += 1;
+  std::vector<TopicOutcome> refused;
+  for (const auto& [name, count] : times) {
+    if (!name || count < 2) continue;
+    TopicOutcome& outcome = refused.emplace_back();
+    outcome.name = *name;
+    outcome.error = ErrorCode::invalid_request;
+    outcome.message = "it is named more than once";
+  }
+  std::erase_if(topics, [&times](const Topic& topic) {
+    const std::optional<std::string> name = topic.name;
+    return name && times[name] > 1;
+  });
+  return refused;
+}
+
+/// Whether the stream may as well have been made now: earlier releases made partitions one by one,
+/// and may have left some.
+bool is_as_new(const stream::StreamRow& row) {
+  return !row.deleted && !row.fork && row.epoch == core::Epoch{} && row.end == 0 &&
+         row.config.content_type == "application/octet-stream";
+}
+
+}  // namespace
+
+/// Why the topic could not have just these partitions; empty: it can. Streams of such names may be
+/// there since somebody made them over HTTP, or deleted the topic's first one alone.
+std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
+                                   std::int32_t upto) const {
+  const stream::ViewPtr now = view();
+  for (std::int32_t index = from; index <= upto; ++index) {
+    const std::string name = stream::partition_name(topic, index);
+    const stream::StreamRow* row = now->find(name);
+    if (row == nullptr || (index == upto && row->deleted)) continue;
+    if (index < upto && is_as_new(*row)) continue;
+    if (row->deleted) return name + " was deleted, and forks of it keep its name";
+    return "the stream " + name + " is there already, and would become part of the topic";
+  }
+  return "";
+}
+
+/// All at once, the first one last: other nodes may see some before the others, and a topic is not
+/// there before its first partition is.
+ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t from,
+                                                std::int32_t upto, stream::TopicSettings settings,
+                                                TopicOutcome& outcome) {
+  std::vector<std::string> names;
+  for (std::int32_t index = upto - 1; index >= from; --index) {
+    names.push_back(stream::partition_name(topic, index));
+  }
+  const auto made =
+      co_await create_streams(engine_.context(), std::move(names), std::move(settings));
+  if (!made) {
+    outcome.error = ErrorCode::request_timed_out;
+    outcome.message = made.error().context;
+  } else if (!made->back()) {
+    outcome.error = ErrorCode::topic_already_exists;
+    outcome.message = "it was made by somebody else just now";
+  }
+}
+
+ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic topic,
+                                           bool validate_only, TopicOutcome& outcome) {
+  const std::int32_t partitions =
+      topic.partitions == -1 ? options_.default_partitions : topic.partitions;
+  outcome.partitions = partitions;
+  if (!stream::is_topic_name(topic.name)) {
+    outcome.error = ErrorCode::invalid_topic;
+    outcome.message =
+        "a topic's name is 1 to 249 of [a-zA-Z0-9._-], neither . nor .., and no reserved one";
+  } else if (stream::partition_of(*view(), topic.name, 0).row != nullptr) {
+    outcome.error = ErrorCode::topic_already_exists;
+    outcome.message = "there is a stream of that name, or of its partition 0";
+  } else if (topic.has_assignments) {
+    outcome.error = ErrorCode::invalid_replica_assignment;
+    outcome.message = kNoAssignments;
+  } else if (partitions < 1 || partitions > stream::kMaxPartitions) {
+    outcome.error = ErrorCode::invalid_partitions;
+    outcome.message = "a topic has 1 to " + std::to_string(stream::kMaxPartitions) + " partitions";
+  } else if (topic.replication == 0 || topic.replication < -1) {
+    outcome.error = ErrorCode::invalid_replication_factor;
+    outcome.message = "the replication factor must be at least 1";
+  }
+  if (outcome.error != ErrorCode::none) co_return;
+  const auto settings = settings_in(topic.configs);
+  if (!settings) {
+    outcome.error = config_error(settings.error());
+    outcome.message = settings.error().context;
+    co_return;
+  }
+  outcome.configs = entries_of(&*settings, false);
+  outcome.message = obstacle(topic.name, 0, partitions);
+  if (!outcome.message.empty()) {
+    outcome.error = ErrorCode::topic_already_exists;
+    co_return;
+  }
+  if (validate_only) co_return;
+  co_await make_partitions(topic.name, 0, partitions, *settings, outcome);
+  if (const auto id = stream::id_of_topic(*view(), topic.name)) {
+    outcome.id = {id->first, id->second};
+  }
+}
+
+ports::Task<std::vector<TopicOutcome>> KafkaService::create_topics(
+    kafka::CreateTopicsRequest request) {
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
+  for (auto& topic : request.topics) {
+    TopicOutcome outcome;
+    outcome.name = topic.name;
+    co_await create_one(std::move(topic), request.validate_only, outcome);
+    outcomes.push_back(std::move(outcome));
+  }
+  co_return outcomes;
+}
+
+ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
+    kafka::CreatePartitionsRequest request) {
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
+  for (const auto& topic : request.topics) {
+    TopicOutcome outcome;
+    outcome.name = topic.name;
+    const auto there = static_cast<std::int32_t>(stream::partitions_of(*view(), topic.name).size());
+    const bool is_plain = there == 1 && view()->find(topic.name) != nullptr &&
+                          view()->find(stream::partition_name(topic.name, 0)) == nullptr;
+    if (there == 0) {
+      outcome.error = ErrorCode::unknown_topic_or_partition;
+    } else if (is_plain) {
+      outcome.error = ErrorCode::invalid_partitions;
+      outcome.message = "it is one stream, made by HTTP, and stays one partition";
+    } else if (topic.count <= there || topic.count > stream::kMaxPartitions) {
+      outcome.error = ErrorCode::invalid_partitions;
+      outcome.message = "it has " + std::to_string(there) + " partitions, and at most " +
+                        std::to_string(stream::kMaxPartitions) + " are possible";
+    } else if (topic.has_assignments) {
+      outcome.error = ErrorCode::invalid_replica_assignment;
+      outcome.message = kNoAssignments;
+    } else if (std::string why = obstacle(topic.name, there, topic.count); !why.empty()) {
+      outcome.error = ErrorCode::invalid_partitions;
+      outcome.message = std::move(why);
+    } else if (!request.validate_only) {
+      stream::TopicSettings none;
+      co_await make_partitions(topic.name, there, topic.count, std::move(none), outcome);
+    }
+    outcomes.push_back(std::move(outcome));
+  }
+  co_return outcomes;
+}
+
+ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
+    kafka::DeleteTopicsRequest request) {
+  std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
+  // Before anything is waited for: these are the topics whose deletion was granted.
+  const stream::ViewPtr granted = view();
+  for (const auto& topic : request.topics) {
+    TopicOutcome& outcome = outcomes.emplace_back();
+    outcome.id = topic.id;
+    const std::optional<std::string> name =
+        topic.name ? topic.name : stream::topic_with_id(*granted, {topic.id.high, topic.id.low});
+    outcome.name = name.value_or("");
+    if (topic.name && topic.id.is_known()) {
+      outcome.error = ErrorCode::invalid_request;
+      outcome.message = "a topic is named by its name or by its id, not by both";
+    } else if (!name) {
+      outcome.error = ErrorCode::unknown_topic_id;
+    }
+  }
+  for (TopicOutcome& outcome : outcomes) {
+    if (outcome.error != ErrorCode::none) continue;
+    const stream::ViewPtr now = view();
+    // Meanwhile another topic may have got the name.
+    const stream::TopicId id{outcome.id.high, outcome.id.low};
+    const bool is_other = outcome.id.is_known() && stream::id_of_topic(*now, outcome.name) != id;
+    std::vector<std::string> names;
+    if (!is_other) {
+      for (const stream::Partition& one : stream::partitions_of(*now, outcome.name)) {
+        names.push_back(one.row->name);
+      }
+    }
+    const ErrorCode unknown =
+        outcome.id.is_known() ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition;
+    if (names.empty()) {
+      outcome.error = unknown;
+      continue;
+    }
+    // The last one first: a topic that is half gone for some node has no gap.
+    std::reverse(names.begin(), names.end());
+    const auto removed = co_await remove_streams(engine_, std::move(names));
+    if (removed) continue;
+    const bool was_gone = removed.error().code == core::Errc::not_found;
+    outcome.error = was_gone ? unknown : ErrorCode::request_timed_out;
+    outcome.message = removed.error().context;
+  }
+  co_return outcomes;
+}
+
+ports::Task<kafka::DeleteRecordsAnswer> KafkaService::delete_records(
+    kafka::DeleteRecordsRequest request) {
+  kafka::DeleteRecordsAnswer answer;
+  for (const auto& topic : request.topics) {
+    auto& told = answer.topics.emplace_back();
+    told.name = topic.name;
+    for (const auto& wanted : topic.partitions) {
+      auto& one = told.partitions.emplace_back();
+      one.index = wanted.index;
+      const stream::ViewPtr now = view();
+      const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
+      if (partition.row == nullptr) {
+        one.error = ErrorCode::unknown_topic_or_partition;
+        continue;
+      }
+      const std::string name = partition.row->name;
+      const auto facts = co_await engine_.facts(name);
+      if (!facts) {
+        one.error = kafka_error(facts.error());
+        continue;
+      }
+      const auto start =
+          wanted.offset == -1 ? facts->tail : static_cast<core::Offset>(wanted.offset);
+      const auto trimmed = co_await engine_.trim(name, start);
+      if (!trimmed) {
+        one.error = kafka_error(trimmed.error());
+      } else if (*trimmed != TrimStatus::done) {
+        one.error = *trimmed == TrimStatus::beyond_tail ? ErrorCode::offset_out_of_range
+                                                        : ErrorCode::unknown_topic_or_partition;
+      } else {
+        one.low_watermark = static_cast<std::int64_t>(std::max(start, facts->start));
+      }
+    }
+  }
+  co_return answer;
+}
+
+}  // namespace drivers

@@ -1,0 +1,63 @@
+#include "streams/kafka/sasl_talk.h"
+
+#include <utility>
+
+namespace drivers {
+namespace {
+
+constexpr std::string_view kPlain = "PLAIN";
+constexpr std::string_view kScram256 = "SCRAM-SHA-256";
+constexpr std::string_view kScram512 = "SCRAM-SHA-512";
+constexpr const char* kWrong = "there is no such user with that password";
+
+std::optional<permit::Hash> hash_of(std::string_view mechanism) {
+  if (mechanism == kPlain) return std::nullopt;
+  return mechanism == kScram512 ? permit::Hash::sha512 : permit::Hash::sha256;
+}
+
+}  // namespace
+
+const std::vector<std::string_view>& SaslTalk::mechanisms() {
+  static const std::vector<std::string_view> all{kPlain, kScram256, kScram512};
+  return all;
+}
+
+SaslTalk::SaslTalk(std::string_view mechanism, std::string nonce, std::string_view secret)
+    : hash_(hash_of(mechanism)),
+      scram_(hash_.value_or(permit::Hash::sha256), std::move(nonce)),
+      secret_(secret) {}
+
+/// `[who it speaks for] NUL name NUL password`.
+core::Result<std::string> SaslTalk::hear_plain(std::string_view words,
+                                               const permit::Tokens& tokens) {
+  const std::size_t first = words.find('\0');
+  const std::size_t second = first == std::string_view::npos ? first : words.find('\0', first + 1);
+  if (second == std::string_view::npos) {
+    return core::fail(core::Errc::invalid, "these are no words of PLAIN");
+  }
+  const permit::Claim claim{std::string(words.substr(first + 1, second - first - 1)),
+                            std::string(words.substr(second + 1))};
+  const permit::Token* found = permit::holder_of(tokens, claim);
+  if (found == nullptr) return core::fail(core::Errc::invalid, kWrong);
+  holder_ = *found;
+  return std::string();
+}
+
+core::Result<std::string> SaslTalk::hear(std::string_view words, const permit::Tokens& tokens) {
+  if (!hash_) return hear_plain(words, tokens);
+  if (!has_begun_) {
+    has_begun_ = true;
+    TRY(const std::string name, scram_.hear_first(words));
+    const auto found = tokens.find(name);
+    if (found == tokens.end()) return scram_.ask(permit::decoy_keys(*hash_, name, secret_));
+    claimed_ = found->second;
+    return scram_.ask(*hash_ == permit::Hash::sha512 ? claimed_->scram_sha512
+                                                     : claimed_->scram_sha256);
+  }
+  auto last = scram_.hear_proof(words);
+  if (!last || !claimed_) return core::fail(core::Errc::invalid, kWrong);
+  holder_ = std::move(claimed_);
+  return last;
+}
+
+}  // namespace drivers

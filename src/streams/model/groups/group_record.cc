@@ -1,0 +1,28 @@
+#include "streams/model/groups/group_record.h"
+
+#include <fmt/format.h>
+
+#include "base/core/encoding/codec.h"
+
+namespace stream {
+namespace {
+
+constexpr char kVersion = 1;
+
+}  // namespace
+
+std::string encode_group_record(const GroupRecord& record) {
+  return std::string(1, kVersion) + core::encoded(record);
+}
+
+core::Result<GroupRecord> decode_group_record(std::string_view bytes) {
+  if (bytes.empty()) return core::fail(core::Errc::corrupt, "group record: it is empty");
+  if (bytes.front() != kVersion) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("group record: format version {}, this build reads {}",
+                                  static_cast<int>(bytes.front()), static_cast<int>(kVersion)));
+  }
+  return core::decoded<GroupRecord>(bytes.substr(1));
+}
+
+}  // namespace stream

@@ -1,0 +1,99 @@
+#include "streams/model/plan/compaction_plan.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace stream {
+namespace {
+
+constexpr std::size_t kMostCollected = 64;
+constexpr std::size_t kFragments = 32;
+
+}  // namespace
+
+void CompactionSearch::look(core::ObjectId id, const ObjectRow& row) {
+  constexpr std::uint64_t kWorth = 4;  // Three quarters are garbage.
+  if (row.state != ObjectState::committed || stuck_.contains(id)) return;
+  if (row.bytes < limits_.small_bytes) look_at_small(id, {row.bytes, row.extents});
+  if (row.live * kWorth < row.bytes) look_at_hollow(id, {row.live, row.extents});
+}
+
+void CompactionSearch::look_at_small(core::ObjectId id, const Load& one) {
+  if (is_window_full_ || one.extents > limits_.extents) return;
+  const Load with{in_window_.bytes + one.bytes, in_window_.extents + one.extents};
+  is_window_full_ = !fits(with) && window_.size() >= enough();
+  if (is_window_full_) return;
+  window_.emplace_back(id, one);
+  in_window_ = with;
+  while (!fits(in_window_)) {
+    in_window_.bytes -= window_.front().second.bytes;
+    in_window_.extents -= window_.front().second.extents;
+    window_.pop_front();
+  }
+}
+
+void CompactionSearch::look_at_hollow(core::ObjectId id, const Load& one) {
+  if (is_hollow_full_) return;
+  in_hollow_.bytes += one.bytes;
+  in_hollow_.extents += one.extents;
+  is_hollow_full_ = !hollow_.empty() && (!fits(in_hollow_) || hollow_.size() >= kMostCollected);
+  if (!is_hollow_full_) hollow_.push_back(id);
+}
+
+std::vector<core::ObjectId> CompactionSearch::small_ones() const {
+  std::vector<core::ObjectId> chosen;
+  if (window_.size() < enough()) return chosen;
+  for (const auto& [id, load] : window_) chosen.push_back(id);
+  return chosen;
+}
+
+StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,
+                                   std::uint64_t output_bytes) {
+  constexpr std::array<std::uint64_t, 3> kTiers{64 << 10, 1 << 20, 16 << 20};
+  for (const std::uint64_t tier : kTiers) {
+    StreamRewrite run{.stream = id, .from = {}, .to = {}};
+    std::uint64_t bytes = 0;
+    for (const Extent& extent : row.extents) {
+      const bool fits = extent.bytes < tier && bytes + extent.bytes <= output_bytes;
+      if (!fits && run.from.size() >= kFragments) break;
+      if (!fits) {
+        run.from.clear();
+        bytes = 0;
+      }
+      if (extent.bytes >= tier) continue;
+      run.from.push_back(extent);
+      bytes += extent.bytes;
+    }
+    if (run.from.size() >= kFragments) return run;
+  }
+  return StreamRewrite{.stream = id, .from = {}, .to = {}};
+}
+
+StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
+                           const std::vector<core::ObjectId>& objects) {
+  const auto is_chosen = [&objects](const Extent& extent) {
+    return std::binary_search(objects.begin(), objects.end(), extent.object);
+  };
+  StreamRewrite longest{.stream = id, .from = {}, .to = {}};
+  for (auto at = row.extents.begin(); at != row.extents.end();) {
+    at = std::find_if(at, row.extents.end(), is_chosen);
+    const auto end = std::find_if_not(at, row.extents.end(), is_chosen);
+    if (static_cast<std::size_t>(end - at) > longest.from.size()) longest.from.assign(at, end);
+    at = end;
+  }
+  return longest;
+}
+
+std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& rewrites) {
+  std::map<core::ObjectId, std::uint32_t> moved;
+  for (const StreamRewrite& rewrite : rewrites) {
+    for (const Extent& extent : rewrite.from) moved[extent.object] += 1;
+  }
+  return static_cast<std::size_t>(std::count_if(moved.begin(), moved.end(), [&](const auto& one) {
+    const ObjectRow* row = view.objects.find(one.first);
+    return row != nullptr && row->extents == one.second;
+  }));
+}
+
+}  // namespace stream

@@ -1,0 +1,60 @@
+#pragma once
+
+#include "base/log/verdict.h"
+#include "streams/model/state/command.h"
+#include "streams/model/state/view.h"
+
+namespace stream {
+
+// The handlers behind apply(), one file an area. apply() has seen to it that the life is live. Each
+// checks everything first and changes the state last, so that a refused command leaves no trace.
+
+// apply_create.cc
+cmdlog::Outcome apply_one(View& state, const CreateStream& command);
+
+// apply_ownership.cc
+cmdlog::Outcome apply_one(View& state, const OpenStream& command);
+cmdlog::Outcome apply_one(View& state, const AdoptLife& command);
+cmdlog::Outcome apply_one(View& state, const cluster::AbandonWal& command);
+cmdlog::Outcome apply_one(View& state, const ReleaseStream& command);
+cmdlog::Outcome apply_one(View& state, const ReleaseStreams& command);
+cmdlog::Outcome apply_one(View& state, const PlaceStreams& command);
+cmdlog::Outcome apply_one(View& state, const TransferStream& command);
+
+// apply_commit.cc
+cmdlog::Outcome apply_one(View& state, const CommitObject& command);
+
+// apply_objects.cc
+cmdlog::Outcome apply_one(View& state, const ReserveObjects& command);
+cmdlog::Outcome apply_one(View& state, const ReserveProducers& command);
+cmdlog::Outcome apply_one(View& state, const CompactObjects& command);
+cmdlog::Outcome apply_one(View& state, const AbandonObjects& command);
+cmdlog::Outcome apply_one(View& state, const ForgetObjects& command);
+
+// apply_removal.cc
+cmdlog::Outcome apply_one(View& state, const TrimStream& command);
+cmdlog::Outcome apply_one(View& state, const DeleteStream& command);
+cmdlog::Outcome apply_one(View& state, const ExpireStream& command);
+cmdlog::Outcome apply_one(View& state, const TouchStreams& command);
+
+// apply_topics.cc
+cmdlog::Outcome apply_one(View& state, const ConfigureTopic& command);
+cmdlog::Outcome apply_one(View& state, const DateStreams& command);
+
+// apply_transactions.cc
+cmdlog::Outcome apply_one(View& state, const BeginProducer& command);
+cmdlog::Outcome apply_one(View& state, const JoinTransaction& command);
+cmdlog::Outcome apply_one(View& state, const EndTransaction& command);
+cmdlog::Outcome apply_one(View& state, const MarkStreams& command);
+cmdlog::Outcome apply_one(View& state, const ForgetProducers& command);
+
+/// Whether every build takes so many settings, of that size.
+bool is_sound(const TopicSettings& settings);
+
+/// True if [position, position + bytes) lies within an object of `object_bytes` bytes.
+inline bool fits(const Extent& extent, std::uint64_t object_bytes) {
+  return extent.bytes > 0 && extent.bytes <= object_bytes &&
+         extent.position <= object_bytes - extent.bytes;
+}
+
+}  // namespace stream

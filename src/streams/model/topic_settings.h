@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/core/result.h"
+#include "base/core/time.h"
+#include "streams/model/state/command.h"
+
+namespace stream {
+
+// The configurations of topics that are known here, by Kafka's names: what each may be, and what it
+// does. docs/kafka.md has the same table for people.
+
+enum class SettingType : std::uint8_t { boolean, text, integer, big_integer, real, list };
+
+struct KnownSetting {
+  std::string_view name;
+  std::string_view of_server;  // What Kafka calls the server's own, which is the default.
+  SettingType type;
+  std::string_view fallback;
+  // Numbers are from `least` to `most`; texts one of `choices`, with commas in between; lists one
+  // or more of them.
+  std::int64_t least = 0;
+  std::int64_t most = std::numeric_limits<std::int64_t>::max();
+  std::string_view choices{};
+  std::string_view why_fixed{};  // Not empty: only the default is taken, because...
+};
+
+/// In order of their names.
+std::span<const KnownSetting> known_settings();
+const KnownSetting* find_setting(std::string_view name);
+
+/// The value as it is kept. invalid: with the value and the rule.
+core::Result<std::string> checked_setting(std::string_view name, std::string_view value);
+
+enum class SettingChange : std::uint8_t {
+  set,
+  unset,     // It has its default again; `value` means nothing.
+  append,    // Of lists only: adds these...
+  subtract,  // ...or takes them away.
+};
+
+/// invalid: the settings are as they were.
+core::Result<void> change_setting(TopicSettings& settings, std::string_view name,
+                                  SettingChange change, std::string_view value);
+
+/// What of the settings this server acts by.
+struct TopicRules {
+  std::optional<core::WallMs> keep_ms{};      // Since the append. None: for ever.
+  std::optional<std::uint64_t> keep_bytes{};  // Of each partition, as stored.
+  std::optional<std::size_t> max_batch{};     // Bytes.
+  bool stamps = false;      // The time of append takes the place of what producers say.
+  bool needs_keys = false;  // As compacted topics do. Nothing is compacted here.
+  bool operator==(const TopicRules&) const = default;
+};
+
+/// Null: nothing was set.
+TopicRules rules_of(const TopicSettings* settings);
+
+}  // namespace stream

@@ -1,0 +1,247 @@
+#include "streams/node/admission.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "streams/model/object/data_object.h"
+#include "streams/model/state/rollback_audit.h"
+#include "streams/ports/store_claim.h"
+
+namespace drivers {
+namespace {
+
+using core::Errc;
+using core::fail;
+using ports::Task;
+
+const FoundWal* find(const std::vector<FoundWal>& found, core::Life life) {
+  const auto at = std::find_if(found.begin(), found.end(),
+                               [life](const FoundWal& wal) { return wal.life == life; });
+  return at == found.end() ? nullptr : &*at;
+}
+
+std::string text_of(core::Life life) {
+  return fmt::format("node {} epoch {}", raw(life.node), raw(life.epoch));
+}
+
+std::string what_to_do(core::Life life) {
+  return fmt::format(
+      "bring it back, or accept that what was acknowledged and is only there is lost: "
+      "clouduler admin abandon-wal {} {} --i-accept-loss",
+      raw(life.node), raw(life.epoch));
+}
+
+core::Result<void> check_unrecovered(const cluster::LifeRow& row, const core::WalPlace& place,
+                                     const std::vector<FoundWal>& found) {
+  if (row.wal.store != place.store) {
+    return fail(
+        Errc::not_found,
+        fmt::format("the write-ahead log of {} may hold records that are nowhere else. It is "
+                    "in {} (store {}), and this start looks in {} (store {}): start with "
+                    "that one, {}",
+                    text_of(row.life), row.wal.url, core::text_of(row.wal.store), place.url,
+                    core::text_of(place.store), what_to_do(row.life)));
+  }
+  if (find(found, row.life) == nullptr) {
+    return fail(Errc::not_found,
+                fmt::format("the write-ahead log of {} may hold records that are nowhere else, and "
+                            "it is not in {}: {}",
+                            text_of(row.life), place.url, what_to_do(row.life)));
+  }
+  return {};
+}
+
+/// Its life, or where it began, is in the command log's future.
+bool is_ahead(const cluster::Nodes& nodes, core::Index applied, const FoundWal& wal) {
+  const cluster::NodeRow* row = nodes.find(wal.life.node);
+  return row == nullptr || wal.life.epoch > row->epoch || wal.origin.log_index > applied;
+}
+
+/// It was begun by who had another command log, or another end of this one.
+bool is_of_another_log(const FoundWal& wal) {
+  return wal.log_checksum && *wal.log_checksum != wal.origin.log_checksum;
+}
+
+core::Result<void> check_found(const cluster::Nodes& nodes, core::Index applied,
+                               const core::WalPlace& place, const FoundWal& wal) {
+  if (is_of_another_log(wal)) {
+    return fail(
+        Errc::corrupt,
+        fmt::format("the write-ahead log of {} in {} was begun after entry {} of a command log "
+                    "whose running checksum was {:016x} there, and in this one it is {:016x}: this "
+                    "one was restored from an older copy and went on, or does not belong to it. "
+                    "Nothing was changed there. Restore the newest command log, or start with "
+                    "another --wal",
+                    text_of(wal.life), place.url, raw(wal.origin.log_index),
+                    wal.origin.log_checksum, *wal.log_checksum));
+  }
+  const cluster::NodeRow* row = nodes.find(wal.life.node);
+  const bool has_unheard_of = row != nullptr && wal.life.epoch > row->opened && wal.has_records;
+  if (is_ahead(nodes, applied, wal) || has_unheard_of) {
+    return fail(
+        Errc::corrupt,
+        fmt::format("the command log ends at entry {} and is older than the write-ahead log "
+                    "of {} in {}, which was begun after entry {}: it was restored from an "
+                    "older copy, or does not belong to it. Restore the newest command log",
+                    raw(applied), text_of(wal.life), place.url, raw(wal.origin.log_index)));
+  }
+  return {};
+}
+
+}  // namespace
+
+core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, core::Index applied,
+                              const core::WalPlace& place, const std::vector<FoundWal>& found) {
+  for (const cluster::LifeRow& row : nodes.lives) {
+    if (row.life.node == node) TRY_VOID(check_unrecovered(row, place, found));
+  }
+  for (const FoundWal& wal : found) TRY_VOID(check_found(nodes, applied, place, wal));
+  return {};
+}
+
+Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
+                                                                  ports::ObjectStore& store,
+                                                                  core::StoreId fresh,
+                                                                  bool may_be_new) {
+  const core::ClusterIdentity cluster = proposer.view()->nodes.cluster.identity;
+  const ports::StoreClaim claim{core::StoreKind::objects, cluster, fresh, may_be_new};
+  CO_TRY_VOID(co_await ports::claim_store(store, claim));
+  // Ids are handed out by the log before anything has their names, to other nodes as well.
+  CO_TRY(const auto objects, co_await store.list(stream::data_prefix(cluster)));
+  CO_TRY_VOID(co_await proposer.sync());
+  const stream::ViewPtr view = proposer.view();
+  std::vector<stream::RollbackEvidence> evidence;
+  std::vector<stream::DataObject> orphans;
+  for (const ports::ObjectInfo& info : objects) {
+    const auto object = stream::data_object_of(cluster, info.name);
+    if (!object) continue;
+    if (auto ahead = stream::check_object_name(*view, *object)) evidence.push_back(*ahead);
+    if (stream::is_orphan(*view, *object)) orphans.push_back(*object);
+  }
+  if (evidence.empty()) co_return orphans;
+  co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
+}
+
+Task<core::Result<Admission::Admitted>> Admission::run() {
+  CO_TRY_VOID(co_await found());
+  // Before the first node is registered nothing can be in the store.
+  const bool may_be_new = nodes().rows.empty();
+  const auto objects =
+      co_await check_objects(proposer_, store_, options_.fresh_objects, may_be_new);
+  // What is in the write-ahead logs can be served without it.
+  const bool is_away = !objects && objects.error().code == Errc::unavailable && !may_be_new;
+  if (!objects && !is_away) co_return tl::unexpected<core::Error>(objects.error());
+  if (may_be_new) co_await warn_of_other_clusters();
+  CO_TRY(const core::WalPlace place, co_await claim_wals());
+  CO_TRY(const std::vector<FoundWal> wals, co_await find_wals());
+  const auto own = check_wals(nodes(), options_.node, proposer_.position().first, place, wals);
+  // A rollback can explain a missing WAL, and abandoning that WAL would be the wrong remedy.
+  if (options_.check_rollback && (own || own.error().code == Errc::not_found)) {
+    std::vector<stream::DataObject> orphans;
+    if (objects) orphans = *objects;
+    CO_TRY_VOID(co_await options_.check_rollback(place, !is_away, std::move(orphans)));
+  }
+  CO_TRY_VOID(own);
+  co_return Admitted{place, !is_away};
+}
+
+/// Clusters may share a store, but an empty database is more often a wrong or a lost one.
+Task<void> Admission::warn_of_other_clusters() {
+  const std::string prefix = "clusters/";
+  const auto markers = co_await store_.list(prefix);
+  if (!markers) {
+    options_.log_line("could not search the object store for other clusters: " +
+                      markers.error().context);
+    co_return;
+  }
+  const core::ClusterIdentity own = nodes().cluster.identity;
+  std::set<std::string> others;
+  for (const ports::ObjectInfo& marker : *markers) {
+    const std::string rest = marker.name.substr(prefix.size());
+    const auto cluster = core::parse_cluster_identity(rest.substr(0, rest.find('/')));
+    if (cluster && *cluster != own) others.insert(core::text_of(*cluster));
+  }
+  if (others.empty()) co_return;
+  options_.log_line(fmt::format(
+      "the command log was empty, so this node created the new, empty cluster {}, but the object "
+      "store already holds cluster {}. That data is untouched and cannot be read without its own "
+      "command log. To serve it, stop this node and set --meta-url to that command log, or restore "
+      "the newest backup of it",
+      core::text_of(own), fmt::join(others, ", ")));
+}
+
+Task<core::Result<void>> Admission::found() {
+  if (!nodes().cluster.identity.is_known()) {
+    const stream::Command command =
+        cluster::FoundCluster{options_.fresh_identity, options_.label, options_.newest_format};
+    CO_TRY_VOID(co_await proposer_.propose_until_known(command));
+  }
+  const cluster::Founding& founding = nodes().cluster;
+  if (founding.label == options_.label) co_return core::Result<void>();
+  co_return fail(Errc::invalid,
+                 fmt::format("--cluster-id {}: the command log belongs to cluster {} ({})",
+                             options_.label, founding.label, core::text_of(founding.identity)));
+}
+
+Task<core::Result<core::WalPlace>> Admission::claim_wals() {
+  const auto is_mine = [this](const cluster::LifeRow& row) {
+    return row.life.node == options_.node;
+  };
+  const auto& lives = nodes().lives;
+  const auto mine = std::find_if(lives.begin(), lives.end(), is_mine);
+  const bool may_be_new = mine == lives.end();
+  const core::Life life = may_be_new ? core::Life{} : mine->life;
+  auto place = co_await wals_.claim(nodes().cluster.identity, options_.fresh_wal, may_be_new);
+  if (!place && place.error().code == Errc::not_found) {
+    place.error().context += fmt::format(
+        "; the write-ahead log of {} may hold records that are "
+        "nowhere else: {}",
+        text_of(life), what_to_do(life));
+  }
+  co_return place;
+}
+
+Task<core::Result<std::vector<FoundWal>>> Admission::find_wals() {
+  CO_TRY(const std::vector<core::Life> lives, co_await wals_.lives(options_.node));
+  // Another process with this node's id may have begun one a moment ago.
+  CO_TRY_VOID(co_await proposer_.sync());
+  std::vector<FoundWal> found;
+  for (const core::Life life : lives) {
+    if (nodes().is_abandoned(life)) continue;
+    CO_TRY(const auto origin, co_await wals_.origin(life));
+    if (!origin) continue;
+    FoundWal wal{life, *origin, false};
+    CO_TRY(wal.log_checksum, co_await checksum_at(origin->log_index));
+    // One that the command log does not know: the crash came before it was told, or it went back.
+    // What will be refused anyway is left as it is: its writer may be running.
+    const bool is_refused =
+        is_of_another_log(wal) || is_ahead(nodes(), proposer_.position().first, wal);
+    if (nodes().find(life) == nullptr && !is_refused) {
+      CO_TRY_VOID(co_await wals_.take_over(life));
+      CO_TRY(const auto records, co_await wals_.replay(life, 0, 1));
+      wal.has_records = !records.empty();
+    }
+    found.push_back(wal);
+  }
+  // That process may have told the command log of it while this one looked, and have used it.
+  const bool is_any_unheard =
+      std::any_of(found.begin(), found.end(), [](const FoundWal& wal) { return wal.has_records; });
+  if (is_any_unheard) CO_TRY_VOID(co_await proposer_.sync());
+  co_return found;
+}
+
+/// What the command log has there, if it still has it.
+Task<core::Result<std::optional<std::uint64_t>>> Admission::checksum_at(core::Index index) {
+  using Checksum = std::optional<std::uint64_t>;
+  if (index == core::Index{0}) co_return Checksum();
+  const core::Index before{raw(index) - 1};
+  const auto entries = co_await log_.read(before, 1);
+  if (!entries && entries.error().code == Errc::not_found) co_return Checksum();
+  if (!entries) co_return tl::unexpected<core::Error>(entries.error());
+  co_return entries->empty() ? Checksum() : Checksum(entries->front().checksum);
+}
+
+}  // namespace drivers

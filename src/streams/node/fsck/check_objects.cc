@@ -1,0 +1,128 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "streams/model/object/data_object.h"
+#include "streams/node/fsck/checker.h"
+#include "streams/node/object_index.h"
+#include "streams/ports/store_claim.h"
+
+namespace drivers {
+
+using ports::Task;
+
+namespace {
+
+Finding damaged_object(const stream::DataObject& object, std::string rule,
+                       std::vector<std::string> streams) {
+  return Finding{true, "data object", stream::name_of(object), std::move(rule), std::move(streams)};
+}
+
+}  // namespace
+
+Task<core::Result<void>> Checker::check_objects(ports::ObjectStore& store) {
+  if (!view().nodes.cluster.identity.is_known()) co_return core::Result<void>();
+  // Names hold the cluster: objects can be looked for whatever the marker says.
+  CO_TRY_VOID(co_await check_object_marker(store));
+  const ExpectedRuns runs = expected_runs(view());
+  for (const auto& [id, row] : view().objects) {
+    if (row.state != stream::ObjectState::committed) continue;
+    const stream::DataObject object{view().nodes.cluster.identity, row.life, id};
+    const auto found = runs.find(id);
+    std::vector<ExpectedRun> mine =
+        found == runs.end() ? std::vector<ExpectedRun>() : found->second;
+    CO_TRY_VOID(co_await check_object(store, object, row.bytes, std::move(mine)));
+    if (!sink_.goes_on()) co_return core::Result<void>();
+  }
+  co_return co_await note_other_objects(store);
+}
+
+Task<core::Result<void>> Checker::check_object_marker(ports::ObjectStore& store) {
+  const ports::StoreClaim claim{core::StoreKind::objects, view().nodes.cluster.identity, {}, false};
+  const auto marker = co_await ports::claim_store(store, claim);
+  if (marker) co_return core::Result<void>();
+  if (!is_damage(marker.error())) co_return tl::unexpected<core::Error>(marker.error());
+  sink_.add(Finding{
+      true, "marker", core::marker_name(claim.cluster, claim.kind), marker.error().context, {}});
+  co_return core::Result<void>();
+}
+
+Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream::DataObject object,
+                                               std::uint64_t bytes, std::vector<ExpectedRun> runs) {
+  sink_.counts().objects += 1;
+  const auto info = co_await store.head(stream::name_of(object));
+  if (!info) {
+    if (!is_damage(info.error())) co_return tl::unexpected<core::Error>(info.error());
+    sink_.add(damaged_object(object, "it is missing: " + info.error().context, names_of(runs)));
+    co_return core::Result<void>();
+  }
+  if (info->size != bytes) {
+    const std::string rule =
+        fmt::format("it has {} bytes, and the command log says {}", info->size, bytes);
+    sink_.add(damaged_object(object, rule, names_of(runs)));
+    co_return core::Result<void>();  // Where its index was is not known any more.
+  }
+  auto index = co_await load_index(store, object, bytes);
+  if (!index) {
+    if (!is_damage(index.error())) co_return tl::unexpected<core::Error>(index.error());
+    sink_.add(damaged_object(object, index.error().context, names_of(runs)));
+    co_return core::Result<void>();
+  }
+  add_all(check_runs(object, *index, runs));
+  co_return co_await check_blocks(store, object, std::move(*index), std::move(runs));
+}
+
+/// One block in memory at a time.
+Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream::DataObject object,
+                                               stream::ObjectIndex index,
+                                               std::vector<ExpectedRun> runs) {
+  const std::string name = stream::name_of(object);
+  for (const stream::ObjectStream& part : index.streams()) {
+    std::vector<std::string> streams;
+    for (const ExpectedRun& run : runs) {
+      if (run.stream == part.id) streams.push_back(run.name);
+    }
+    for (const stream::BlockInfo block : index.blocks(part)) {
+      const auto bytes = co_await store.get_range(name, block.position, block.length);
+      if (!bytes && !is_damage(bytes.error())) {
+        co_return tl::unexpected<core::Error>(bytes.error());
+      }
+      std::string rule;
+      if (!bytes) {
+        rule = bytes.error().context;
+      } else if (const auto sound = stream::check_block(object, block, bytes->view()); !sound) {
+        rule = sound.error().context;
+      } else {
+        rule = broken_batches(block, bytes->view());
+      }
+      sink_.counts().bytes += block.length;
+      if (rule.empty()) continue;
+      rule += fmt::format(", records {} to {}", block.base, block.end);
+      if (streams.empty()) rule += fmt::format(" of stream id {}, which is gone", raw(part.id));
+      sink_.add(damaged_object(object, rule, streams));
+    }
+  }
+  co_return core::Result<void>();
+}
+
+Task<core::Result<void>> Checker::note_other_objects(ports::ObjectStore& store) {
+  const core::ClusterIdentity cluster = view().nodes.cluster.identity;
+  CO_TRY(const auto objects, co_await store.list(stream::data_prefix(cluster)));
+  std::uint64_t count = 0;
+  std::uint64_t bytes = 0;
+  for (const ports::ObjectInfo& info : objects) {
+    const auto object = stream::data_object_of(cluster, info.name);
+    const stream::ObjectRow* row = object ? view().objects.find(object->id) : nullptr;
+    if (row != nullptr && row->life == object->life) continue;
+    count += 1;
+    bytes += info.size;
+  }
+  if (count > 0) {
+    note("data objects", stream::data_prefix(cluster),
+         fmt::format("{} objects of {} bytes that the command log does not know", count, bytes));
+  }
+  co_return core::Result<void>();
+}
+
+}  // namespace drivers

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "streams/model/object/index.h"
+#include "streams/model/state/rollback_audit.h"
+#include "streams/ports/object_store.h"
+
+namespace drivers {
+
+/// Reads and checks the header, footer and index of an object of `size` bytes, without a cache.
+/// Errors are those of the decoders and the store.
+ports::Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
+                                                          stream::DataObject object,
+                                                          std::uint64_t size);
+
+/// The records that an object contains. not_found: the store does not have it.
+ports::Task<core::Result<std::vector<stream::ObjectRun>>> load_runs(ports::ObjectStore& store,
+                                                                    stream::DataObject object);
+
+/// The committed objects that should contain records of `runs` and that the store does not have.
+ports::Task<core::Result<std::set<core::ObjectId>>> find_missing_copies(
+    ports::ObjectStore& store, stream::ViewPtr view, std::vector<stream::ObjectRun> runs);
+
+}  // namespace drivers

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ports/command_log.h"
+#include "base/ports/timers.h"
+#include "streams/node/rollback/marker.h"
+#include "streams/ports/object_store.h"
+
+namespace drivers {
+
+/// Wraps a shared command log and makes a rollback outlive the process that notices it.
+///
+/// It tracks the newest entry that is not a heartbeat. When the log loses an entry that this node
+/// has seen, it stores that position as a rollback marker before it returns the result that stops
+/// the node. A log that lost only heartbeats still contains the position, so nodes may start on it.
+class RecordingLog final : public ports::CommandLog {
+ public:
+  struct Hooks {
+    std::function<core::ClusterIdentity()> cluster;
+    std::function<void(const std::string&)> log_line;
+  };
+
+  RecordingLog(ports::CommandLog& log, ports::ObjectStore& store, ports::Timers& timers,
+               core::NodeId node, Hooks hooks);
+
+  ports::Task<core::Result<core::Index>> append(std::vector<std::string> batch,
+                                                ports::LogSpace space) override;
+  ports::Task<core::Result<std::vector<ports::LogEntry>>> read(core::Index after,
+                                                               std::size_t limit) override;
+  ports::Task<core::Result<std::optional<ports::LogSnapshot>>> load_snapshot() override;
+  ports::Task<core::Result<void>> wait(core::Index after) override { return log_.wait(after); }
+  ports::Task<core::Result<void>> store_snapshot(ports::LogSnapshot snapshot) override;
+  ports::Task<core::Result<void>> truncate(core::Index upto) override;
+
+ private:
+  void advance(const std::string& payload, std::uint64_t checksum);
+  void advance_over_own();
+  core::Result<void> follow(const std::vector<ports::LogEntry>& entries);
+  ports::Task<void> record_failure();
+  ports::Task<void> put_marker(std::string name, std::string why);
+
+  ports::CommandLog& log_;
+  ports::ObjectStore& store_;
+  ports::Timers& timers_;
+  const core::NodeId node_;
+  const Hooks hooks_;
+  LogPosition end_;                         // Every entry up to here was seen.
+  LogPosition last_change_;                 // The newest of those entries that is not a heartbeat.
+  std::map<core::Index, std::string> own_;  // Appended after entries that were not read yet.
+  std::optional<core::Error> failure_;
+  std::optional<core::Time> marker_deadline_;
+  bool is_marker_settled_ = false;
+};
+
+}  // namespace drivers

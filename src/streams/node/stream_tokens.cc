@@ -1,0 +1,76 @@
+#include "streams/node/stream_tokens.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace drivers {
+
+/// A token never changes: it is made with its settings, and loses them when it is taken back. So
+/// nothing has happened to any as long as the same streams have settings.
+void StreamTokens::update(const stream::ViewPtr& view) {
+  if (view->topics == seen_) return;
+  seen_ = view->topics;
+  permit::Tokens tokens;
+  for (const auto& [id, nothing] : view->topics) {
+    const stream::StreamRow& row = *view->find(id);
+    if (row.deleted || !row.name.starts_with(kTokenStreams)) continue;
+    auto token = permit::parse_token(row.name.substr(kTokenStreams.size()), *row.topic);
+    if (token) {
+      tokens.emplace(token->name, std::move(*token));
+    } else {
+      spdlog::error("access: a token is passed over: {}", token.error().context);
+    }
+  }
+  book_.replace(std::move(tokens));
+}
+
+ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
+  if (token.name == kFirstToken) {
+    co_return core::fail(core::Errc::conflict,
+                         fmt::format("'{}' is what the token of --bootstrap-token-file is called: "
+                                     "choose another name",
+                                     kFirstToken));
+  }
+  const stream::ViewPtr view = engine_.context().view();
+  const std::uint32_t level = view->nodes.cluster.format_level;
+  if (level < stream::kTopicsFormat) {
+    co_return core::fail(
+        core::Errc::conflict,
+        fmt::format("tokens need formats of level {}, and this cluster writes {}, which older "
+                    "builds read: when none of them is to come back, run `clouduler admin "
+                    "finalize-upgrade`",
+                    stream::kTopicsFormat, level));
+  }
+  std::string name = std::string(kTokenStreams) + token.name;
+  if (const stream::StreamRow* row = view->find(name)) {
+    if (row->topic) {
+      co_return core::fail(core::Errc::conflict,
+                           fmt::format("there is a token '{}': take it back first", token.name));
+    }
+    // What is left of one that was taken back while its stream's owner was away.
+    std::string left = name;
+    CO_TRY_VOID(co_await engine_.remove_anywhere(std::move(left)));
+  }
+  co_return co_await engine_.create_anywhere(std::move(name), permit::fields_of(token));
+}
+
+ports::Task<core::Result<void>> StreamTokenKeeper::remove(std::string name) {
+  const std::string kept = std::string(kTokenStreams) + name;
+  const stream::ViewPtr view = engine_.context().view();
+  const core::StreamId* id = view->names.find(kept);
+  const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
+  if (row == nullptr || !row->topic) {
+    co_return core::fail(core::Errc::not_found, fmt::format("there is no token '{}'", name));
+  }
+  // Any node may say this, at once; the stream is its owner's to delete, who may be away.
+  const core::StreamId kept_in = *id;
+  stream::TopicSettings had = *row->topic;
+  stream::TopicSettings none;
+  CO_TRY_VOID(co_await engine_.configure_topic(kept_in, std::move(had), std::move(none)));
+  (void)co_await engine_.remove_anywhere(kept);
+  co_return core::Result<void>{};
+}
+
+}  // namespace drivers

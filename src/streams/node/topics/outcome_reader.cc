@@ -1,0 +1,57 @@
+#include "streams/node/topics/outcome_reader.h"
+
+#include <utility>
+
+namespace drivers {
+namespace {
+
+// It reads on so much at once...
+constexpr std::size_t kLookBytes = 4u << 20;
+// ...and remembers so many markers of a stream, of so many streams.
+constexpr std::size_t kMostMarkers = 100'000;
+constexpr std::size_t kMostWindows = 100;
+
+}  // namespace
+
+ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::aborted_in(Run run) {
+  stream::AbortedScan scan;
+  for (const core::Bytes& batches : run.records) CO_TRY_VOID(scan.take(batches.view(), run.next));
+  if (scan.open().empty()) co_return std::move(scan).finish();
+  if (markers_.size() > kMostWindows) markers_.clear();
+  std::shared_ptr<stream::MarkerWindow>& slot = markers_[run.stream];
+  if (!slot || !slot->covers(run.next) || slot->size() > kMostMarkers) {
+    slot = std::make_shared<stream::MarkerWindow>(run.next);
+  }
+  const std::shared_ptr<stream::MarkerWindow> window = slot;
+  const std::map<std::int64_t, core::Offset> open = scan.open();
+  for (const auto& [producer, first] : open) {
+    for (;;) {
+      const auto commits = window->outcome(producer, run.next, run.tail);
+      if (commits) scan.end(producer, *commits);
+      if (commits || window->until() >= run.tail) break;
+      CO_TRY_VOID(co_await look_on(window, run.name));
+    }
+  }
+  co_return std::move(scan).finish();
+}
+
+ports::Task<core::Result<void>> OutcomeReader::look_on(std::shared_ptr<stream::MarkerWindow> window,
+                                                       std::string name) {
+  stream::ReadRequest request;
+  request.name = std::move(name);
+  request.from = stream::ReadStart::offset;
+  request.offset = window->until();
+  request.max_bytes = kLookBytes;
+  CO_TRY(const stream::ReadReply read, co_await service_.read(std::move(request)));
+  if (read.status != stream::ReadStatus::ok || read.next <= read.start) {
+    co_return core::fail(core::Errc::unavailable, "the stream has changed meanwhile");
+  }
+  // Somebody else may have been quicker.
+  if (window->until() != read.start) co_return core::Result<void>{};
+  for (const stream::BatchSlice& slice : read.slices) {
+    CO_TRY_VOID(window->take(slice.batches.view(), slice.end));
+  }
+  co_return core::Result<void>{};
+}
+
+}  // namespace drivers

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "streams/engine/stream_service.h"
+#include "streams/model/record/aborted_scan.h"
+
+namespace drivers {
+
+/// Finds which transactions in a run of a stream's records were aborted. Most end in the run or
+/// right behind it; for the others it reads on, and remembers what it saw there.
+///
+/// Lives on the logic thread.
+class OutcomeReader {
+ public:
+  explicit OutcomeReader(StreamService& service) : service_(service) {}
+
+  struct Run {
+    core::StreamId stream{};
+    std::string name;
+    std::vector<core::Bytes> records;  // Whole batches.
+    core::Offset next = 0;             // Behind them.
+    core::Offset tail = 0;             // Before it is the marker of every transaction that has one.
+  };
+  ports::Task<core::Result<std::vector<stream::AbortedRecords>>> aborted_in(Run run);
+
+ private:
+  ports::Task<core::Result<void>> look_on(std::shared_ptr<stream::MarkerWindow> window,
+                                          std::string name);
+
+  StreamService& service_;
+  std::map<core::StreamId, std::shared_ptr<stream::MarkerWindow>> markers_;
+};
+
+}  // namespace drivers

@@ -1,0 +1,59 @@
+#include "streams/node/topics/topic_appends.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/core/encoding/number.h"
+#include "streams/model/record/record_batch.h"
+#include "streams/model/topic.h"
+
+namespace drivers {
+namespace {
+
+/// `orders` of `orders/3`; a name without a slash is a topic's, too. Empty: neither.
+std::string_view topic_in(std::string_view name) {
+  const std::size_t slash = name.find('/');
+  if (slash == std::string_view::npos) return name;
+  const auto index = core::parse_number<std::int32_t>(name.substr(slash + 1));
+  const std::string_view topic = name.substr(0, slash);
+  return index && stream::partition_name(topic, *index) == name ? topic : "";
+}
+
+}  // namespace
+
+stream::TopicRules topic_rules_for(const stream::View& view, const std::string& name) {
+  if (view.topics.empty()) return {};  // As nearly everywhere.
+  const core::StreamId* id = view.names.find(name);
+  const stream::StreamRow* row = id == nullptr ? nullptr : view.find(*id);
+  if (row == nullptr) return stream::rules_of(stream::settings_of(view, topic_in(name)));
+  const auto topic = stream::topic_of(view, *row);
+  return topic ? stream::rules_of(stream::settings_of(view, *topic)) : stream::TopicRules();
+}
+
+std::optional<durable::Refusal> topic_refusal(const stream::TopicRules& rules, std::size_t bytes) {
+  if (rules.max_batch && bytes > *rules.max_batch) {
+    return durable::Refusal{413,
+                            fmt::format("this makes a batch of {} bytes, the max.message.bytes "
+                                        "of the stream's topic is {}",
+                                        bytes, *rules.max_batch)};
+  }
+  if (!rules.needs_keys) return std::nullopt;
+  return durable::Refusal{
+      400,
+      "an append over HTTP is a record without a key, and the cleanup.policy of "
+      "the stream's topic is compact"};
+}
+
+void keep_to_topic(const stream::View& view, const std::string& name, core::WallMs now,
+                   stream::FramedBatch& batch, std::string& invalid_body) {
+  if (view.topics.empty() || batch.records == 0 || !invalid_body.empty()) return;
+  const stream::TopicRules rules = topic_rules_for(view, name);
+  if (auto refusal = topic_refusal(rules, batch.bytes.size())) {
+    invalid_body = std::move(refusal->text);
+  } else if (rules.stamps) {
+    stream::set_append_time(batch.bytes, now);
+  }
+}
+
+}  // namespace drivers

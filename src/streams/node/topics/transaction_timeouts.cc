@@ -1,0 +1,57 @@
+#include "streams/node/topics/transaction_timeouts.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/drivers/slice.h"
+
+namespace drivers {
+namespace {
+
+constexpr core::Time kInterval = std::chrono::seconds(1);
+// Like Kafka: how long a transactional id is remembered that nobody uses.
+constexpr std::chrono::milliseconds kIdle = std::chrono::hours(7 * 24);
+// What is looked at, and told, in one go.
+constexpr std::size_t kAtOnce = Slice::kSteps;
+
+}  // namespace
+
+ports::Task<void> TransactionTimeouts::run() {
+  for (;;) {
+    co_await context_.ports.timers.sleep_until(context_.ports.timers.now() + kInterval);
+    if (context_.is_holder() && !context_.is_stopping) co_await round();
+  }
+}
+
+/// Once over all producers that have a name, a slice at a time.
+ports::Task<void> TransactionTimeouts::round() {
+  Slice slice(context_.ports.executor);
+  for (std::uint64_t from = stream::kFirstProducer; from != stream::kNoMoreProducers;) {
+    std::vector<stream::Command> commands = look(from);
+    if (from != stream::kNoMoreProducers) co_await slice.pause();
+    // What the log refuses has changed meanwhile, and what it cannot take now is left for later.
+    if (!commands.empty()) {
+      (void)co_await context_.ports.proposer.propose_all(std::move(commands));
+    }
+  }
+}
+
+/// What is to be said of the next producers.
+std::vector<stream::Command> TransactionTimeouts::look(std::uint64_t& from) {
+  const stream::ViewPtr view = context_.view();
+  const core::WallMs now_ms = context_.now_ms();
+  const core::WallMs used_ms = now_ms - kIdle.count();
+  std::vector<std::uint64_t> idle = stream::idle_producers(*view, used_ms, from, kAtOnce);
+  std::vector<stream::Command> commands;
+  const core::Time now = context_.ports.timers.now();
+  for (stream::EndTransaction& late : clock_.look(*view, context_.life, now, from, kAtOnce)) {
+    late.at_ms = now_ms;
+    commands.emplace_back(late);
+  }
+  if (!idle.empty()) {
+    commands.emplace_back(stream::ForgetProducers{context_.life, std::move(idle), used_ms});
+  }
+  return commands;
+}
+
+}  // namespace drivers

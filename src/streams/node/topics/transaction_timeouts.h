@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "streams/engine/context.h"
+#include "streams/model/plan/transaction_plan.h"
+
+namespace drivers {
+
+/// Ends transactions of Kafka's producers that take longer than they may, and forgets producers
+/// that are not heard of any more. One node does it for all: two would say the same.
+class TransactionTimeouts {
+ public:
+  explicit TransactionTimeouts(EngineContext& context) : context_(context) {}
+
+  /// Until it is cancelled.
+  ports::Task<void> run();
+
+  ports::Task<void> round();
+
+ private:
+  std::vector<stream::Command> look(std::uint64_t& from);
+
+  EngineContext& context_;
+  stream::TransactionClock clock_;
+};
+
+}  // namespace drivers

@@ -1,0 +1,89 @@
+#include "streams/protocol/http/list.h"
+
+#include <simdjson.h>
+
+#include <nlohmann/json.hpp>
+
+#include "base/core/encoding/number.h"
+#include "base/core/encoding/percent.h"
+#include "base/http/target.h"
+#include "streams/protocol/http/answer.h"
+#include "streams/protocol/http/offset_text.h"
+#include "streams/protocol/http/stored_name.h"
+#include "streams/protocol/http/target.h"
+
+namespace durable {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+std::string without_slashes(std::string text) {
+  text.erase(0, std::min(text.find_first_not_of('/'), text.size()));
+  return text;
+}
+
+// JSON cannot hold a name that is not UTF-8. As a page cursor such a name is percent-encoded behind
+// this character, which no name starts with.
+constexpr char kEncodedCursor = '\x7f';
+
+bool is_utf8(std::string_view name) {
+  return simdjson::validate_utf8(name.data(), name.size());
+}
+
+std::string cursor_of(const std::string& name) {
+  return is_utf8(name) ? name : kEncodedCursor + core::percent_encode(name, "/");
+}
+
+std::string name_of_cursor(std::string cursor) {
+  if (!cursor.starts_with(kEncodedCursor)) return without_slashes(std::move(cursor));
+  return core::percent_decode(std::string_view(cursor).substr(1)).value_or(cursor);
+}
+
+Json json_of(const ListItem& item) {
+  const stream::StreamFacts& facts = item.facts;
+  const std::string name = public_name(item.name);
+  Json json{{"name", name},
+            {"content_type", facts.config.content_type},
+            {"start_offset", offset_text(facts.start)},
+            {"next_offset", offset_text(facts.tail)},
+            {"closed", facts.closed}};
+  if (facts.config.ttl_s) json["ttl"] = *facts.config.ttl_s;
+  if (!facts.config.expires_at.empty()) json["expires_at"] = facts.config.expires_at;
+  if (!is_utf8(name)) json["path"] = stream_path(name);
+  return json;
+}
+
+}  // namespace
+
+Parsed<ListQuery> parse_list(std::string_view text) {
+  const auto query = http::Query::parse(text);
+  if (!query) return tl::unexpected<Refusal>(query.error());
+  ListQuery list;
+  list.prefix = without_slashes(query->first("prefix"));
+  list.start_after = name_of_cursor(query->first("start_after"));
+  const auto limit = query->single("limit");
+  if (!limit) return tl::unexpected<Refusal>(limit.error());
+  if (*limit) {
+    list.limit = core::parse_number<decltype(list.limit)>(**limit).value_or(0);
+    if (list.limit == 0 || list.limit > ListQuery::kMost) {
+      return refuse(400, "limit '" + **limit + "' is not a number from 1 to " +
+                             std::to_string(ListQuery::kMost));
+    }
+  }
+  return list;
+}
+
+core::HttpResponse answer_list(const ListQuery& query, const std::vector<ListItem>& items) {
+  Json streams = Json::array();
+  for (const ListItem& item : items) streams.push_back(json_of(item));
+  Json body{{"streams", std::move(streams)}};
+  if (items.size() >= query.limit)
+    body["next_start_after"] = cursor_of(public_name(items.back().name));
+  core::HttpResponse response = answer(200);
+  response.headers.add("Content-Type", "application/json");
+  response.headers.add("Cache-Control", "no-store");
+  response.body.emplace_back(body.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
+  return response;
+}
+
+}  // namespace durable

@@ -1,0 +1,46 @@
+#include "streams/protocol/kafka/client/sasl.h"
+
+#include "streams/protocol/kafka/client/question.h"
+#include "streams/protocol/kafka/sasl.h"
+
+namespace kafka {
+namespace {
+
+/// These come before a client knows what the server speaks, so they are in an old form.
+std::string old_frame(ApiKey key, std::int16_t version, const std::string& body) {
+  Writer head(false);
+  head.i16(static_cast<std::int16_t>(key));
+  head.i16(version);
+  head.i32(0);  // Nothing else is under way.
+  head.string("clouduler");
+  const std::string text = head.take();
+  Writer frame(false);
+  frame.bytes(text + body);
+  return frame.take();
+}
+
+}  // namespace
+
+std::vector<std::string> greeting_of(std::string_view user, std::string_view password) {
+  Writer mechanism(false);
+  mechanism.string("PLAIN");
+  const std::string nothing(1, '\0');
+  Writer words(false);
+  words.bytes(nothing + std::string(user) + nothing + std::string(password));
+  return {old_frame(kSaslHandshake, 1, mechanism.take()),
+          old_frame(kSaslAuthenticate, 0, words.take())};
+}
+
+core::Result<void> hear_greeting(std::string_view answer) {
+  Reader in(answer, false);
+  (void)in.i32("correlation id");
+  const auto error = static_cast<ErrorCode>(in.i16("error code"));
+  TRY_VOID(in.finish());
+  if (error == ErrorCode::none) return {};
+  if (error == kAuthenticationFailed) {
+    return core::fail(core::Errc::conflict, "there is no such token");
+  }
+  return tl::unexpected<core::Error>(refusal(error));
+}
+
+}  // namespace kafka

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/result.h"
+
+namespace kafka {
+
+/// What a client says first to a server that asks who it is (SASL's PLAIN): two requests, each with
+/// its length in front, the second after the answer to the first.
+std::vector<std::string> greeting_of(std::string_view user, std::string_view password);
+
+/// The answer to either. conflict: the server says no.
+core::Result<void> hear_greeting(std::string_view answer);
+
+}  // namespace kafka

@@ -1,0 +1,59 @@
+#include "base/permit/token.h"
+
+#include <gtest/gtest.h>
+
+namespace permit {
+namespace {
+
+Token sample() {
+  return make_token("web", {{Right::read, "orders/"}, {Right::view}}, "secret", "0123456789abcdef");
+}
+
+TEST(TokenTest, OnlyWhoHasTheSecretIsItsHolder) {
+  const Tokens tokens{{"web", sample()}};
+  EXPECT_EQ(holder_of(tokens, {"web", "secret"}), &tokens.at("web"));
+  for (const char* wrong : {"", "Secret", "secre", "secret "}) {
+    EXPECT_EQ(holder_of(tokens, {"web", wrong}), nullptr);
+  }
+  EXPECT_EQ(holder_of(tokens, {"we", "secret"}), nullptr);
+}
+
+TEST(TokenTest, WhatAHolderShowsIsTakenApart) {
+  const auto claim = parse_claim("web.a.b");
+  ASSERT_TRUE(claim);
+  EXPECT_EQ(claim->name, "web");
+  EXPECT_EQ(claim->secret, "a.b");
+  EXPECT_EQ(text_of(*claim), "web.a.b");
+  for (const char* bad : {"", ".", "web", "web.", ".secret"}) EXPECT_FALSE(parse_claim(bad)) << bad;
+}
+
+TEST(TokenTest, WhatIsKeptComesBackAndHasNoSecret) {
+  const TokenFields fields = fields_of(sample());
+  EXPECT_EQ(fields.at("grants"), "read:orders/\nviewer\n");
+  EXPECT_EQ(fields.at("sha-256"), "K7gNU3sdo+OL0wNhqoVWhr3g6s1xYv72ol/pe/Unols=");
+  for (const auto& [name, value] : fields) EXPECT_EQ(value.find("secret"), std::string::npos);
+  EXPECT_EQ(*parse_token("web", fields), sample());
+}
+
+TEST(TokenTest, WhatMakesNoSenseIsRefusedWithTheReason) {
+  const TokenFields good = fields_of(sample());
+  const auto told = [&](const char* name, std::string value) {
+    TokenFields fields = good;
+    fields[name] = std::move(value);
+    const auto token = parse_token("web", fields);
+    return token ? std::string("accepted") : token.error().context;
+  };
+  EXPECT_EQ(told("grants", ""), "it grants nothing");
+  EXPECT_TRUE(told("grants", "all").starts_with("all: must be viewer"));
+  EXPECT_EQ(told("grants", "read:" + std::string(1100, 'x')),
+            "'grants' has 1105 bytes, at most 1024 are kept of it");
+  EXPECT_EQ(told("sha-256", "AAAA"), "what its secret is known by makes no sense");
+  EXPECT_EQ(told("scram-sha-256", "1:AAAA:AAAA:AAAA"),
+            "what its secret is known by makes no sense");
+  EXPECT_EQ(parse_token("web", {}).error().context, "'grants' is missing");
+  EXPECT_EQ(parse_token("a.b", good).error().context,
+            "'a.b': a token's name must be 1 to 64 letters, digits, - and _");
+}
+
+}  // namespace
+}  // namespace permit

@@ -1,0 +1,91 @@
+#include "containers/cli/restore.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace app {
+namespace {
+
+using container::StackBackup;
+using container::StackInputs;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+/// As open_backup() leaves it: nothing is sealed.
+container::Backup some_backup() {
+  container::Backup backup;
+  backup.failover = {{"node_timeout", "20s"}};
+  backup.configs = {{"motd", "hello"}, {"unused", ""}};
+  backup.secrets = {{"db", "hunter2"}, {"other", "x"}};
+  StackInputs inputs;
+  inputs.variables = {{"TAG", "1"}};
+  inputs.files["run.sh"] = {.content = "x", .is_sealed = false, .is_executable = true};
+  backup.stacks["web"] = {.source =
+                              "services:\n"
+                              "  api: {image: 'busybox:$TAG', configs: [motd], secrets: [db], "
+                              "volumes: ['./run.sh:/r:ro']}\n"
+                              "configs: {motd: {external: true}}\n"
+                              "secrets: {db: {external: true}}\n",
+                          .inputs = inputs};
+  backup.stacks["job"] = {.source = "services: {a: {image: busybox}}\n", .inputs = StackInputs()};
+  return backup;
+}
+
+std::vector<std::string> names_of(const core::Result<std::vector<RestoreStep>>& steps) {
+  std::vector<std::string> names;
+  if (!steps) return {steps.error().context};
+  for (const RestoreStep& step : *steps) names.push_back(step.what);
+  return names;
+}
+
+TEST(RestoreTest, WhatAStackUsesIsThereBeforeIt) {
+  EXPECT_THAT(names_of(restore_steps(some_backup(), {})),
+              ElementsAre("settings", "config motd", "config unused", "secret db", "secret other",
+                          "stack job", "stack web"));
+}
+
+TEST(RestoreTest, AStackByItselfBringsOnlyWhatItUses) {
+  EXPECT_THAT(names_of(restore_steps(some_backup(), {"web"})),
+              ElementsAre("config motd", "secret db", "stack web"));
+  EXPECT_THAT(names_of(restore_steps(some_backup(), {"job"})), ElementsAre("stack job"));
+  EXPECT_THAT(names_of(restore_steps(some_backup(), {"nop"})),
+              ElementsAre("the backup has no stack 'nop'"));
+}
+
+TEST(RestoreTest, AStackIsDeployedAsItWas) {
+  const auto steps = restore_steps(some_backup(), {"web"});
+  ASSERT_TRUE(steps);
+  EXPECT_EQ(steps->back().target, "/v1/stacks/web");
+  EXPECT_EQ(steps->back().body["variables"].dump(),
+            R"({"CLOUDULER_VOLUMES":"","COMPOSE_PROJECT_NAME":"","TAG":"1"})");
+  EXPECT_EQ(steps->back().body["files"].dump(),
+            R"({"run.sh":{"base64":"eA==","executable":true}})");
+}
+
+TEST(RestoreTest, AStackThatWasNotKeptWholeIsNotRestoredInPart) {
+  container::Backup backup = some_backup();
+  backup.stacks["job"].inputs.reset();
+  EXPECT_THAT(names_of(restore_steps(backup, {})).front(), HasSubstr("stacks/job/compose.yaml"));
+  EXPECT_EQ(names_of(restore_steps(backup, {"web"})).size(), 3u);
+}
+
+TEST(RestoreTest, OnlyWhatChangesIsTold) {
+  std::vector<RestoreStep> steps(3);
+  steps[0].what = "config motd";
+  steps[0].change = "none";
+  EXPECT_FALSE(changes_anything({steps[0]}));
+  steps[1].what = "secret db";
+  steps[1].change = "new";
+  steps[2].what = "settings";
+  steps[2].change = "changed";
+  steps[2].difference = "  node_timeout: 30s -> 20s\n";
+  EXPECT_EQ(describe(steps),
+            "new: secret db\n"
+            "changed: settings\n"
+            "  node_timeout: 30s -> 20s\n"
+            "as in the backup already: 1\n");
+  EXPECT_TRUE(changes_anything(steps));
+}
+
+}  // namespace
+}  // namespace app

@@ -1,0 +1,287 @@
+#include "tests/containers/model/state/random_commands.h"
+
+#include <iterator>
+#include <string>
+
+#include "tests/containers/support/container_world.h"
+
+namespace tests {
+namespace {
+
+using container::Command;
+using container::InstanceKey;
+using container::InstanceRow;
+using container::State;
+using core::Index;
+using core::NodeId;
+
+/// Makes commands that fit `state`, and spoils some of them.
+class Proposer {
+ public:
+  Proposer(core::Random& random, const State& state) : random_(random), state_(state) {}
+
+  Command draw() {
+    if (!state_.cluster.identity.is_known()) return found();
+    switch (random_.below(29)) {
+      case 0:
+      case 1: return deploy();
+      case 2: return node_command();
+      case 3: return join();
+      case 4: return container::TakeLead{.life = life(node()), .term = state_.lead.term + below(2)};
+      case 5:
+      case 6: return set_reachable();
+      case 7:
+      case 8: return withdraw();
+      case 9:
+      case 10: return report();
+      case 11:
+      case 12:
+      case 13: return confirm();
+      case 14: return give_up();
+      case 15: return settings();
+      case 16: return move();
+      case 17: return file();
+      case 18:
+        if (state_.cluster.generation == 1) return place();
+        return container::ReclaimDrive{.lead = lead(), .drive = "shared", .at_ms = time()};
+      case 19: return backup();
+      case 20: return access();
+      case 21:
+        if (random_.chance(50))
+          return container::SetFormatLevel{.level = static_cast<std::uint32_t>(2 + below(2)),
+                                           .at_ms = time()};
+        return container::StopNode{.life = life(node()), .at_ms = time()};
+      default: return place();
+    }
+  }
+
+ private:
+  std::uint64_t below(std::uint64_t n) { return random_.below(n); }
+  core::WallMs time() { return static_cast<core::WallMs>(below(1'000)); }
+
+  /// One of those that are there; the default of its type if there is none, or now and then.
+  template <class Map>
+  typename Map::value_type one_of(const Map& map) {
+    if (map.empty() || random_.chance(2)) return {};
+    return *std::next(map.begin(), static_cast<std::ptrdiff_t>(below(map.size())));
+  }
+
+  NodeId node() { return one_of(state_.nodes).first; }
+  core::Life life(NodeId id) {
+    const auto row = state_.nodes.find(id);
+    const auto epoch = row == state_.nodes.end() ? 1 : core::raw(row->second.epoch);
+    return {id, core::Epoch{epoch - (random_.chance(3) ? 1 : 0)}};
+  }
+  Index lead() { return random_.chance(3) ? Index{below(50)} : state_.lead.index; }
+
+  Command found() {
+    return container::FoundCluster{
+        .identity = {1, 2}, .label = "test", .node = "n1", .address = "n1:1", .key = "k1"};
+  }
+
+  Command join() {
+    if (random_.chance(10)) return container::RevokeToken{.hash = one_of(state_.tokens).first};
+    const std::string name = "n" + std::to_string(below(9) + 1);
+    if (random_.chance(50)) {
+      return container::IssueToken{.hash = name,
+                                   .role = container::NodeRole{static_cast<std::uint8_t>(below(2))},
+                                   .expires_ms = time()};
+    }
+    return container::AddNode{.token_hash = one_of(state_.tokens).first,
+                              .name = name,
+                              .address = name + ":1",
+                              .key = name,
+                              .at_ms = time() / 2};
+  }
+
+  container::NodeFacts facts() {
+    container::NodeFacts facts = ContainerWorld::facts(1);
+    if (random_.chance(10)) facts.drives.clear();
+    if (random_.chance(10)) facts.drives["shared"].id = "another";
+    if (random_.chance(10)) facts.drives["shared"].is_replicated = false;
+    if (random_.chance(10)) facts.fences = {"shared"};
+    facts.has_guard = random_.chance(95);
+    facts.newest_format = random_.chance(95) ? 3 : 2;
+    facts.labels["zone"] = random_.chance(50) ? "x" : "y";
+    return facts;
+  }
+
+  Command backup() {
+    container::BackupPlace place;
+    if (random_.chance(90)) place.url = "/" + std::to_string(below(2));
+    const container::BackupRow& row = state_.backup;
+    switch (below(4)) {
+      case 0:
+        return container::SetRecoveryKey{.key = {.public_key = "p",
+                                                 .sealing_key = std::to_string(below(2)),
+                                                 .authority_key = "a"}};
+      case 1: return container::SetBackup{.place = place, .seen = row.version, .at_ms = time()};
+      default:
+        return container::ReportBackup{.lead = lead(),
+                                       .version = row.version,
+                                       .saved = row.changed,
+                                       .commit = "c",
+                                       .problem = random_.chance(50) ? "it is full" : "",
+                                       .at_ms = time()};
+    }
+  }
+
+  Command node_command() {
+    const NodeId id = node();
+    switch (below(6)) {
+      case 0: return container::RemoveNode{.node = id, .at_ms = time()};
+      case 1:
+        return container::SetRole{.node = id,
+                                  .role = container::NodeRole{static_cast<std::uint8_t>(below(2))}};
+      case 2:
+        return container::SetAvailability{
+            .node = id,
+            .availability = container::Availability{static_cast<std::uint8_t>(below(4))}};
+      case 3: return container::DescribeNode{.life = life(id), .facts = facts()};
+      default: return container::StartNode{.node = id, .token = below(99) + 1, .facts = facts()};
+    }
+  }
+
+  Command set_reachable() {
+    const auto [id, row] = one_of(state_.nodes);
+    if (random_.chance(10)) return container::StopNode{.life = life(id), .at_ms = time()};
+    return container::SetReachable{
+        .lead = lead(),
+        .node = id,
+        .reachable = random_.chance(5) ? row.is_reachable : !row.is_reachable,
+        .seen = random_.chance(5) ? Index{below(50)} : row.flagged,
+        .at_ms = time()};
+  }
+
+  container::ServiceSpec drawn_service(const std::string& name) {
+    constexpr const char* kPaths[] = {"", "a", "a/b", "a-b", "c"};
+    const bool writes = random_.chance(60);
+    container::ServiceSpec spec = writes ? writer(name, kPaths[below(5)]) : service(name);
+    spec.is_global = random_.chance(10);
+    spec.replicas = static_cast<std::uint32_t>(below(3));
+    spec.may_share_writers = random_.chance(40);
+    if (random_.chance(20)) spec.image = "busybox:2";
+    if (random_.chance(20)) spec.mounts.emplace_back();
+    if (random_.chance(20)) spec.constraints.push_back({.key = "node.labels.zone", .value = "x"});
+    return spec;
+  }
+
+  Command deploy() {
+    const std::string name = "s" + std::to_string(below(4));
+    if (random_.chance(15)) return container::RemoveStack{.name = name, .at_ms = time()};
+    std::vector<container::ServiceSpec> services;
+    for (const char* service : {"x", "y"}) {
+      if (random_.chance(80)) services.push_back(drawn_service(service));
+    }
+    container::StackSpec spec = stack(services);
+    if (random_.chance(30)) {
+      spec.configs["text"].external = "f" + std::to_string(below(2));
+      for (auto& [service, one] : spec.services) one.files = {{.source = "text", .target = "/a"}};
+    }
+    return container::DeployStack{
+        .name = name, .spec = std::move(spec), .source = "", .variables = {}, .at_ms = time()};
+  }
+
+  Command file() {
+    const container::FileKey key{random_.chance(10), "f" + std::to_string(below(2))};
+    if (random_.chance(20)) return container::RemoveFile{.file = key, .at_ms = time()};
+    const auto found = state_.files.find(key);
+    const bool is_there = found != state_.files.end() && random_.chance(95);
+    return container::PutFile{.file = key,
+                              .text = std::to_string(below(5)),
+                              .seen = is_there ? found->second.version : Index{},
+                              .at_ms = time()};
+  }
+
+  Command rotation() {
+    if (random_.chance(10)) return container::RotateKeys{.authority = std::to_string(below(3))};
+    return container::ReportRotation{
+        .node = node(), .authority = state_.rotation.authority, .step = state_.rotation.step};
+  }
+
+  Command access() {
+    if (random_.chance(50)) return rotation();
+    if (random_.chance(30)) return container::SetDefaultDrive{std::to_string(below(2)), time()};
+    const std::string name = "t" + std::to_string(below(3));
+    if (random_.chance(40)) return container::RevokeAccess{.name = name, .at_ms = time()};
+    return container::GrantAccess{
+        .name = name, .fields = {{"grants", std::to_string(below(2))}}, .at_ms = time()};
+  }
+
+  Command place() {
+    const auto [key, row] = one_of(state_.instances);
+    const container::ServiceSpec* spec = container::find_spec(state_, key);
+    const bool is_global = spec != nullptr && spec->is_global;
+    return container::PlaceInstance{
+        .lead = lead(),
+        .instance = key,
+        .epoch = random_.chance(3) ? below(50) : row.epoch,
+        .node = is_global ? NodeId{static_cast<std::uint32_t>(key.slot)} : node(),
+        .at_ms = time()};
+  }
+
+  Command withdraw() {
+    const auto [key, row] = one_of(state_.instances);
+    return container::WithdrawInstance{
+        .lead = lead(), .instance = key, .epoch = row.epoch - (random_.chance(3) ? 1 : 0)};
+  }
+
+  Command report() {
+    const auto [key, row] = one_of(state_.instances);
+    container::Seen seen;
+    seen.state = container::RunState{static_cast<std::uint8_t>(below(10))};
+    return container::ReportInstances{.life = life(random_.chance(95) ? row.node : node()),
+                                      .reports = {{{key, row.epoch}, seen}}};
+  }
+
+  Command confirm() {
+    const auto [run, row] = one_of(state_.leaving);
+    return container::ConfirmStopped{
+        .life = life(random_.chance(95) ? row.node : node()),
+        .run = run,
+        .withdrawn = random_.chance(5) ? Index{below(50)} : row.withdrawn};
+  }
+
+  Command give_up() {
+    const auto [run, row] = one_of(state_.leaving);
+    const container::NodeRow* node = container::find_node(state_, row.node);
+    const Index flagged = node == nullptr || random_.chance(5) ? Index{below(50)} : node->flagged;
+    if (random_.chance(20)) return container::ConfirmDown{.node = row.node, .flagged = flagged};
+    return container::GiveUpRun{.lead = lead(),
+                                .run = run,
+                                .flagged = flagged,
+                                .why = container::GivenUp{static_cast<std::uint8_t>(below(4))}};
+  }
+
+  Command settings() {
+    if (random_.chance(60)) {
+      return container::AcknowledgeSettings{.life = life(node()),
+                                            .settings = state_.settings_version};
+    }
+    container::FailoverSettings settings;
+    settings.fence_timeout_ms = (below(30) + 3) * 1'000;
+    settings.stop_grace_ms = below(60'000);
+    settings.handover = container::Handover{static_cast<std::uint8_t>(below(3))};
+    return container::SetFailoverSettings{.settings = settings};
+  }
+
+  Command move() {
+    const auto [key, row] = one_of(state_.instances);
+    return container::MoveInstance{.instance = key,
+                                   .epoch = row.epoch,
+                                   .to = node(),
+                                   .at_ms = time(),
+                                   .leaves_volumes = random_.chance(50)};
+  }
+
+  core::Random& random_;
+  const State& state_;
+};
+
+}  // namespace
+
+container::Command random_command(core::Random& random, const container::State& state) {
+  return Proposer(random, state).draw();
+}
+
+}  // namespace tests

@@ -1,0 +1,24 @@
+#include "tests/containers/service/api/api_fixture.h"
+
+namespace drivers {
+namespace {
+
+TEST_F(ContainerApiTest, TheDeathOfANodeIsRehearsedAndChangesNothing) {
+  container::ServiceSpec tied = tests::service("tied");
+  tied.mounts.emplace_back();
+  service.world.deploy("shop", tests::stack({tests::service("web"), tied}));
+  run("shop.web.1", 2);
+  run("shop.tied.1", 2);
+  const core::Index before = service.view()->applied;
+  EXPECT_EQ(get("/v1/nodes/b/rehearsal").dump(),
+            R"({"node":"b","quorum":true,"noticed_in":"30s","instances":[)"
+            R"({"id":"shop.tied.1","to":null,"in":null,)"
+            R"("why":"no node fits: 2 to which its data does not belong, 1 unreachable"},)"
+            R"({"id":"shop.web.1","to":"c","in":"30s","why":null}]})");
+  EXPECT_EQ(service.view()->applied, before);
+  EXPECT_EQ(get("/v1/nodes/c/rehearsal")["instances"].size(), 0u);
+  EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"), "404 there is no node 'x'");
+}
+
+}  // namespace
+}  // namespace drivers

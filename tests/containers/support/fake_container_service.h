@@ -1,0 +1,47 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ports/signal.h"
+#include "containers/service/service.h"
+#include "tests/containers/support/container_world.h"
+
+namespace tests {
+
+/// A node of a cluster without nodes: what is proposed is applied at once, and a test says what a
+/// leader and the nodes would.
+class FakeContainerService final : public drivers::ContainerService {
+ public:
+  explicit FakeContainerService(ports::asio::any_io_executor executor)
+      : changed_(std::move(executor)) {}
+
+  container::StatePtr view() const override {
+    return std::make_shared<container::State>(world.state());
+  }
+  drivers::ContainerStatus status() const override { return now; }
+  ports::Task<core::Result<cmdlog::Outcome>> propose(container::Command command) override;
+  ports::Task<void> changed(core::Index after) override;
+  ports::Task<core::Result<std::string>> digest(std::string image) override;
+  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance, std::uint32_t lines,
+                                              bool exited) override;
+  ports::Task<core::Result<drivers::PullStatus>> pull(core::NodeId node,
+                                                      container::ImageRequest request) override;
+
+  ContainerWorld world;
+  drivers::ContainerStatus now;
+  std::optional<container::Command> overtaken_by;  // Gets into the log before the next proposal.
+  bool has_leader = true;                          // Else proposals are refused as unavailable.
+  std::map<std::string, std::string> digests;      // What registries say, by image.
+  std::map<std::string, std::string> written;      // What logs() answers, by instance.
+  /// What pull() returns, by node. Other nodes have every image.
+  std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
+  std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().
+
+ private:
+  ports::Signal changed_;
+};
+
+}  // namespace tests

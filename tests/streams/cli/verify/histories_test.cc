@@ -1,0 +1,99 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <set>
+
+#include "streams/cli/verify/life_judge.h"
+#include "tests/base/support/source_dir.h"
+
+namespace app::verify {
+namespace {
+
+// Every file of tests/streams/cli/verify/histories: comments, `expect VERDICT`, then the lines of a
+// history. The wrong ones are what the judge must notice, each as the kind it is; the right ones
+// what it must not mistake.
+
+struct Recorded {
+  std::string name;
+  std::string expected;
+  History history;
+};
+
+Recorded load(const std::filesystem::path& path) {
+  Recorded recorded;
+  recorded.name = path.stem().string();
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with('#')) continue;
+    if (line.starts_with("expect ")) {
+      recorded.expected = line.substr(7);
+      continue;
+    }
+    const auto added = add_line(recorded.history, line);
+    EXPECT_TRUE(added.has_value()) << path << ": " << added.error().context;
+  }
+  return recorded;
+}
+
+std::vector<Recorded> load_all() {
+  std::vector<Recorded> all;
+  const auto folder =
+      std::filesystem::path(tests::source_dir()) / "tests/streams/cli/verify/histories";
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    if (entry.path().extension() == ".history") all.push_back(load(entry.path()));
+  }
+  return all;
+}
+
+TEST(HistoriesTest, EachIsJudgedAsItsFileSays) {
+  for (const Recorded& recorded : load_all()) {
+    const auto finding = judge_life("", recorded.history);
+    EXPECT_EQ(finding ? name_of(finding->fault) : "good", recorded.expected)
+        << recorded.name << ": " << (finding ? finding->what : "");
+  }
+}
+
+TEST(HistoriesTest, ThereIsOneForEveryKindOfFault) {
+  std::set<std::string> expected;
+  for (const Recorded& recorded : load_all()) expected.insert(recorded.expected);
+  for (const Fault fault : kAllFaults)
+    EXPECT_TRUE(expected.contains(name_of(fault))) << name_of(fault);
+  EXPECT_TRUE(expected.contains("good"));
+}
+
+TEST(HistoriesTest, EachReadsBackFromTheLinesItIsWrittenAs) {
+  for (const Recorded& recorded : load_all()) {
+    History again;
+    for (const HistoryEvent& event : recorded.history.events()) {
+      const std::string line = event.is_reply
+                                   ? text_of(event.call, *recorded.history.reply_to(event.call))
+                                   : text_of(event.call, recorded.history.call_of(event.call));
+      ASSERT_TRUE(add_line(again, line).has_value()) << line;
+    }
+    EXPECT_EQ(again, recorded.history) << recorded.name;
+  }
+}
+
+// Each round leaves open whether its record was there. With 2^60 pasts this would never end.
+TEST(HistoriesTest, WhatNobodyKnowsOfADeletedStreamIsForgotten) {
+  History history;
+  for (std::uint32_t round = 0; round < 60; ++round) {
+    history.reply(history.call({.verb = Verb::create, .stream = "a"}), {.status = 201});
+    history.reply(history.call({.verb = Verb::append, .stream = "a", .record = round}), {});
+    history.reply(history.call({.verb = Verb::remove, .stream = "a"}), {.status = 204});
+  }
+  EXPECT_FALSE(judge_life("", history));
+}
+
+TEST(HistoriesTest, LinesThatMakeNoSenseAreRefused) {
+  for (const char* line : {"", "call", "call 1 read a", "call 0 dance a", "call 0 read",
+                           "call 0 append a record=x", "reply 0 200", "call 0 read a nonsense=1"}) {
+    History history;
+    EXPECT_FALSE(add_line(history, line).has_value()) << line;
+  }
+}
+
+}  // namespace
+}  // namespace app::verify

@@ -1,0 +1,268 @@
+"""Writes the golden data directories of a release with that release's binary.
+
+    CLOUDULER_BINARY=/path/to/binary .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b
+
+The expected responses are those of the same binary after a restart on a copy of the directory.
+"""
+import contextlib
+import json
+import pathlib
+import sqlite3
+import sys
+import tarfile
+import tempfile
+import time
+
+import requests
+from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from conftest import Node, free_port, wait_for
+from golden_directories import FOLDER, respond, send, unpack
+
+TEXT, JSON = {"Content-Type": "text/plain"}, {"Content-Type": "application/json"}
+CLOSE = {"Stream-Closed": "true"}
+CENTURY_SEC = 100 * 365 * 86400
+UPLOAD_AT_ONCE = {"upload_bytes": 1, "upload_interval_sec": 0.01}
+KEEP_IN_WAL = {"upload_bytes": "1GiB", "upload_interval_sec": 3600}
+# `%5F_groups` is `__groups`, whose plain path is now the list of Kafka's groups.
+FORMAT_1_NAMES = ("a//b", "a/", "x/../y", ".", "bad%C3%28", "bad%C3%A9", "bad%FF", "%5F_groups", "__groups/0",
+                  "__access/tokens/root")
+
+
+def claim(producer, epoch, sequence):
+    return {"Producer-Id": producer, "Producer-Epoch": str(epoch), "Producer-Seq": str(sequence)}
+
+
+class History:
+    """Sends requests that must succeed, and keeps the offsets that the node hands out."""
+
+    def __init__(self, node):
+        self.node = node
+        self.offsets = {}
+        self.writes = []  # Requests to probe the directory with.
+
+    def do(self, method, path, headers=None, body=""):
+        status, got, text = send(self.node, method, path, headers, body.encode())
+        assert status < 300, (method, path, status, text)
+        offsets = self.offsets.setdefault(path.partition("?")[0], [])
+        if "Stream-Next-Offset" in got:
+            offsets.append(got["Stream-Next-Offset"])
+        return got.get("Stream-Next-Offset")
+
+    def fork(self, name, source, offset=None, sub_offset=None, body="", headers=None):
+        headers = (headers or {}) | {"Stream-Forked-From": f"/v1/stream/{source}"}
+        if offset:
+            headers["Stream-Fork-Offset"] = offset
+        if sub_offset:
+            headers["Stream-Fork-Sub-Offset"] = str(sub_offset)
+        self.do("PUT", name, headers, body)
+        self.offsets[name] += self.offsets[source]  # Offsets of the source are valid in the fork.
+        self.probe("PUT", name, headers, body)
+
+    def probe(self, method, path, headers=None, body="", is_first=False):
+        request = {"method": method, "path": path, "headers": headers or {}, "body": body}
+        self.writes.insert(0 if is_first else len(self.writes), request)
+
+    def reads(self):
+        found = []
+        for name, offsets in self.offsets.items():
+            found.append({"method": "HEAD", "path": name})
+            found += [{"method": "GET", "path": f"{name}?offset={one}"} for one in ["-1", *sorted(set(offsets))]]
+        return found
+
+
+def every_feature(history, p):
+    """One stream for each feature, with names that start with the prefix `p`."""
+    do = history.do
+    do("PUT", f"{p}/empty", TEXT)
+    start = do("PUT", f"{p}/json", JSON, '[{"a":1}]')
+    do("POST", f"{p}/json", JSON, '[2,"three",[4]]')
+    history.fork(f"{p}/json-fork", f"{p}/json", start, sub_offset=2)
+    do("POST", f"{p}/json-fork", JSON, '"own"')
+    do("PUT", f"{p}/ttl", TEXT | {"Stream-TTL": str(CENTURY_SEC)}, "ttl")
+    do("PUT", f"{p}/expires", TEXT | {"Stream-Expires-At": "2999-01-01T00:00:00Z"}, "expires")
+    do("PUT", f"{p}/born-closed", TEXT | CLOSE, "only")
+    for name, body in ((f"{p}/closed", "last"), (f"{p}/closed-empty", "")):
+        do("PUT", name, TEXT, "first")
+        do("POST", name, TEXT | CLOSE | claim("closer", 2, 0), body)
+        history.probe("POST", name, TEXT | CLOSE | claim("closer", 2, 0), body)
+        history.probe("POST", name, TEXT, "late")
+    first = do("PUT", f"{p}/parent", TEXT, "one,")
+    second = do("POST", f"{p}/parent", TEXT, "two,")
+    do("POST", f"{p}/parent", TEXT, "three,")
+    history.fork(f"{p}/child", f"{p}/parent", second, body="child,", headers=TEXT)
+    history.fork(f"{p}/partial", f"{p}/parent", first, sub_offset=2)
+    history.fork(f"{p}/grandchild", f"{p}/child")
+    do("DELETE", f"{p}/parent")
+    history.probe("PUT", f"{p}/parent", TEXT)
+    history.probe("POST", f"{p}/grandchild", TEXT, "more")
+    do("PUT", f"{p}/again", TEXT, "deleted")
+    do("DELETE", f"{p}/again")
+    do("PUT", f"{p}/again", TEXT, "recreated")
+    do("PUT", f"{p}/gone", TEXT, "deleted")
+    do("DELETE", f"{p}/gone")
+
+
+def in_objects(history, names):
+    do = history.do
+    every_feature(history, "early")
+    for name in ("orders", "trimmed", "all-trimmed", "trimmed-then-appended"):
+        do("PUT", name, TEXT)
+        for number in range(3):
+            do("POST", name, TEXT | claim("early", 1, number) | {"Stream-Seq": f"a{number}"}, f"{name} {number},")
+        for epoch, sequence in ((1, 2), (0, 3), (1, 5)):
+            history.probe("POST", name, TEXT | claim("early", epoch, sequence), "refused or repeated")
+        history.probe("POST", name, TEXT | {"Stream-Seq": "a2"}, "stale")
+        history.probe("POST", name, TEXT | claim("early", 1, 3) | {"Stream-Seq": "z"}, "next")
+        history.probe("GET", f"{name}?offset=-1")
+    history.fork("before-trim", "trimmed", history.offsets["trimmed"][2])
+    for name, keep in (("trimmed", 2), ("all-trimmed", 1), ("trimmed-then-appended", 1)):
+        do("POST", f"{name}?trim_before={history.offsets[name][-keep]}")
+    for name in names:
+        do("PUT", name, TEXT, f"stored as {name},")
+        history.probe("POST", name, TEXT, "more")
+        history.probe("PUT", name, TEXT)
+        history.probe("PUT", f"fork-of/{names.index(name)}", {"Stream-Forked-From": f"/v1/stream/{name}"})
+        history.probe("GET", f"fork-of/{names.index(name)}?offset=-1")
+        history.probe("DELETE", name)
+    # One upload for each append, until the node merges the small objects.
+    do("PUT", "merged", TEXT)
+    wait_for("a compaction", lambda: send(history.node, "POST", "merged", TEXT, b".") and compactions(history.node))
+
+
+def compactions(node):
+    lines = requests.get(f"{node.admin_url}/metrics", timeout=30).text.splitlines()
+    return any(float(line.split()[1]) for line in lines if "compactions_total" in line and line[0] != "#")
+
+
+def in_wal(history, part):
+    every_feature(history, f"late{part}")
+    for name in ("orders", "trimmed-then-appended"):
+        history.do("POST", name, TEXT | claim("late", 0, part) | {"Stream-Seq": f"b{part}"}, f"late {part},")
+        # Before any probe appends: an append forgets the producers that have been idle for a week by then.
+        history.probe("POST", name, TEXT | {"Stream-Seq": f"b{part}"}, "stale", is_first=True)
+        history.probe("POST", name, TEXT | claim("late", 0, part), "repeated", is_first=True)
+
+
+def force_snapshot(node, meta):
+    """The first release took a snapshot every 100,000 entries. Repeats of its last entry change no state."""
+    with contextlib.closing(sqlite3.connect(meta)) as database, database:
+        last, payload = database.execute("SELECT idx, payload FROM log ORDER BY idx DESC").fetchone()
+        database.executemany("INSERT INTO log VALUES (?, ?)", ((last + n, payload) for n in range(1, 100_001)))
+
+    def has_snapshot():
+        assert node.start().terminate() == 0
+        with contextlib.closing(sqlite3.connect(meta)) as database:
+            return database.execute("SELECT count(*) FROM snapshot").fetchone()[0]
+    wait_for("a snapshot", has_snapshot)
+
+
+def small_history(node, names=(), snapshot_in=None):
+    history = History(node.start(**UPLOAD_AT_ONCE))
+    in_objects(history, names)
+    assert node.terminate() == 0
+    if snapshot_in:
+        force_snapshot(node, snapshot_in)
+    node.start(**KEEP_IN_WAL)
+    in_wal(history, 0)
+    node.kill9()
+    node.start()
+    in_wal(history, 1)
+    return history
+
+
+def large_history(node):
+    """180 MB, half in data objects and half in a WAL of two segments."""
+    history = History(node.start(**UPLOAD_AT_ONCE))
+    history.do("PUT", "large", TEXT)
+    for number in range(20):
+        if number == 10:
+            node.restart(**KEEP_IN_WAL)
+        history.do("POST", "large", TEXT | claim("bulk", 0, number), chr(ord("a") + number) * 9_000_000)
+    history.offsets["large"] = history.offsets["large"][-2:]
+    history.probe("POST", "large", TEXT | claim("bulk", 0, 19), "repeated")
+    return history
+
+
+def kafka_history(servers):
+    """Returns the clients. They must outlive the node, so that the groups are stored with their members."""
+    config = {"bootstrap.servers": servers}
+    admin = AdminClient(config)
+    topics = [NewTopic("events", 2, config={"max.message.bytes": "4096"}), NewTopic("payments", 1)]
+    for created in admin.create_topics(topics).values():
+        created.result(30)
+    plain = Producer(config | {"enable.idempotence": True, "compression.type": "zstd"})
+    for number in range(6):
+        plain.produce("events", f"event {number}", f"key {number}", number % 2, headers=[("n", str(number))])
+    assert plain.flush(30) == 0
+    clients = [admin, plain]
+    for protocol, offset in (("classic", 1), ("consumer", 2)):
+        consumer = Consumer(config | {"group.id": protocol, "group.protocol": protocol, "enable.auto.commit": False})
+        consumer.subscribe(["events"])
+        wait_for("an assignment", lambda: consumer.poll(0.1) is None and len(consumer.assignment()) == 2)
+        consumer.commit(offsets=[TopicPartition("events", 0, offset), TopicPartition("events", 1, 3)], asynchronous=False)
+        clients.append(consumer)
+    payer = Producer(config | {"transactional.id": "payer", "transaction.timeout.ms": 900_000})
+    payer.init_transactions(30)
+    for value, end in (("committed", payer.commit_transaction), ("aborted", payer.abort_transaction), ("open", None)):
+        payer.begin_transaction()
+        payer.produce("payments", value)
+        assert payer.flush(30) == 0
+        if end:
+            end(30)
+    plain.produce("payments", "after")
+    assert plain.flush(30) == 0
+    return [*clients, payer]
+
+
+def save(name, history, flags, end):
+    """Ends the node with `end`, archives its stores, and records the responses of a restart."""
+    node = history.node
+    reads = history.reads()
+    before = [respond(node, request) for request in reads]
+    end(node)
+
+    def anonymous(member):
+        member.uid, member.gid, member.uname, member.gname, member.mtime = 0, 0, "", "", 0
+        return member
+    with tarfile.open(FOLDER / f"{name}.tar.xz", "w:xz") as archive:
+        archive.add(node.dir / "data", "data", filter=anonymous)
+    again = Node(node.dir.with_name(f"{name}-again"), **flags)
+    unpack(name, again.dir)
+    again.start()
+    probes = [{"request": request, "response": respond(again, request)} for request in reads + history.writes]
+    again.kill9()
+    assert [probe["response"] for probe in probes[:len(reads)]] == before
+    lines = ",\n".join(json.dumps(probe) for probe in probes)
+    (FOLDER / f"{name}.json").write_text(f'{{"flags": {json.dumps(flags)}, "made_at": {int(time.time())}, "probes": [\n{lines}\n]}}\n')
+
+
+def stop_with_expiring_stream(node):
+    """The stream expires while the node is stopped, which only its stored last use shows."""
+    assert send(node, "PUT", "expiring", TEXT | {"Stream-TTL": "60"})[0] == 201
+    assert node.terminate() == 0
+
+
+def make_61fb52e(work):
+    save("61fb52e-stopped", small_history(Node(work / "stopped"), FORMAT_1_NAMES), {}, stop_with_expiring_stream)
+    node = Node(work / "killed")
+    save("61fb52e-killed", small_history(node, FORMAT_1_NAMES, node.dir / "data/meta.db"), {}, Node.kill9)
+    flags = {"node_id": 7, "cluster_id": "other", "meta_url": "sqlite:data/log/commands.db",
+             "storage": "file://data/store", "wal": "chain+file://data/chains"}
+    save("61fb52e-killed-chain", small_history(Node(work / "chain", **flags)), flags, Node.kill9)
+    save("61fb52e-killed-large", large_history(Node(work / "large")), {}, Node.kill9)
+
+
+def make_a12c56b(work):
+    for name, end in (("stopped", Node.terminate), ("killed", Node.kill9)):
+        servers = f"127.0.0.1:{free_port()}"
+        history = small_history(Node(work / name, no_kafka=None, kafka_listen=servers))
+        clients = kafka_history(servers)
+        save(f"a12c56b-{name}", history, {}, end)
+        del clients
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as folder:
+        {"61fb52e": make_61fb52e, "a12c56b": make_a12c56b}[sys.argv[1]](pathlib.Path(folder))

@@ -1,9 +1,0 @@
-#include "tests/support/source_dir.h"
-
-namespace tests {
-
-std::string source_dir() {
-  return CLOUDULER_SOURCE_DIR;
-}
-
-}  // namespace tests
