@@ -41,6 +41,11 @@ class Worlds {
   std::vector<const World*> order_;
 };
 
+/// A deletion that overlaps the call can cause these, and then hides what was really wrong.
+bool is_about_existence(const Mismatch& mismatch) {
+  return mismatch.fault == Fault::undead || mismatch.fault == Fault::phantom;
+}
+
 class LifeJudge {
  public:
   explicit LifeJudge(const History& history) : history_(history) { worlds_.add({}); }
@@ -92,17 +97,14 @@ class LifeJudge {
 
   std::optional<Mismatch> step(World& world, std::size_t call) {
     auto wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
-    if (wrong && (wrong->fault == Fault::untrimmed || wrong->missing)) {
-      earlier_.emplace(call, *wrong);
-    }
+    if (wrong && !is_about_existence(*wrong)) earlier_.emplace(call, *wrong);
     return wrong;
   }
 
   /// A read that was under way when its stream went is not blamed for having seen the stream.
   Mismatch explain(std::size_t call, Mismatch last) const {
     const auto earlier = earlier_.find(call);
-    const bool is_gone = last.fault == Fault::undead || last.fault == Fault::phantom;
-    return is_gone && earlier != earlier_.end() ? earlier->second : last;
+    return is_about_existence(last) && earlier != earlier_.end() ? earlier->second : last;
   }
 
   /// What `world` becomes by any one open call but `call`.
