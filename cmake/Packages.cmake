@@ -1,4 +1,4 @@
-# Everything that Debian provides (see ./dev for the package names).
+# Everything that Debian provides (see tools/dev/packages.sh for the package names).
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED CONFIG)
@@ -16,8 +16,7 @@ find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(CURL REQUIRED)
 find_package(pugixml REQUIRED CONFIG)
 find_package(yaml-cpp REQUIRED CONFIG)
-find_package(GTest REQUIRED CONFIG)
-find_package(benchmark REQUIRED CONFIG)
+find_package(ZLIB REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(cbor REQUIRED IMPORTED_TARGET libcbor)
 pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
@@ -26,12 +25,21 @@ pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
 pkg_check_modules(snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(git2 REQUIRED IMPORTED_TARGET libgit2)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
-# Its -pthread would not fit to the precompiled headers of folders without threads.
-set_property(TARGET PkgConfig::re2 PROPERTY INTERFACE_COMPILE_OPTIONS "")
 pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(raft REQUIRED IMPORTED_TARGET raft)
 pkg_check_modules(uv REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(jemalloc REQUIRED jemalloc)
+
+# Every file is compiled with the same flags, so that it can use any precompiled header.
+# tools/tidy.py checks which layer may use which library.
+add_library(packages INTERFACE)
+target_include_directories(packages INTERFACE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
+target_link_libraries(packages INTERFACE
+  Boost::headers Threads::Threads tl::expected fmt::fmt spdlog::spdlog CLI11::CLI11
+  nlohmann_json::nlohmann_json simdjson::simdjson pugixml::pugixml yaml-cpp prometheus-cpp::core
+  OpenSSL::SSL OpenSSL::Crypto CURL::libcurl SQLiteCpp PostgreSQL::PostgreSQL ZLIB::ZLIB
+  PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2
+  PkgConfig::sodium PkgConfig::git2 PkgConfig::raft PkgConfig::uv)
 
 # What executables allocate with, docs/decisions/0011. Sanitizers bring an allocator of their own.
 add_library(allocator INTERFACE)

@@ -30,10 +30,35 @@ endif()
 if(CLOUDULER_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-mismatched-new-delete)  # g++ 12 sees it in coroutine frames that are fine
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # g++ collects garbage from 128 MB on, which takes a fifth of its time here. Start at 1 GB.
+  add_compile_options(--param=ggc-min-heapsize=1048576 -pipe)
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Otherwise the time stamp inside a precompiled header defeats ccache.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
   if(CLOUDULER_SANITIZE MATCHES "undefined")
     add_compile_options(-fno-sanitize=function)  # clang 14 cannot emit it for coroutines
   endif()
+endif()
+
+# Only our own code is held to these; headers of packages are system headers.
+add_library(warnings INTERFACE)
+target_compile_options(warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # g++ 12 reports these inside inlined library code (coroutine frames, std::string, tl::expected)
+  # where nothing is wrong; clang and the sanitizers look for the same mistakes.
+  target_compile_options(warnings INTERFACE
+    -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
+    -Wno-array-bounds -Wno-dangling-pointer -Wno-free-nonheap-object -Wno-mismatched-new-delete)
+  # In a unity build g++ takes every .cc file for a header.
+  target_compile_options(warnings INTERFACE -Wno-subobject-linkage)
+endif()
+
+# Coverage that guides the fuzzers. This is what -fsanitize=fuzzer-no-link stands for; that flag
+# itself would have to be in the precompiled headers too.
+add_library(coverage INTERFACE)
+if(CLOUDULER_FUZZERS)
+  target_compile_options(coverage INTERFACE
+    -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table)
 endif()

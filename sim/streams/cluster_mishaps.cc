@@ -38,7 +38,7 @@ void draw_clients(core::Random& random, ClientOptions& clients) {
   clients.judges_long_lives = false;
 }
 
-void draw_faults(core::Random& random, ClusterOptions& run) {
+void draw_cluster_faults(core::Random& random, ClusterOptions& run) {
   if (random.chance(50)) {
     run.store.unavailable = random.below(10);
     run.store.lost_requests = random.below(5);
@@ -81,7 +81,7 @@ ClusterOptions ClusterOptions::draw(std::uint64_t seed) {
   run.node.proposer.kept_entries = random.below(100);
   run.node.proposer.resolve_for = milliseconds(500);
   draw_clients(random, run.clients);
-  draw_faults(random, run);
+  draw_cluster_faults(random, run);
   run.most_calm = draw_time(random, milliseconds(300), milliseconds(1500));
   run.most_between_transfers = draw_time(random, milliseconds(100), milliseconds(1500));
   run.patience = draw_time(random, milliseconds(300), milliseconds(1500));

@@ -19,7 +19,7 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr std::size_t kLinesKept = 60;
+constexpr std::size_t kClusterLinesKept = 60;
 // With all well again: until every process is up, and until every client has its answers.
 constexpr core::Time kAllUp = seconds(30);
 constexpr core::Time kAllAnswered = seconds(40);
@@ -43,7 +43,7 @@ ClusterRun::ClusterRun(std::uint64_t seed, const ClusterOptions& options, WalMak
   history_.on_note = [this](const std::string& line) {
     lines_.push_back(fmt::format("{} us: {}", world_.now().count(), line));
     if (options_.prints) fmt::print(stderr, "{}\n", lines_.back());
-    if (lines_.size() > kLinesKept) lines_.pop_front();
+    if (lines_.size() > kClusterLinesKept) lines_.pop_front();
   };
   log_.on_entry = [this](const ports::LogEntry& entry) { judge_.read(entry); };
   cluster_.on_appended = [this](const stream::AppendRequest& request, core::Life by) {

@@ -14,7 +14,7 @@ using core::fail;
 
 namespace {
 
-std::string name_of(core::Life life) {
+std::string wal_name_of(core::Life life) {
   return fmt::format("simulated wal {}/{}", raw(life.node), raw(life.epoch));
 }
 
@@ -52,10 +52,11 @@ class SimWal final : public ports::Wal {
 SimWal::Outcome SimWal::arrive(SimWalStore& store, core::Life life, Writer& writer, bool is_refused,
                                core::Bytes payload) {
   SimWalStore::Log& log = store.logs_[life];
-  if (log.is_sealed) return fail(Errc::fenced, name_of(life) + " was taken over");
+  if (log.is_sealed) return fail(Errc::fenced, wal_name_of(life) + " was taken over");
   if (!writer.failing) {
-    if (store.faults_.is_full) writer.failing = core::Error{Errc::full, name_of(life) + " is full"};
-    if (is_refused) writer.failing = core::Error{Errc::unavailable, name_of(life) + " refused"};
+    if (store.faults_.is_full)
+      writer.failing = core::Error{Errc::full, wal_name_of(life) + " is full"};
+    if (is_refused) writer.failing = core::Error{Errc::unavailable, wal_name_of(life) + " refused"};
   }
   if (writer.failing) return tl::unexpected<core::Error>(*writer.failing);
   ports::WalRecord record;
@@ -95,7 +96,7 @@ ports::Task<core::Result<ports::WalRecord>> SimWal::append(std::vector<core::Byt
   });
   co_await world.sleep_until(reply);
   if (*outcome) co_return **outcome;
-  co_return fail(Errc::unavailable, name_of(life_) + " lost its writer");
+  co_return fail(Errc::unavailable, wal_name_of(life_) + " lost its writer");
 }
 
 ports::Task<core::Result<void>> SimWal::trim(std::uint64_t first_needed) {
@@ -134,8 +135,8 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> SimWalStore::create(
   CHECK(marker_ && marker_->cluster == origin.cluster);
   Log& log = logs_[origin.life];
   if (log.is_open || log.is_sealed)
-    co_return fail(Errc::conflict, name_of(origin.life) + " exists");
-  if (faults_.is_full) co_return fail(Errc::full, name_of(origin.life) + " does not fit");
+    co_return fail(Errc::conflict, wal_name_of(origin.life) + " exists");
+  if (faults_.is_full) co_return fail(Errc::full, wal_name_of(origin.life) + " does not fit");
   log.is_open = true;
   log.origin = origin;
   std::unique_ptr<ports::Wal> wal = std::make_unique<SimWal>(*this, origin.life);
@@ -162,7 +163,7 @@ ports::Task<core::Result<void>> SimWalStore::take_over(core::Life ended) {
   co_await latency();
   const auto log = logs_.find(ended);
   if (log == logs_.end() || !log->second.is_open) {
-    co_return fail(Errc::not_found, "there is no " + name_of(ended));
+    co_return fail(Errc::not_found, "there is no " + wal_name_of(ended));
   }
   log->second.is_sealed = true;
   co_await latency();
@@ -174,7 +175,7 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> SimWalStore::replay(
   co_await latency();
   const auto log = logs_.find(ended);
   if (log == logs_.end() || !log->second.is_sealed) {
-    co_return fail(Errc::invalid, name_of(ended) + " was not taken over");
+    co_return fail(Errc::invalid, wal_name_of(ended) + " was not taken over");
   }
   std::vector<ports::WalRecord> found;
   std::size_t bytes = 0;
@@ -187,8 +188,8 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> SimWalStore::replay(
     read.location = ports::WalLocation{0, record.position, record.payload.size()};
     read.payload = record.payload;
     if (record.is_damaged) {
-      read.damage =
-          fmt::format("{}: record {} does not match its checksum", name_of(ended), record.sequence);
+      read.damage = fmt::format("{}: record {} does not match its checksum", wal_name_of(ended),
+                                record.sequence);
     }
     found.push_back(std::move(read));
   }
@@ -203,7 +204,7 @@ ports::Task<core::Result<std::vector<core::Bytes>>> SimWalStore::read(
     const std::optional<core::Bytes> bytes = bytes_at(logs_[life], location);
     if (!bytes) {
       co_return fail(Errc::not_found,
-                     fmt::format("{} has no record at {}", name_of(life), location.position));
+                     fmt::format("{} has no record at {}", wal_name_of(life), location.position));
     }
     found.push_back(*bytes);
   }
@@ -225,7 +226,8 @@ ports::Task<core::Result<void>> SimWalStore::remove(core::Life ended) {
   co_await latency();
   const auto log = logs_.find(ended);
   if (log == logs_.end()) co_return core::Result<void>();
-  if (!log->second.is_sealed) co_return fail(Errc::invalid, name_of(ended) + " was not taken over");
+  if (!log->second.is_sealed)
+    co_return fail(Errc::invalid, wal_name_of(ended) + " was not taken over");
   log->second.records.clear();
   log->second.is_open = false;
   co_return core::Result<void>();

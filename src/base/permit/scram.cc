@@ -4,21 +4,15 @@
 #include <utility>
 
 #include "base/core/encoding/base64.h"
+#include "base/permit/secret.h"
 
 namespace permit {
 namespace {
 
-constexpr std::uint32_t kRounds = 4096;
 constexpr std::size_t kSalt = 16;
 
 tl::unexpected<core::Error> refuse(const char* why) {
   return core::fail(core::Errc::invalid, why);
-}
-
-std::string base64(std::string_view bytes) {
-  std::string text;
-  core::append_base64(bytes, text);
-  return text;
 }
 
 /// The value of the next `NAME=VALUE` of a list with commas; none if another one comes.
@@ -66,7 +60,7 @@ core::Result<std::string> ScramServer::hear_first(std::string_view words) {
 std::string ScramServer::ask(ScramKeys keys) {
   keys_ = std::move(keys);
   std::string words =
-      "r=" + nonce_ + ",s=" + base64(keys_.salt) + ",i=" + std::to_string(keys_.rounds);
+      "r=" + nonce_ + ",s=" + core::to_base64(keys_.salt) + ",i=" + std::to_string(keys_.rounds);
   said_ += "," + words;
   return words;
 }
@@ -81,7 +75,7 @@ core::Result<std::string> ScramServer::hear_proof(std::string_view words) const 
   const auto nonce = take(rest, 'r');
   // librdkafka before 2.6.1 repeats its own nonce before the combined one.
   const bool is_nonce_valid = nonce == nonce_ || nonce == client_nonce_ + nonce_;
-  if (binding != base64(binding_) || !is_nonce_valid) {
+  if (binding != core::to_base64(binding_) || !is_nonce_valid) {
     return refuse("its second words do not go with the first ones");
   }
   std::string key = keyed_digest(hash_, keys_.stored, all);
@@ -89,7 +83,7 @@ core::Result<std::string> ScramServer::hear_proof(std::string_view words) const 
   for (std::size_t at = 0; at < key.size(); ++at)
     key[at] = static_cast<char>(key[at] ^ (*proof)[at]);
   if (!is_same_secret(digest(hash_, key), keys_.stored)) return refuse("it is not who it says");
-  return "v=" + base64(keyed_digest(hash_, keys_.server, all));
+  return "v=" + core::to_base64(keyed_digest(hash_, keys_.server, all));
 }
 
 ScramKeys decoy_keys(Hash hash, std::string_view name, std::string_view secret) {

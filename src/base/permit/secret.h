@@ -26,4 +26,6 @@ struct ScramKeys {
 
 ScramKeys scram_keys(Hash hash, std::string_view password, std::string salt, std::uint32_t rounds);
 
+inline constexpr std::uint32_t kRounds = 4096;  // What Kafka's clients ask for at least.
+
 }  // namespace permit

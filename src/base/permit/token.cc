@@ -5,28 +5,22 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/number.h"
+#include "base/permit/secret.h"
 
 namespace permit {
 namespace {
 
 constexpr std::size_t kMostName = 64;
 constexpr std::size_t kMostFieldBytes = 1024;  // What the command log takes.
-constexpr std::uint32_t kRounds = 4096;        // What Kafka's clients ask for at least.
 constexpr std::uint32_t kMostRounds = 1'000'000;
 constexpr const char* kGrants = "grants";
 constexpr const char* kDigest = "sha-256";
 constexpr const char* kScram256 = "scram-sha-256";
 constexpr const char* kScram512 = "scram-sha-512";
 
-std::string base64(std::string_view bytes) {
-  std::string text;
-  core::append_base64(bytes, text);
-  return text;
-}
-
 std::string text_of(const ScramKeys& keys) {
-  return std::to_string(keys.rounds) + ":" + base64(keys.salt) + ":" + base64(keys.stored) + ":" +
-         base64(keys.server);
+  return std::to_string(keys.rounds) + ":" + core::to_base64(keys.salt) + ":" +
+         core::to_base64(keys.stored) + ":" + core::to_base64(keys.server);
 }
 
 std::string_view cut(std::string_view& text, char end) {
@@ -102,7 +96,7 @@ TokenFields fields_of(const Token& token) {
   std::string grants;
   for (const Grant& grant : token.grants) grants += text_of(grant) + "\n";
   return {{kGrants, grants},
-          {kDigest, base64(token.digest)},
+          {kDigest, core::to_base64(token.digest)},
           {kScram256, text_of(token.scram_sha256)},
           {kScram512, text_of(token.scram_sha512)}};
 }

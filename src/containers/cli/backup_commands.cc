@@ -81,7 +81,7 @@ core::Result<ApiJson> backup_body(const Invocation& invocation) {
   return body;
 }
 
-CommandSpec set_command() {
+CommandSpec backup_set_command() {
   const std::string command = "backup set";
   return {
       .path = command,
@@ -153,7 +153,7 @@ int run_worker(const Invocation&) {
 }  // namespace
 
 std::vector<CommandSpec> backup_commands() {
-  return {create_key_command(), set_command(),
+  return {create_key_command(), backup_set_command(),
           simple_command("status", "Print where the backup goes, and whether it has everything",
                          "  clouduler backup status\n", {.target = kTarget}),
           now_command(),

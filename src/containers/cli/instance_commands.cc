@@ -125,7 +125,7 @@ CommandSpec logs_command() {
       .run = logs};
 }
 
-CommandSpec ls_command() {
+CommandSpec instance_ls_command() {
   return {.path = "instance ls",
           .summary = "List what runs where, and why something does not",
           .arguments = {},
@@ -156,7 +156,7 @@ std::string instance_table(const ApiJson& answer) {
 }
 
 std::vector<CommandSpec> instance_commands() {
-  return {ls_command(), move_command(), logs_command()};
+  return {instance_ls_command(), move_command(), logs_command()};
 }
 
 }  // namespace app

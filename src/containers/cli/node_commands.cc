@@ -25,7 +25,7 @@ std::string node_table(const ApiJson& answer) {
          warnings_text(answer);
 }
 
-CommandSpec ls_command() {
+CommandSpec node_ls_command() {
   return {.path = "node ls",
           .summary = "List the cluster's nodes, and what is wrong with each",
           .arguments = {},
@@ -36,7 +36,7 @@ CommandSpec ls_command() {
           }};
 }
 
-CommandSpec inspect_command() {
+CommandSpec node_inspect_command() {
   return {.path = "node inspect",
           .summary = "Print all that is known of a node, and what runs there",
           .arguments = {"NAME"},
@@ -134,7 +134,7 @@ CommandSpec drain_command() {
           .run = drain};
 }
 
-CommandSpec rm_command() {
+CommandSpec node_rm_command() {
   return {.path = "node rm",
           .summary = "Remove a node from the cluster for good; it may be gone already",
           .arguments = {"NAME"},
@@ -248,8 +248,8 @@ std::vector<CommandSpec> node_commands() {
       token_command(),
       tokens_command(),
       revoke_command(),
-      ls_command(),
-      inspect_command(),
+      node_ls_command(),
+      node_inspect_command(),
       drain_command(),
       change_command("pause", "Give a node nothing new; what it has stays",
                      {{"availability", "paused"}}, "gets nothing new",
@@ -260,7 +260,7 @@ std::vector<CommandSpec> node_commands() {
                      "votes once it has caught up", "  clouduler node promote c\n"),
       change_command("demote", "Take a node's vote; it goes on running work", {{"role", "learner"}},
                      "does not vote any more", "  clouduler node demote c\n"),
-      rm_command(),
+      node_rm_command(),
       confirm_down_command(),
       rotate_keys_command(),
       finalize_upgrade_command()};

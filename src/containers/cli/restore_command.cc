@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 using core::Errc;
 
-constexpr const char* kCommand = "restore";
+constexpr const char* kRestoreCommand = "restore";
 
 struct RestoreWish {
   ApiWish wish;
@@ -135,13 +135,13 @@ ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
 ports::Task<int> run_restore(ports::asio::any_io_executor executor, RestoreWish wish) {
   ApiClient client(std::move(executor), wish.wish.nodes);
   const auto done = co_await restore(client, wish);
-  co_return done ? kDone : complain(kCommand, done.error());
+  co_return done ? kDone : complain(kRestoreCommand, done.error());
 }
 
 core::Result<RestoreWish> restore_wish(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   RestoreWish wish;
-  TRY(wish.wish, api_wish(kCommand, flags));
+  TRY(wish.wish, api_wish(kRestoreCommand, flags));
   TRY(wish.is_dry, flags.on("dry-run"));
   TRY(wish.is_agreed, flags.on("yes"));
   TRY(const container::Backup backup, read_source(invocation));
@@ -152,7 +152,7 @@ core::Result<RestoreWish> restore_wish(const Invocation& invocation) {
 
 int run(const Invocation& invocation) {
   const auto wish = restore_wish(invocation);
-  if (!wish) return complain(kCommand, wish.error());
+  if (!wish) return complain(kRestoreCommand, wish.error());
   return run_client([&](auto executor) { return run_restore(executor, *wish); });
 }
 
@@ -160,7 +160,7 @@ int run(const Invocation& invocation) {
 
 CommandSpec restore_command() {
   return {
-      .path = kCommand,
+      .path = kRestoreCommand,
       .summary = "Read stacks, configs, secrets and settings back from a git backup",
       .arguments = {"URL"},
       .flags = api_flags(git_flags(

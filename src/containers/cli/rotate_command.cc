@@ -9,7 +9,7 @@
 namespace app {
 namespace {
 
-constexpr const char* kCommand = "node rotate-keys";
+constexpr const char* kRotateCommand = "node rotate-keys";
 constexpr core::Time kLook = std::chrono::milliseconds(250);
 
 std::string progress_of(const ApiJson& rotation) {
@@ -27,31 +27,32 @@ ports::Task<int> run_rotation(ports::asio::any_io_executor executor, ApiWish wis
   while (cluster && (*cluster)["key_rotation"].is_object()) {
     const std::string progress = progress_of((*cluster)["key_rotation"]);
     if (std::chrono::steady_clock::now() >= until) {
-      co_return complain(
-          kCommand, progress + ". It goes on by itself once they run, or are removed", kFailed);
+      co_return complain(kRotateCommand,
+                         progress + ". It goes on by itself once they run, or are removed",
+                         kFailed);
     }
     if (std::exchange(told, progress) != progress) tell("{}\n", progress);
     co_await pause_for(kLook);
     cluster = co_await client.get("/v1/cluster");
   }
-  if (!cluster) co_return complain(kCommand, cluster.error());
+  if (!cluster) co_return complain(kRotateCommand, cluster.error());
   co_return show(wish, *cluster, [](const ApiJson&) {
     return std::string("all nodes have the new keys, and none believes the former authority\n");
   });
 }
 
 int rotate(const Invocation& invocation) {
-  const auto wish = api_wish(kCommand, invocation.flags);
-  if (!wish) return complain(kCommand, wish.error());
+  const auto wish = api_wish(kRotateCommand, invocation.flags);
+  if (!wish) return complain(kRotateCommand, wish.error());
   const auto timeout = invocation.flags.seconds("timeout", core::Time(0));
-  if (!timeout) return complain(kCommand, timeout.error());
+  if (!timeout) return complain(kRotateCommand, timeout.error());
   return run_client([&](auto executor) { return run_rotation(executor, *wish, *timeout); });
 }
 
 }  // namespace
 
 CommandSpec rotate_keys_command() {
-  return {.path = kCommand,
+  return {.path = kRotateCommand,
           .summary = "Give the cluster a new authority and a new key for secrets, while it runs",
           .arguments = {},
           .flags = api_flags({{"timeout", "SECONDS", "120", "How long to wait for all nodes"}}),

@@ -158,7 +158,7 @@ CommandSpec deploy_command() {
           .run = deploy};
 }
 
-CommandSpec ls_command() {
+CommandSpec stack_ls_command() {
   return {.path = "stack ls",
           .summary = "List the stacks, and how much of each is up",
           .arguments = {},
@@ -220,7 +220,7 @@ int remove_stack(const Invocation& invocation) {
       [&](auto executor) { return run_rm(executor, *wish, invocation.arguments.at(0), *timeout); });
 }
 
-CommandSpec rm_command() {
+CommandSpec stack_rm_command() {
   return {.path = "stack rm",
           .summary = "Stop all that a stack runs and forget it; its data stays",
           .arguments = {"NAME"},
@@ -233,7 +233,7 @@ CommandSpec rm_command() {
 }  // namespace
 
 std::vector<CommandSpec> stack_commands() {
-  return {deploy_command(), ls_command(), ps_command(), rm_command()};
+  return {deploy_command(), stack_ls_command(), ps_command(), stack_rm_command()};
 }
 
 }  // namespace app

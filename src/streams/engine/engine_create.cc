@@ -11,14 +11,14 @@ namespace {
 
 const char kDefaultType[] = "application/octet-stream";
 
-stream::CreateReply refusal(stream::CreateStatus status) {
+stream::CreateReply create_refusal(stream::CreateStatus status) {
   stream::CreateReply reply;
   reply.status = status;
   return reply;
 }
 
 stream::CreateReply invalid_body(const stream::CreateRequest& request) {
-  stream::CreateReply reply = refusal(stream::CreateStatus::invalid_body);
+  stream::CreateReply reply = create_refusal(stream::CreateStatus::invalid_body);
   reply.reason = request.invalid_body;
   return reply;
 }
@@ -103,7 +103,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
     if (!is_fresh()) CO_TRY_VOID(co_await prove_wal());
     CO_TRY(const std::optional<Found> found, co_await look_up(request.name));
     if (found) {
-      if (found->row->deleted) co_return refusal(stream::CreateStatus::conflict);
+      if (found->row->deleted) co_return create_refusal(stream::CreateStatus::conflict);
       if (awaits_its_first(*found)) {
         CO_TRY(const bool is_settled, co_await settled(found->id));
         (void)is_settled;  // It is looked at again in any case.
@@ -124,7 +124,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
       const auto status = co_await resolve_fork(request, command, content);
       if (!status && status.error().code == core::Errc::not_found) continue;  // It went meanwhile.
       if (!status) co_return tl::unexpected<core::Error>(status.error());
-      if (*status != stream::CreateStatus::created) co_return refusal(*status);
+      if (*status != stream::CreateStatus::created) co_return create_refusal(*status);
     } else if (const stream::Route route = stream::route_creation(*context_.view(), context_.life,
                                                                   nullptr, request.is_placed);
                route.kind == stream::RouteKind::elsewhere) {
@@ -142,7 +142,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
       continue;
     }
     if (outcome.verdict == cmdlog::Verdict::not_found) {
-      co_return refusal(stream::CreateStatus::source_not_found);
+      co_return create_refusal(stream::CreateStatus::source_not_found);
     }
     if (!outcome.holds()) {
       co_return core::fail(core::Errc::fenced, std::string("the stream was not created: ") +
@@ -190,7 +190,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::answer_existing(
     Found found, stream::CreateRequest request) {
   const stream::ViewPtr view = context_.view();
   if (!is_same_config(request, *found.row, *view)) {
-    co_return refusal(stream::CreateStatus::conflict);
+    co_return create_refusal(stream::CreateStatus::conflict);
   }
   const ActiveStream& stream = context_.active.get(found.id, *found.row);
   const core::Offset first = found.row->fork ? found.row->fork->offset : 0;
@@ -204,7 +204,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::answer_existing(
     if (request.fork) {
       CO_TRY(const stream::CreateStatus status,
              co_await add_fork_prefix(*found.row->fork, found.row->config, request.at_ms, content));
-      if (status != stream::CreateStatus::created) co_return refusal(status);
+      if (status != stream::CreateStatus::created) co_return create_refusal(status);
     }
     if (content.records > 0) {
       co_return co_await finish_creation(found.id, std::move(content), request.closed,

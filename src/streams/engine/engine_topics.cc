@@ -4,7 +4,7 @@
 namespace drivers {
 namespace {
 
-core::Error refused(const char* what, cmdlog::Verdict verdict) {
+core::Error topic_refused(const char* what, cmdlog::Verdict verdict) {
   return {core::Errc::fenced,
           std::string("the command log refuses ") + what + ": " + cmdlog::name_of(verdict)};
 }
@@ -28,7 +28,7 @@ ports::Task<core::Result<void>> Engine::configure_topic(core::StreamId first,
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
   if (outcome.holds()) co_return core::Result<void>{};
   if (outcome.verdict == cmdlog::Verdict::not_live) {
-    co_return tl::unexpected<core::Error>(refused("the settings", outcome.verdict));
+    co_return tl::unexpected<core::Error>(topic_refused("the settings", outcome.verdict));
   }
   co_return core::fail(core::Errc::conflict, "the topic has changed meanwhile");
 }
@@ -50,7 +50,7 @@ ports::Task<core::Result<std::uint64_t>> Engine::reserve_producers(std::uint32_t
   const stream::Command command = stream::ReserveProducers{context_.life, count};
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
   if (!outcome.holds()) {
-    co_return tl::unexpected<core::Error>(refused("ids of producers", outcome.verdict));
+    co_return tl::unexpected<core::Error>(topic_refused("ids of producers", outcome.verdict));
   }
   co_return outcome.value;
 }

@@ -11,7 +11,7 @@ namespace {
 const char kBytes[] = "application/octet-stream";
 constexpr int kTries = 5;  // Another node may take streams back meanwhile.
 
-tl::unexpected<core::Error> refused(const char* what, cmdlog::Verdict verdict) {
+tl::unexpected<core::Error> partition_refused(const char* what, cmdlog::Verdict verdict) {
   return core::fail(core::Errc::fenced, std::string("the command log refuses ") + what + ": " +
                                             cmdlog::name_of(verdict));
 }
@@ -77,7 +77,7 @@ ports::Task<core::Result<std::vector<bool>>> create_streams(EngineContext& conte
   for (const cmdlog::Outcome& outcome : outcomes) {
     const bool is_taken =
         outcome.verdict == cmdlog::Verdict::exists || outcome.verdict == cmdlog::Verdict::redundant;
-    if (!is_taken && !outcome.holds()) co_return refused("the stream", outcome.verdict);
+    if (!is_taken && !outcome.holds()) co_return partition_refused("the stream", outcome.verdict);
     made.push_back(!is_taken);
   }
   co_return made;
@@ -119,7 +119,7 @@ ports::Task<core::Result<void>> remove_streams(Engine& engine, std::vector<std::
       co_return core::fail(core::Errc::not_found, "another request deleted it first");
     }
     const bool may_try = refusal->verdict == cmdlog::Verdict::changed_since && left > 1;
-    if (!may_try) co_return refused("to delete a stream", refusal->verdict);
+    if (!may_try) co_return partition_refused("to delete a stream", refusal->verdict);
   }
 }
 

@@ -9,11 +9,11 @@
 namespace format1 {
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kObjectVersion = 1;
 constexpr std::uint64_t kHeaderSize = 24;
 constexpr std::uint64_t kFooterSize = 56;
 constexpr std::size_t kFooterChecksumAt = 44;
-constexpr std::size_t kNameDigits = 16;
+constexpr std::size_t kObjectNameDigits = 16;
 
 /// Returns the bytes of the index, which the footer locates.
 core::Result<std::string> read_index(const InputFile& file, core::ObjectId id) {
@@ -28,7 +28,7 @@ core::Result<std::string> read_index(const InputFile& file, core::ObjectId id) {
   const auto version = in.le<std::uint8_t>();
   (void)in.bytes(7);
   const auto checksum = in.le<std::uint32_t>();
-  if (in.bytes(8) != "CLDRFOOT" || version != kVersion || size != file.size() ||
+  if (in.bytes(8) != "CLDRFOOT" || version != kObjectVersion || size != file.size() ||
       checksum != core::crc32c(std::string_view(footer).substr(0, kFooterChecksumAt))) {
     return corrupt_file(file.path(), "its footer is invalid");
   }
@@ -53,7 +53,7 @@ core::Result<std::vector<core::ObjectId>> list_old_objects(const std::string& ob
   TRY(const auto names, adapters::list_directory(objects + "/data"));
   for (const std::string& name : names) {
     const auto id = core::parse_number<std::uint64_t>(name, 16);
-    if (id && name.size() == kNameDigits) ids.push_back(core::ObjectId{*id});
+    if (id && name.size() == kObjectNameDigits) ids.push_back(core::ObjectId{*id});
   }
   return ids;
 }
@@ -106,7 +106,7 @@ core::Result<stream::ProducerTable> decode_old_producers(std::string_view bytes,
                                                          core::WallMs now_ms) {
   core::ByteReader in(bytes);
   stream::ProducerTable table;
-  const bool is_known = in.le<std::uint8_t>() == kVersion;
+  const bool is_known = in.le<std::uint8_t>() == kObjectVersion;
   if (is_known && !in.at_end()) {
     if (in.le<std::uint8_t>() == 1) {
       (void)table.apply({.stream_seq = std::string(in.bytes(in.uvarint()))}, now_ms);

@@ -21,7 +21,7 @@ namespace {
 
 using stream::View;
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kStateVersion = 1;
 
 // Most current structs only gained fields at their end, so they decode format 1 as well. The
 // structs below are those whose layout changed.
@@ -187,7 +187,7 @@ void apply_old(View& state, const Other& command) {
 }  // namespace
 
 core::Result<View> decode_old_snapshot(std::string_view bytes) {
-  TRY(const std::string_view body, cmdlog::unseal(kVersion, kVersion, bytes));
+  TRY(const std::string_view body, cmdlog::unseal(kStateVersion, kStateVersion, bytes));
   TRY(Snapshot snapshot, core::decoded<Snapshot>(body));
   View state;
   state.applied = snapshot.applied;
@@ -212,7 +212,7 @@ core::Result<View> decode_old_snapshot(std::string_view bytes) {
 }
 
 core::Result<void> apply_old_entry(View& state, std::string_view bytes) {
-  TRY(const std::string_view body, cmdlog::unseal(kVersion, kVersion, bytes));
+  TRY(const std::string_view body, cmdlog::unseal(kStateVersion, kStateVersion, bytes));
   TRY(const Command command, core::decoded<Command>(body));
   std::visit([&state](const auto& one) { apply_old(state, one); }, command);
   state.applied = next(state.applied);

@@ -12,8 +12,8 @@ namespace format1 {
 namespace {
 
 // A chain object is a header, the payload and a copy of the header.
-constexpr std::size_t kHeader = 80;
-constexpr std::size_t kChecksumAt = 76;
+constexpr std::size_t kChainHeader = 80;
+constexpr std::size_t kChainChecksumAt = 76;
 constexpr std::uint8_t kSeal = 2;
 // Few objects are stored beyond the end of a chain: those that were in flight or were skipped.
 constexpr std::size_t kNewest = 8;
@@ -44,13 +44,13 @@ std::optional<Link> decode(std::string_view bytes, core::Life life, std::uint64_
   link.first = in.le<std::uint64_t>();
   (void)in.le<std::uint32_t>();
   link.checksum = in.le<std::uint32_t>();
-  if (!in.ok() || link.checksum != core::crc32c(bytes.substr(0, kChecksumAt))) return {};
+  if (!in.ok() || link.checksum != core::crc32c(bytes.substr(0, kChainChecksumAt))) return {};
   return link;
 }
 
 core::Result<Link> read_link(const InputFile& file, core::Life life, std::uint64_t number) {
-  for (const std::uint64_t position : {std::uint64_t{0}, file.size() - kHeader}) {
-    TRY(const std::string bytes, file.read(position, kHeader));
+  for (const std::uint64_t position : {std::uint64_t{0}, file.size() - kChainHeader}) {
+    TRY(const std::string bytes, file.read(position, kChainHeader));
     if (const auto link = decode(bytes, life, number)) return *link;
   }
   return corrupt_file(file.path(), "both copies of its header are invalid");
@@ -82,7 +82,7 @@ core::Result<void> read_old_chain(const std::string& directory, core::Life life,
     if (previous && link.previous != *previous) {
       return corrupt_file(file.path(), "it does not continue the preceding object of the chain");
     }
-    TRY(const std::string payload, file.read(kHeader, link.length));
+    TRY(const std::string payload, file.read(kChainHeader, link.length));
     TRY_VOID(visit(payload, file.path()));
     previous = link.checksum;
     next += std::uint64_t{1} + link.skips;

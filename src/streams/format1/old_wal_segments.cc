@@ -22,7 +22,7 @@ constexpr std::size_t kChecksumAt = 60;
 constexpr std::size_t kSector = 512;
 constexpr std::uint64_t kScanBytes = 1 << 20;
 constexpr std::uint64_t kMaxLength = std::uint64_t{1} << 40;  // Keeps positions from overflowing.
-constexpr std::uint32_t kVersion = 1;  // Includes the two zero bytes after it.
+constexpr std::uint32_t kSegmentVersion = 1;  // Includes the two zero bytes after it.
 
 struct RecordHeader {
   std::uint32_t checksum = 0;  // Of the payload.
@@ -85,7 +85,7 @@ class SegmentReader {
     const std::string_view bytes = block.substr(at, kHeader);
     core::ByteReader in(bytes);
     const bool is_valid =
-        in.bytes(4) == "CWSG" && in.le<std::uint32_t>() == kVersion &&
+        in.bytes(4) == "CWSG" && in.le<std::uint32_t>() == kSegmentVersion &&
         in.le<std::uint32_t>() == raw(life_.node) && in.le<std::uint32_t>() == kBlock &&
         in.le<std::uint64_t>() == raw(life_.epoch) && in.le<std::uint64_t>() == number_;
     salt_checksum_ = core::crc32c(in.bytes(sizeof(std::uint64_t)));
@@ -108,7 +108,8 @@ class SegmentReader {
       return {};
     }
     core::ByteReader in(bytes.substr(magic.size()));
-    if (in.le<std::uint32_t>() != kVersion || in.le<std::uint32_t>() != raw(life_.node)) return {};
+    if (in.le<std::uint32_t>() != kSegmentVersion || in.le<std::uint32_t>() != raw(life_.node))
+      return {};
     RecordHeader header;
     header.checksum = in.le<std::uint32_t>();
     if (in.le<std::uint64_t>() != raw(life_.epoch) || in.le<std::uint64_t>() != number_) return {};

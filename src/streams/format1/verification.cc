@@ -15,8 +15,8 @@
 namespace format1 {
 namespace {
 
-core::Result<stream::ObjectIndex> read_index(const InputFile& file,
-                                             const stream::DataObject& object) {
+core::Result<stream::ObjectIndex> read_new_index(const InputFile& file,
+                                                 const stream::DataObject& object) {
   TRY(const std::string head, file.read(0, stream::kObjectHeaderSize));
   TRY_VOID(stream::check_object_header(object, head));
   TRY(const std::string tail,
@@ -49,7 +49,7 @@ bool has_extent(const stream::StreamRow& row, core::ObjectId object,
 core::Result<void> add_object(const stream::View& state, const std::string& objects,
                               const stream::DataObject& object, Digests& digests) {
   TRY(const InputFile file, InputFile::open(objects + "/" + stream::name_of(object)));
-  TRY(const stream::ObjectIndex index, read_index(file, object));
+  TRY(const stream::ObjectIndex index, read_new_index(file, object));
   if (index.streams().size() != state.objects.find(object.id)->extents) {
     return corrupt_file(file.path(), "its index differs from the new command log");
   }

@@ -24,11 +24,11 @@ template <class Partition>
 std::int32_t index_of(const Partition& partition) {
   return partition.index;
 }
-void tell(std::pair<std::int32_t, ErrorCode>& told, std::int32_t index, ErrorCode error) {
+void tell_denied(std::pair<std::int32_t, ErrorCode>& told, std::int32_t index, ErrorCode error) {
   told = {index, error};
 }
 template <class Partition>
-void tell(Partition& told, std::int32_t index, ErrorCode error) {
+void tell_denied(Partition& told, std::int32_t index, ErrorCode error) {
   told.index = index;
   told.error = error;
 }
@@ -41,7 +41,7 @@ auto deny_in(std::vector<Told>& topics, ErrorCode error) {
     told.name = topic.name;
     if constexpr (requires { told.id = topic.id; }) told.id = topic.id;
     for (const auto& one : topic.partitions) {
-      tell(told.partitions.emplace_back(), index_of(one), error);
+      tell_denied(told.partitions.emplace_back(), index_of(one), error);
     }
   };
 }

@@ -9,6 +9,7 @@
 
 #include "tests/base/adapters/http_fixture.h"
 #include "tests/base/support/raw_client.h"
+#include "tests/base/support/wait_until.h"
 
 namespace adapters {
 namespace {
@@ -162,7 +163,7 @@ TEST_P(HttpRefusalTest, SmallUnfinishedBodiesCountAgainstTheBudget) {
   for (std::uint64_t i = 1; i <= 3; ++i) {
     held.push_back(std::make_unique<RawClient>(port));
     held.back()->say(piece);
-    while (server->buffered() < i * 30'000) std::this_thread::yield();
+    tests::wait_until([&] { return server->buffered() >= i * 30'000; });
   }
   RawClient without_body(port);
   without_body.say("GET /fields HTTP/1.1\r\nHost: x\r\n\r\n");

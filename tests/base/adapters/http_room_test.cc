@@ -10,6 +10,7 @@
 #include "tests/base/adapters/http_fixture.h"
 #include "tests/base/support/no_descriptors.h"
 #include "tests/base/support/raw_client.h"
+#include "tests/base/support/wait_until.h"
 
 namespace adapters {
 namespace {
@@ -30,7 +31,7 @@ class HttpRoomTest : public HttpServerTest {
 
   /// The answer arrives a moment before the connection counts as idle.
   void wait_until_idle(std::size_t connections) {
-    while (server->stats().at(0).idle != connections) std::this_thread::yield();
+    tests::wait_until([&] { return server->stats().at(0).idle == connections; });
   }
 
   /// A connection that has been served.

@@ -11,6 +11,7 @@
 #include "tests/base/support/raw_client.h"
 #include "tests/base/support/scratch.h"
 #include "tests/base/support/tls_pair.h"
+#include "tests/base/support/wait_until.h"
 
 namespace adapters {
 namespace {
@@ -132,7 +133,10 @@ TEST_F(TlsTest, AHandlerHearsThatItsClientIsGone) {
   auto future =
       boost::asio::co_spawn(io, waiting.request(std::move(call)), boost::asio::use_future);
   auto began = handler.waiting.get_future();
-  while (began.wait_for(std::chrono::seconds(0)) != std::future_status::ready) io.poll();
+  tests::wait_until([&] {
+    io.poll();
+    return began.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  });
   waiting.close();
   EXPECT_EQ(handler.woke.get_future().get(), ports::HttpWake::peer_gone);
   while (future.wait_for(std::chrono::seconds(0)) != std::future_status::ready) io.run_one();
@@ -151,7 +155,7 @@ TEST_F(TlsTest, ARenewedCertificateIsShownToWhoComesNext) {
   EXPECT_FALSE(make_server_context(fresh.certificate, former));
 
   tests::write_file(scratch.path("key"), fresh.key);
-  while (certificate->context() == old) std::this_thread::yield();
+  tests::wait_until([&] { return certificate->context() != old; });
   HttpClient after = client(port);
   EXPECT_TRUE(ask(after, "/echo"));
   EXPECT_TRUE(ask(before, "/echo"));  // On its old connection.
@@ -173,7 +177,7 @@ TEST_F(TlsTest, ALinkThatLeadsElsewhereIsARenewal) {
   const auto old = linked->context();
   std::filesystem::create_directory_symlink("two", scratch.path("next"));
   std::filesystem::rename(scratch.path("next"), scratch.path("live"));
-  while (linked->context() == old) std::this_thread::yield();
+  tests::wait_until([&] { return linked->context() != old; });
 }
 
 TEST_F(TlsTest, WhomAProcessBelievesIsReadAgainWhenItChanges) {
@@ -190,10 +194,10 @@ TEST_F(TlsTest, WhomAProcessBelievesIsReadAgainWhenItChanges) {
 
   const auto old = certificate->context();
   write(make_tls_pair("DNS:localhost"));
-  while (certificate->context() == old) std::this_thread::yield();
+  tests::wait_until([&] { return certificate->context() != old; });
   EXPECT_FALSE(asks());  // Nobody it knows has signed that.
   tests::write_file(scratch.path("authorities"), tests::read_file(scratch.path("cert")));
-  while (!asks()) std::this_thread::yield();
+  tests::wait_until([&] { return asks(); });
 }
 
 TEST(TlsContextTest, WhatIsOfNoUseIsRefusedWithTheReason) {

@@ -8,6 +8,8 @@
 #include <cstdlib>
 #include <future>
 
+#include "tests/base/support/wait_until.h"
+
 namespace app {
 namespace {
 
@@ -89,9 +91,11 @@ TEST(StopGuardDeathTest, WithoutASignalThereIsNoEndToItsPatience) {
     if (asked.get_future().get() != first) std::_Exit(1);
     ::kill(::getpid(), second);
     // Signals are read one by one: once this one is gone, it was heard.
-    sigset_t pending;
-    do sigpending(&pending);
-    while (sigismember(&pending, second) == 1);
+    tests::wait_until([second] {
+      sigset_t pending;
+      sigpending(&pending);
+      return sigismember(&pending, second) != 1;
+    });
   }
   std::_Exit(kEndedByItself);
 }

@@ -4,6 +4,7 @@
 
 namespace cluster {
 namespace {
+namespace heartbeat_clock_test {
 
 using core::Epoch;
 using core::NodeId;
@@ -71,5 +72,6 @@ TEST(HeartbeatClockTest, TheLimitIsTheTimeoutInWholeBeatsRoundedUp) {
   EXPECT_EQ(silence_limit(milliseconds(1500), milliseconds(500)), 3u);
 }
 
+}  // namespace heartbeat_clock_test
 }  // namespace
 }  // namespace cluster

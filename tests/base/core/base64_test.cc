@@ -4,6 +4,7 @@
 
 namespace core {
 namespace {
+namespace base64_test {
 
 std::string encoded(std::string_view bytes, Base64 alphabet = Base64::standard) {
   std::string text;
@@ -35,5 +36,6 @@ TEST(Base64Test, WhatIsCutShortOrHasOtherLettersIsRefused) {
   }
 }
 
+}  // namespace base64_test
 }  // namespace
 }  // namespace core

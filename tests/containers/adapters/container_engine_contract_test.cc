@@ -370,7 +370,7 @@ TEST(DockerEngineTest, EventsAloneAreEnoughToSeeAnExitInTheList) {
 // Rule Q15: with the node's own logins.
 TEST(DockerEngineTest, AnImageIsFetchedFromARegistryThatWantsALogin) {
   tests::DockerHost& host = tests::DockerHost::shared();
-  host.start({tests::source_dir() + "/tests/support/registry.py", "5000", "ann:secret"});
+  host.start({tests::source_dir() + "/tests/containers/support/registry.py", "5000", "ann:secret"});
   const std::string config = host.path("config.json");
   tests::RealPlace place;
   adapters::DockerEngine engine(place.executor(), host.socket(), config);

@@ -19,6 +19,7 @@
 #include "sim/containers/guard.h"
 #include "tests/base/support/place.h"
 #include "tests/base/support/scratch.h"
+#include "tests/base/support/wait_until.h"
 #include "tests/containers/support/docker_host.h"
 
 namespace {
@@ -39,8 +40,8 @@ const bool kIsTest = [] {
 }();
 
 /// A guard, where its callers run, and a way to have something run in a cgroup.
-struct Twin {
-  virtual ~Twin() = default;
+struct GuardTwin {
+  virtual ~GuardTwin() = default;
   virtual tests::Place& place() = 0;
   virtual ports::FenceGuard& guard() = 0;
   virtual ports::Timers& timers() = 0;
@@ -48,8 +49,8 @@ struct Twin {
   virtual void kill_guard() = 0;
 };
 
-struct SimTwin final : Twin {
-  SimTwin() { machine.images = {"any"}; }
+struct SimGuardTwin final : GuardTwin {
+  SimGuardTwin() { machine.images = {"any"}; }
   tests::Place& place() override { return here; }
   ports::FenceGuard& guard() override { return link; }
   ports::Timers& timers() override { return clock; }
@@ -70,7 +71,7 @@ struct SimTwin final : Twin {
 };
 
 /// On a host whose cgroups are its own. Each test has a guard of its own.
-struct RealTwin final : Twin {
+struct RealTwin final : GuardTwin {
   ~RealTwin() override { kill_guard(); }
   tests::Place& place() override { return here; }
   ports::FenceGuard& guard() override { return client; }
@@ -89,8 +90,7 @@ struct RealTwin final : Twin {
       }
       return false;
     };
-    while (!is_seen()) {
-    }
+    tests::wait_until([&] { return is_seen(); });
   }
   void kill_guard() override { signal_guard("KILL"); }
   /// What the guard was told at its start tells which process it is.
@@ -128,12 +128,12 @@ struct RealTwin final : Twin {
 };
 
 template <class T>
-std::unique_ptr<Twin> make_twin() {
+std::unique_ptr<GuardTwin> make_twin() {
   return std::make_unique<T>();
 }
-using MakeTwin = std::unique_ptr<Twin> (*)();
+using MakeGuardTwin = std::unique_ptr<GuardTwin> (*)();
 
-class FenceGuardContract : public testing::TestWithParam<std::pair<const char*, MakeTwin>> {
+class FenceGuardContract : public testing::TestWithParam<std::pair<const char*, MakeGuardTwin>> {
  protected:
   ports::FenceGuard& guard() { return twin_->guard(); }
   template <class T>
@@ -168,7 +168,7 @@ class FenceGuardContract : public testing::TestWithParam<std::pair<const char*, 
     co_return true;
   }
 
-  std::unique_ptr<Twin> twin_ = GetParam().second();
+  std::unique_ptr<GuardTwin> twin_ = GetParam().second();
 };
 
 // Rule Q25.
@@ -229,7 +229,7 @@ TEST_P(FenceGuardContract, OneThatDiedIsReplacedAndNothingIsForgotten) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Guards, FenceGuardContract,
-                         testing::Values(std::pair("sim", &make_twin<SimTwin>),
+                         testing::Values(std::pair("sim", &make_twin<SimGuardTwin>),
                                          std::pair("process", &make_twin<RealTwin>)),
                          [](const auto& param) { return std::string(param.param.first); });
 
@@ -240,8 +240,8 @@ TEST(GuardClientTest, OneThatHangsIsKilledAndReplaced) {
   ASSERT_TRUE(twin.here.run(twin.client.renew(deadline, true)));
   twin.signal_guard("STOP");
   // The next one may come while the old one is still on its way out.
-  while (!twin.here.run(twin.client.renew(deadline, false))) {
-  }
+  tests::wait_until(
+      [&] { return static_cast<bool>(twin.here.run(twin.client.renew(deadline, false))); });
   EXPECT_EQ(twin.client.deadline(), deadline);
 }
 

@@ -17,6 +17,7 @@
 
 namespace adapters {
 namespace {
+namespace memory_files_contract_test {
 
 using Paths = std::vector<std::string>;
 
@@ -136,5 +137,6 @@ TEST(TmpfsFilesTest, NoNameLeadsOutOfItsFolder) {
   EXPECT_TRUE(std::filesystem::exists(folder + "/a"));
 }
 
+}  // namespace memory_files_contract_test
 }  // namespace
 }  // namespace adapters

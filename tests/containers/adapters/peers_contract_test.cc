@@ -18,9 +18,11 @@
 #include "sim/base/timers.h"
 #include "sim/containers/peers.h"
 #include "tests/base/support/place.h"
+#include "tests/base/support/wait_until.h"
 #include "tests/containers/adapters/peers_fixture.h"
 
 namespace {
+namespace peers_contract_test {
 
 using namespace std::chrono_literals;
 using core::Errc;
@@ -127,8 +129,7 @@ class PeersContract : public testing::TestWithParam<std::pair<const char*, MakeT
 
   /// Connections take their time: a question that was answered has one.
   void connect(NodeId from, NodeId to) {
-    while (!ask(from, to, "there?")) {
-    }
+    tests::wait_until([&] { return static_cast<bool>(ask(from, to, "there?")); });
   }
 
   bool wait_for(const std::function<bool()>& fact) { return twin_->place().run_until(fact); }
@@ -298,4 +299,5 @@ TEST(TlsPeersTest, AMemberThatMovedIsReachedWhereItSaysThatItIs) {
   EXPECT_TRUE(twin.place().run_until([&] { return heard == "there?"; }));
 }
 
+}  // namespace peers_contract_test
 }  // namespace

@@ -20,6 +20,7 @@
 
 namespace adapters {
 namespace {
+namespace peers_hostile_test {
 
 namespace asio = boost::asio;
 using namespace std::chrono_literals;
@@ -321,5 +322,6 @@ TEST_F(PeersHostileTest, APeerThatNeverAnswersAHelloHoldsUpNobodyElse) {
   EXPECT_EQ(asked.error().code, Errc::unavailable);  // Within a second: rule Q41.
 }
 
+}  // namespace peers_hostile_test
 }  // namespace
 }  // namespace adapters

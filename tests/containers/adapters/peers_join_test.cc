@@ -19,6 +19,7 @@
 
 namespace adapters {
 namespace {
+namespace peers_join_test {
 
 namespace asio = boost::asio;
 using namespace std::chrono_literals;
@@ -358,5 +359,6 @@ TEST_F(PeersJoinTest, ARemovedNodeGetsNoCertificate) {
   EXPECT_EQ(second->identity().certificate, joined->certificate);
 }
 
+}  // namespace peers_join_test
 }  // namespace
 }  // namespace adapters

@@ -38,7 +38,7 @@ const Names kAlwaysSatisfied{
 
 Json fixture() {
   return Json::parse(
-      tests::read_file(tests::source_dir() + "/tests/app/container/compose_effects.json"));
+      tests::read_file(tests::source_dir() + "/tests/containers/cli/compose_effects.json"));
 }
 
 ParsedStack parse(const Json& file) {
@@ -126,7 +126,7 @@ std::map<std::string, Names> accepted_keys() {
   const std::regex table_start(R"(^constexpr Key<.*> (k\w+)\[\] = )");
   const std::regex entry(R"re((?:^    |= \{)\{"([\w-]+)",(?! nullptr))re");
   std::map<std::string, Names> tables;
-  const std::filesystem::path folder = tests::source_dir() + "/src/container/compose";
+  const std::filesystem::path folder = tests::source_dir() + "/src/containers/model/compose";
   for (const auto& file : std::filesystem::recursive_directory_iterator(folder)) {
     if (file.is_directory()) continue;
     std::istringstream lines(tests::read_file(file.path()));

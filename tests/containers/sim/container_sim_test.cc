@@ -29,7 +29,7 @@ void run_seed(std::uint64_t seed, Reached& reached) {
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/sim_test --gtest_filter='*AnyContainers*'\n"
+                        << " build/release/containers_sim_test --gtest_filter='*AnyContainers*'\n"
                         << run.log_tail();
 }
 

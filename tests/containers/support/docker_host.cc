@@ -18,7 +18,7 @@
 namespace tests {
 namespace {
 
-const std::string kScript = source_dir() + "/tests/support/docker_host.sh";
+const std::string kScript = source_dir() + "/tests/containers/support/docker_host.sh";
 // Beside other work on one slow disk dockerd takes a minute to start.
 constexpr auto kPatience = std::chrono::seconds(120);
 

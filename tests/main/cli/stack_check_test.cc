@@ -4,13 +4,14 @@
 #include <vector>
 
 #include "base/cli/command.h"
+#include "containers/cli/commands.h"
 #include "main/command_line.h"
 #include "tests/base/support/source_dir.h"
 
 namespace app {
 namespace {
 
-const std::string kStacks = tests::source_dir() + "/tests/container/compose/stacks/";
+const std::string kStacks = tests::source_dir() + "/tests/containers/model/compose/stacks/";
 
 int check(const std::vector<std::string>& places) {
   const CommandSpec command = stack_check_command();

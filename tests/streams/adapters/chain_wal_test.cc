@@ -13,6 +13,7 @@
 
 namespace adapters {
 namespace {
+namespace chain_wal_test {
 
 using core::Errc;
 using namespace std::chrono_literals;
@@ -387,5 +388,6 @@ TEST_F(ChainWalTest, TheProbeRefusesAStoreThatOverwritesOrListsLate) {
   EXPECT_EQ(user_.run(twin_.logs->probe()).error().code, Errc::invalid);
 }
 
+}  // namespace chain_wal_test
 }  // namespace
 }  // namespace adapters

@@ -13,6 +13,7 @@
 
 namespace adapters {
 namespace {
+namespace file_wal_loss_test {
 
 using core::Errc;
 namespace fs = std::filesystem;
@@ -189,5 +190,6 @@ TEST(FileWalPlaceTest, TheRootOfAFileSystemIsAnEmptyDirectory) {
   EXPECT_TRUE(here.run(logs->claim(tests::kCluster, core::StoreId{1, 2}, true)));
 }
 
+}  // namespace file_wal_loss_test
 }  // namespace
 }  // namespace adapters

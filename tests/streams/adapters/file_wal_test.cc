@@ -10,6 +10,7 @@
 
 namespace adapters {
 namespace {
+namespace file_wal_test {
 
 using core::Errc;
 namespace fs = std::filesystem;
@@ -327,5 +328,6 @@ TEST_F(FileWalTest, OneProcessHasTheDirectory) {
   EXPECT_NE(second.error().context.find(twin_.root), std::string::npos);
 }
 
+}  // namespace file_wal_test
 }  // namespace
 }  // namespace adapters

@@ -16,6 +16,7 @@
 #include "tests/streams/support/s3_server.h"
 
 namespace {
+namespace object_store_contract_test {
 
 using core::Errc;
 using Info = ports::ObjectInfo;
@@ -226,4 +227,5 @@ INSTANTIATE_TEST_SUITE_P(, ObjectStoreContract,
                                          std::pair("Postgres", MakeTwin(make_twin<PostgresTwin>))),
                          [](const auto& param) { return std::string(param.param.first); });
 
+}  // namespace object_store_contract_test
 }  // namespace

@@ -15,6 +15,7 @@
 
 namespace adapters {
 namespace {
+namespace postgres_store_standby_test {
 
 using core::Errc;
 using std::chrono::milliseconds;
@@ -123,5 +124,6 @@ TEST_F(PostgresStoreStandbyTest, AnInspectionNeedsNeitherTheStandbyNorAWritableS
   EXPECT_FALSE(place_.run(store_->head("a"))) << "a node must not read from an abandoned primary";
 }
 
+}  // namespace postgres_store_standby_test
 }  // namespace
 }  // namespace adapters

@@ -7,6 +7,7 @@
 #include "tests/streams/adapters/wal_twins.h"
 
 namespace {
+namespace wal_contract_test {
 
 using core::Epoch;
 using core::Errc;
@@ -276,4 +277,5 @@ INSTANTIATE_TEST_SUITE_P(
                     std::pair("PostgresChain", MakeTwin(make_twin<tests::PostgresChainTwin>))),
     [](const auto& param) { return std::string(param.param.first); });
 
+}  // namespace wal_contract_test
 }  // namespace

@@ -7,6 +7,7 @@
 
 namespace adapters {
 namespace {
+namespace wal_descriptors_test {
 
 using core::Errc;
 
@@ -35,5 +36,6 @@ TEST(WalDescriptorsTest, WithoutDescriptorsAppendsAreRefusedAndNothingOfThemStay
   EXPECT_EQ(again->sequence, written);
 }
 
+}  // namespace wal_descriptors_test
 }  // namespace
 }  // namespace adapters

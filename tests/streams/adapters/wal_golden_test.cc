@@ -10,6 +10,7 @@
 
 namespace adapters {
 namespace {
+namespace wal_golden_test {
 
 constexpr core::Life kLife{core::NodeId{1}, core::Epoch{7}};
 const WalOwner kOwner{tests::kCluster, kLife};
@@ -80,5 +81,6 @@ TEST(WalGoldenTest, AChainIsWrittenAndReadAsItAlwaysWas) {
   EXPECT_EQ(user.content(kLife), "0:first 1:second");
 }
 
+}  // namespace wal_golden_test
 }  // namespace
 }  // namespace adapters

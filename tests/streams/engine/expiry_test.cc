@@ -4,6 +4,7 @@
 
 namespace drivers {
 namespace {
+namespace expiry_test {
 
 constexpr core::StreamId kId{1};
 constexpr core::WallMs kLeastSlack = 60'000;
@@ -173,5 +174,6 @@ TEST(ExpiryTest, ACleanStopSavesWhatACrashLeftUnknown) {
   EXPECT_EQ(all_unsaved(expiry, view), (stream::TouchStreams{kLife, {kId}, {50'000}}));
 }
 
+}  // namespace expiry_test
 }  // namespace
 }  // namespace drivers

@@ -11,6 +11,7 @@
 
 namespace drivers {
 namespace {
+namespace wal_writer_test {
 
 using std::chrono::seconds;
 
@@ -180,5 +181,6 @@ TEST_F(WalWriterTest, ALogThatWasTakenOverIsLostForGood) {
   world.run(kNode, until_idle(*writer));  // Ends.
 }
 
+}  // namespace wal_writer_test
 }  // namespace
 }  // namespace drivers

@@ -10,6 +10,7 @@
 
 namespace drivers {
 namespace {
+namespace relay_handler_test {
 
 class FixedHandler : public ports::HttpHandler {
  public:
@@ -83,5 +84,6 @@ TEST_F(RelayHandlerTest, WhatWasRelayedIsNotRelayedAgain) {
   EXPECT_EQ(exchange.answers, 1u);
 }
 
+}  // namespace relay_handler_test
 }  // namespace
 }  // namespace drivers

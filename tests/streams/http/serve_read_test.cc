@@ -3,6 +3,7 @@
 
 #include <thread>
 
+#include "tests/base/support/wait_until.h"
 #include "tests/streams/support/http_node.h"
 
 namespace drivers {
@@ -138,10 +139,10 @@ TEST(ServeReadTest, WhoWaitsForNewsKeepsAStreamWithATtlInUse) {
     RawClient reader(node.port);
     reader.say(HttpNode::request("GET", path + "?offset=now&live=" + live));
     if (live == "sse") reader.hear_until("}\n\n\r\n");
-    while (reads() < 1) std::this_thread::yield();
+    tests::wait_until([&] { return reads() >= 1; });
     const std::size_t before = reads();
     // Nobody asks for anything. If it expired the reader would be told, and this would never end.
-    while (reads() < before + 2) std::this_thread::yield();
+    tests::wait_until([&] { return reads() >= before + 2; });
     node.call("DELETE", path);
     node.on_logic([&] { node.service.reads = 0; });
   }
@@ -157,10 +158,10 @@ TEST(ServeReadTest, ATtlBeginsWhenTheLastReaderGoes) {
     {
       RawClient reader(node.port);
       reader.say(HttpNode::request("GET", kPath + "?offset=now&live=" + live));
-      while (reads() == before) std::this_thread::yield();
+      tests::wait_until([&] { return reads() != before; });
       before = reads();
     }
-    while (reads() == before) std::this_thread::yield();
+    tests::wait_until([&] { return reads() != before; });
   }
 }
 

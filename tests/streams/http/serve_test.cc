@@ -1,10 +1,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/base/support/wait_until.h"
 #include "tests/streams/support/http_node.h"
 
 namespace drivers {
 namespace {
+namespace serve_test {
 
 using support::HttpNode;
 using support::RawClient;
@@ -157,7 +159,7 @@ TEST(ServeTest, ReadersThatDoNotReadCannotHoldAllMemory) {
   EXPECT_THAT(node.call("GET", kPath), StartsWith("HTTP/1.1 503 "));
   EXPECT_THAT(node.call("GET", kPath + "?offset=-1&live=sse"), StartsWith("HTTP/1.1 503 "));
   stalled.clear();
-  while (!node.call("GET", kPath).starts_with("HTTP/1.1 200 ")) std::this_thread::yield();
+  tests::wait_until([&] { return node.call("GET", kPath).starts_with("HTTP/1.1 200 "); });
 }
 
 TEST(ServeTest, ALongPollEndsWithTheNextAppend) {
@@ -165,7 +167,7 @@ TEST(ServeTest, ALongPollEndsWithTheNextAppend) {
   node.call("PUT", kPath, kText);
   RawClient waiting(node.port);
   waiting.say(HttpNode::request("GET", kPath + "?offset=-1&live=long-poll"));
-  while (node.metrics.long_polls.value() == 0) std::this_thread::yield();
+  tests::wait_until([&] { return node.metrics.long_polls.value() != 0; });
   node.call("POST", kPath, kText, "news");
   EXPECT_THAT(waiting.hear_response(),
               AllOf(StartsWith("HTTP/1.1 200 "), ContainsRegex("Stream-Cursor: [0-9]+"),
@@ -177,7 +179,7 @@ TEST(ServeTest, ALongPollEndsWithTheStream) {
   node.call("PUT", kPath, kText);
   RawClient waiting(node.port);
   waiting.say(HttpNode::request("GET", kPath + "?offset=-1&live=long-poll"));
-  while (node.metrics.long_polls.value() == 0) std::this_thread::yield();
+  tests::wait_until([&] { return node.metrics.long_polls.value() != 0; });
   node.call("POST", kPath, "Stream-Closed: true\r\n");
   EXPECT_THAT(waiting.hear_response(),
               AllOf(StartsWith("HTTP/1.1 204 "), HasSubstr("Stream-Closed: true")));
@@ -189,7 +191,7 @@ TEST(ServeTest, ALongPollOfADeletedStreamIsToldSo) {
   node.call("PUT", kPath, kText);
   RawClient waiting(node.port);
   waiting.say(HttpNode::request("GET", kPath + "?offset=-1&live=long-poll"));
-  while (node.metrics.long_polls.value() == 0) std::this_thread::yield();
+  tests::wait_until([&] { return node.metrics.long_polls.value() != 0; });
   node.call("DELETE", kPath);
   EXPECT_THAT(waiting.hear_response(), StartsWith("HTTP/1.1 404 "));
 }
@@ -325,7 +327,7 @@ TEST(ServeTest, WhenTheNodeStopsLiveReadsEnd) {
   reader.hear_until("\n\n\r\n");
   RawClient waiting(node.port);
   waiting.say(HttpNode::request("GET", kPath + "?offset=-1&live=long-poll"));
-  while (node.metrics.long_polls.value() == 0) std::this_thread::yield();
+  tests::wait_until([&] { return node.metrics.long_polls.value() != 0; });
   node.handler.end_live_reads();
   EXPECT_THAT(reader.hear_until("0\r\n\r\n"), EndsWith("0\r\n\r\n"));
   EXPECT_THAT(waiting.hear_response(),
@@ -344,5 +346,6 @@ TEST(ServeTest, RequestsAreCountedByMethodAndStatus) {
   EXPECT_EQ(node.metrics.requests(core::HttpMethod::get, 7), 1u);  // 404
 }
 
+}  // namespace serve_test
 }  // namespace
 }  // namespace drivers

@@ -13,6 +13,7 @@
 
 namespace drivers {
 namespace {
+namespace heartbeat_test {
 
 using core::Epoch;
 using core::Errc;
@@ -95,5 +96,6 @@ TEST_F(HeartbeatTest, RegistrationOutlastsAnOutageAndHappensOnce) {
   EXPECT_EQ(life, (Life{kNode, Epoch{2}}));
 }
 
+}  // namespace heartbeat_test
 }  // namespace
 }  // namespace drivers

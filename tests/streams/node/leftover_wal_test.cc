@@ -13,6 +13,7 @@
 
 namespace drivers {
 namespace {
+namespace leftover_wal_test {
 
 using core::Epoch;
 using core::Life;
@@ -128,5 +129,6 @@ TEST_F(LeftoverWalTest, RecordsThatTheCommandLogDoesNotKnowOfStay) {
   EXPECT_EQ(wals_.count(kFirst), 1u);
 }
 
+}  // namespace leftover_wal_test
 }  // namespace
 }  // namespace drivers

@@ -14,6 +14,7 @@
 
 namespace drivers {
 namespace {
+namespace proposer_test {
 
 using cmdlog::Outcome;
 using cmdlog::Verdict;
@@ -386,5 +387,6 @@ TEST_F(ProposerTest, ListenersHearOfEachNewView) {
   EXPECT_EQ(heard, (std::vector<core::Index>{core::Index{1}, core::Index{2}}));
 }
 
+}  // namespace proposer_test
 }  // namespace
 }  // namespace drivers

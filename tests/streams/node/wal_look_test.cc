@@ -10,6 +10,7 @@
 
 namespace drivers {
 namespace {
+namespace wal_look_test {
 
 using State = WalLook::State;
 
@@ -59,5 +60,6 @@ TEST_F(WalLookTest, OneThatIsNotThereOrElsewhereIsBroken) {
   EXPECT_EQ(look(), State::broken);
 }
 
+}  // namespace wal_look_test
 }  // namespace
 }  // namespace drivers

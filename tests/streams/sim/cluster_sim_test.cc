@@ -34,7 +34,7 @@ void run_seed(std::uint64_t seed, Reached& reached, std::size_t nodes = 0) {
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/sim_test --gtest_filter='*"
+                        << " build/release/streams_sim_test --gtest_filter='*"
                         << (nodes > 0 ? "LargeCluster" : "AnyCluster") << "*'\n"
                         << run.log_tail();
 }

@@ -10,6 +10,7 @@
 
 namespace sim {
 namespace {
+namespace engine_sim_test {
 
 // As many as a build has time for. The sanitizers (and all clang builds have them) make each run
 // several times slower.
@@ -36,7 +37,7 @@ void run_seed(std::uint64_t seed, Reached& reached) {
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/sim_test --gtest_filter='*AnyRun*'\n"
+                        << " build/release/streams_sim_test --gtest_filter='*AnyRun*'\n"
                         << run.log_tail();
 }
 
@@ -124,11 +125,12 @@ TEST(EngineSimTest, ACrashAtAnyStepLosesNothing) {
     });
     const std::string broken = run.run();
     ASSERT_EQ(broken, "") << "to repeat: SIM_STEP=" << step
-                          << " build/release/sim_test --gtest_filter='*AtAnyStep*'\n"
+                          << " build/release/streams_sim_test --gtest_filter='*AtAnyStep*'\n"
                           << run.log_tail();
     if (only > 0) break;
   }
 }
 
+}  // namespace engine_sim_test
 }  // namespace
 }  // namespace sim

@@ -4,6 +4,7 @@
 
 namespace sim {
 namespace {
+namespace lease_test {
 
 using namespace std::chrono_literals;
 using core::Errc;
@@ -60,5 +61,6 @@ TEST_F(SimLeaseTest, ItRunsOutOnTheWorldsTime) {
   EXPECT_EQ(store_.holder(), std::nullopt);
 }
 
+}  // namespace lease_test
 }  // namespace
 }  // namespace sim

@@ -17,6 +17,7 @@
 
 namespace sim {
 namespace {
+namespace rollback_sim_test {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -222,5 +223,6 @@ TEST(RollbackSimTest, ALogThatLosesItsLastEntriesCostsNoRecordAndNoOffset) {
   }
 }
 
+}  // namespace rollback_sim_test
 }  // namespace
 }  // namespace sim

@@ -6,6 +6,7 @@
 
 namespace sim {
 namespace {
+namespace store_test {
 
 using namespace std::chrono_literals;
 
@@ -106,5 +107,6 @@ TEST_F(SimStoreTest, AFullAndAReadOnlyStoreSaySo) {
   EXPECT_EQ(content("a"), "absent");
 }
 
+}  // namespace store_test
 }  // namespace
 }  // namespace sim

@@ -6,6 +6,7 @@
 
 namespace sim {
 namespace {
+namespace wal_test {
 
 using namespace std::chrono_literals;
 
@@ -104,5 +105,6 @@ TEST_F(SimWalTest, DamageIsReportedInItsRecord) {
   EXPECT_EQ((*records)[1].payload.view(), "bbb");
 }
 
+}  // namespace wal_test
 }  // namespace
 }  // namespace sim

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "base/core/check.h"
+#include "tests/streams/support/loopback_port.h"
 
 namespace tests {
 namespace {
@@ -91,32 +92,6 @@ void make_data(const std::string& data) {
   std::error_code is_there;  // By another test.
   if (copy(data, own)) fs::rename(own, kept, is_there);
   fs::remove_all(own, is_there);
-}
-
-sockaddr_in address_of(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  return address;
-}
-
-std::uint16_t free_port() {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = address_of(0);
-  socklen_t size = sizeof address;
-  CHECK(::bind(fd, reinterpret_cast<sockaddr*>(&address), size) == 0);
-  CHECK(::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  ::close(fd);
-  return ntohs(address.sin_port);
-}
-
-bool is_listening(std::uint16_t port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const sockaddr_in address = address_of(port);
-  const int done = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  ::close(fd);
-  return done == 0;
 }
 
 /// A moment between two looks at something that another process does.

@@ -17,6 +17,7 @@
 #include <stdexcept>
 
 #include "tests/base/support/source_dir.h"
+#include "tests/streams/support/loopback_port.h"
 
 namespace tests {
 namespace {
@@ -27,32 +28,6 @@ std::string program() {
   if (::access(path.c_str(), X_OK) == 0) return path;
   throw std::runtime_error("there is no S3 server " + path +
                            " to test with: run `./dev tools`, or name one in CLOUDULER_VERSITYGW");
-}
-
-sockaddr_in loopback(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
-
-std::uint16_t free_port() {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address = loopback(0);
-  socklen_t size = sizeof address;
-  CHECK(::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-  CHECK(::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  ::close(fd);
-  return ntohs(address.sin_port);
-}
-
-bool is_listening(std::uint16_t port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const sockaddr_in address = loopback(port);
-  const bool done = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return done;
 }
 
 pid_t start(const std::string& path, const std::string& root, std::uint16_t port) {

@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -13,6 +12,7 @@
 #include <cerrno>
 #include <vector>
 
+#include "base/adapters/await.h"
 #include "base/adapters/http/parser.h"
 #include "base/adapters/tls/channel.h"
 #include "base/core/encoding/number.h"
@@ -24,7 +24,6 @@ namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
 using Socket = asio::generic::stream_protocol::socket;
 using Clock = std::chrono::steady_clock;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 /// What recv gave, until it is parsed: never across a suspension, so one for each thread will do.
 std::vector<char>& scratch() {

@@ -3,15 +3,15 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
+
+#include "base/adapters/await.h"
 
 namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr std::uint64_t kSpared = 64 * 1024;
 constexpr std::size_t kKeep = 1024;  // Larger buffers are given back between requests.
 constexpr core::Time kLingerForBody = std::chrono::seconds(60);

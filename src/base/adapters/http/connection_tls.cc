@@ -1,8 +1,8 @@
 #include <sys/socket.h>
 
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "base/adapters/await.h"
 #include "base/adapters/http/connection.h"
 #include "base/adapters/tls/certificate_files.h"
 
@@ -10,7 +10,6 @@ namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr char kHandshake = 22;  // The first byte that a client of TLS sends.
 
 }  // namespace

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
 
+#include "base/adapters/await.h"
 #include "base/adapters/http/connection.h"
 #include "base/adapters/http/refusal.h"
 
@@ -15,9 +15,8 @@ namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 constexpr std::size_t kPiecesAtOnce = 64;
-constexpr std::size_t kKeep = 4096;
+constexpr std::size_t kKeptOutput = 4096;
 bool has_no_body(unsigned status) {
   return status == 204 || status == 304 || status < 200;
 }
@@ -121,7 +120,7 @@ ports::Task<bool> Connection::send_all() {
   tail_ = {};
   piece_ = piece_sent_ = 0;
   head_.clear();
-  if (head_.capacity() <= kKeep && head_.capacity() > thread_.head.capacity()) {
+  if (head_.capacity() <= kKeptOutput && head_.capacity() > thread_.head.capacity()) {
     head_.swap(thread_.head);
   }
   head_ = std::string();

@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
@@ -16,6 +15,7 @@
 #include <cctype>
 #include <thread>
 
+#include "base/adapters/await.h"
 #include "base/adapters/http/connection.h"
 #include "base/adapters/http/net_thread.h"
 #include "base/core/check.h"
@@ -26,7 +26,6 @@ namespace {
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
 using Acceptor = asio::basic_socket_acceptor<tcp, asio::io_context::executor_type>;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 /// Out of descriptors or memory: wait for connections to end instead of spinning.
 constexpr auto kAcceptPause = std::chrono::milliseconds(50);

@@ -19,11 +19,6 @@ using core::Errc;
 constexpr const char* kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr std::string_view kHttp = "\x08http/1.1";
 
-/// A file with a password would ask for it on the terminal.
-int no_password(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) {
-  return -1;
-}
-
 int choose_protocol(SSL* /*connection*/, const unsigned char** chosen, unsigned char* size,
                     const unsigned char* offered, unsigned int offered_size, void* /*data*/) {
   unsigned char* found = nullptr;

@@ -16,9 +16,6 @@ OpensslPtr<BIO> reader_of(std::string_view bytes) {
 }
 
 // A key with a password would ask for it on the terminal.
-int no_password(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) {
-  return -1;
-}
 
 }  // namespace
 

@@ -34,4 +34,8 @@ std::string pem_of(X509* certificate);
 /// Of its public key, as fingerprint_of(public_key_of(...)).
 std::string key_fingerprint(X509* certificate);
 
+inline int no_password(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) {
+  return -1;
+}
+
 }  // namespace adapters

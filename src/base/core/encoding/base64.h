@@ -16,4 +16,10 @@ void append_base64(std::string_view bytes, std::string& out, Base64 alphabet = B
 /// Of padded text. None: it is not that.
 std::optional<std::string> decode_base64(std::string_view text, Base64 alphabet = Base64::standard);
 
+inline std::string to_base64(std::string_view bytes) {
+  std::string text;
+  append_base64(bytes, text);
+  return text;
+}
+
 }  // namespace core

@@ -18,11 +18,11 @@ namespace {
 
 constexpr std::size_t kIdDigits = 32;
 
-std::string folder_of(const std::string& path) {
+std::string marker_folder(const std::string& path) {
   return path + "/.clouduler";
 }
 std::string id_file(const std::string& path) {
-  return folder_of(path) + "/id";
+  return marker_folder(path) + "/id";
 }
 
 tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path) {
@@ -61,7 +61,7 @@ core::Result<std::string> read_drive_id(const std::string& path) {
 }
 
 core::Result<void> write_drive_mark(const std::string& path, const DriveMark& mark) {
-  return replace_file(folder_of(path), "id", fmt::format("{} {}\n", mark.id, mark.generation));
+  return replace_file(marker_folder(path), "id", fmt::format("{} {}\n", mark.id, mark.generation));
 }
 
 core::Result<std::string> mark_drive(const std::string& path) {
@@ -75,13 +75,13 @@ core::Result<std::string> mark_drive(const std::string& path) {
                                   "create or mount it, then run `clouduler mark-drive`",
                                   path));
   }
-  if (const int error = make_shared_directories(folder_of(path)); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", folder_of(path), error));
+  if (const int error = make_shared_directories(marker_folder(path)); error != 0) {
+    return tl::unexpected<core::Error>(disk_error("cannot make", marker_folder(path), error));
   }
   const std::string id = make_secret().substr(0, kIdDigits);
   const std::string making = "making-" + id;
-  TRY_VOID(replace_file(folder_of(path), making, id + "\n"));
-  const std::string made = folder_of(path) + "/" + making;
+  TRY_VOID(replace_file(marker_folder(path), making, id + "\n"));
+  const std::string made = marker_folder(path) + "/" + making;
   // Whoever links first has named the drive; all others read it.
   const int linked = ::link(made.c_str(), id_file(path).c_str());
   const int error = errno;
@@ -89,12 +89,12 @@ core::Result<std::string> mark_drive(const std::string& path) {
   if (linked != 0 && error != EEXIST) {
     return tl::unexpected<core::Error>(disk_error("cannot make", id_file(path), error));
   }
-  sync_directory_or_die(folder_of(path));
+  sync_directory_or_die(marker_folder(path));
   return read_drive_id(path);
 }
 
 core::Result<void> try_drive(const std::string& path, const std::string& who) {
-  const std::string name = folder_of(path) + "/tried-by-" + who;
+  const std::string name = marker_folder(path) + "/tried-by-" + who;
   const File file = File::open(name, O_WRONLY | O_CREAT);
   const auto is_full = [] { return errno == ENOSPC || errno == EDQUOT; };
   if (!file) return is_full() ? core::Result<void>() : disk_failure("cannot write", name);

@@ -20,7 +20,8 @@ namespace fs = std::filesystem;
 constexpr mode_t kPermissionBits = 07777;
 constexpr mode_t kNewDirectoryMode = 0755;
 
-tl::unexpected<core::Error> failed(const char* what, const std::string& path, int error = errno) {
+tl::unexpected<core::Error> seed_failure(const char* what, const std::string& path,
+                                         int error = errno) {
   return tl::unexpected(disk_error(what, path, error));
 }
 
@@ -38,7 +39,7 @@ core::Result<std::optional<struct stat>> status_of(const std::string& path) {
   struct stat status {};
   if (::lstat(path.c_str(), &status) == 0) return status;
   if (errno == ENOENT) return std::nullopt;
-  return failed("cannot inspect", path);
+  return seed_failure("cannot inspect", path);
 }
 
 /// A container that writes to the parent could have put a symbolic link at `path`.
@@ -50,7 +51,8 @@ core::Result<bool> is_real_directory(const std::string& path) {
 
 core::Result<void> sync_path(const std::string& path) {
   const File file = File::open(path, O_RDONLY | O_NOFOLLOW);
-  if (!file || (::fsync(file.fd()) != 0 && errno != EINVAL)) return failed("cannot sync", path);
+  if (!file || (::fsync(file.fd()) != 0 && errno != EINVAL))
+    return seed_failure("cannot sync", path);
   return {};
 }
 
@@ -63,7 +65,7 @@ core::Result<void> sync_tree(const std::string& root) {
       TRY_VOID(sync_path(at->path().string()));
     }
   }
-  if (error) return failed("cannot list", root, error.value());
+  if (error) return seed_failure("cannot list", root, error.value());
   return sync_path(root);
 }
 
@@ -77,7 +79,7 @@ core::Result<bool> needs_seeding(const std::string& directory) {
   if (!is_untouched || is_mount_point) return false;
   std::error_code error;
   const bool is_empty = fs::is_empty(directory, error);
-  if (error) return failed("cannot list", directory, error.value());
+  if (error) return seed_failure("cannot list", directory, error.value());
   return is_empty;
 }
 
@@ -86,21 +88,21 @@ core::Result<void> move_entries(const std::string& from, const std::string& dire
   TRY(const auto status, status_of(from));
   if (!status) return {};
   if (::mkdir(directory.c_str(), kNewDirectoryMode) != 0 && errno != EEXIST) {
-    return failed("cannot create", directory);
+    return seed_failure("cannot create", directory);
   }
   const File to = File::open(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (!to || ::fchown(to.fd(), status->st_uid, status->st_gid) != 0 ||
       ::fchmod(to.fd(), status->st_mode & kPermissionBits) != 0) {
-    return failed("cannot set the owner and mode of", directory);
+    return seed_failure("cannot set the owner and mode of", directory);
   }
   TRY(const auto names, list_directory(from));
   for (const std::string& name : names) {
-    TRY(const auto present, status_of(directory + "/" + name));
-    const std::string source = from + "/" + name;
+    TRY(const auto present, status_of(fmt::format("{}/{}", directory, name)));
+    const std::string source = fmt::format("{}/{}", from, name);
     // ENOENT: another caller has moved it.
     if (!present && ::renameat(AT_FDCWD, source.c_str(), to.fd(), name.c_str()) != 0 &&
         errno != ENOENT) {
-      return failed("cannot move", source);
+      return seed_failure("cannot move", source);
     }
   }
   return sync_path(directory);
@@ -141,11 +143,12 @@ core::Result<std::optional<std::string>> begin_seeding(const std::string& direct
   TRY(const bool is_needed, needs_seeding(directory));
   if (is_finished || !is_needed) return std::nullopt;
   const std::string work = work_directory(directory);
-  const std::string data = fmt::format("{}/{}/data", work, token);
-  if (::mkdir(work.c_str(), 0700) != 0 && errno != EEXIST) return failed("cannot create", work);
+  std::string data = fmt::format("{}/{}/data", work, token);
+  if (::mkdir(work.c_str(), 0700) != 0 && errno != EEXIST)
+    return seed_failure("cannot create", work);
   if (::mkdir(parent_of(data).c_str(), 0700) != 0 || ::mkdir(data.c_str(), 0700) != 0 ||
       ::chmod(data.c_str(), kNewDirectoryMode) != 0) {
-    return failed("cannot create", data);
+    return seed_failure("cannot create", data);
   }
   return data;
 }
@@ -163,7 +166,7 @@ core::Result<void> commit_seeding(const std::string& directory, const std::strin
       TRY_VOID(sync_path(work));
       TRY_VOID(sync_path(parent_of(directory)));
     } else if (errno != ENOTEMPTY && errno != EEXIST && errno != ENOENT) {
-      return failed("cannot commit", own);
+      return seed_failure("cannot commit", own);
     }
   }
   TRY(const bool is_finished, finish(directory, token));
@@ -180,7 +183,7 @@ core::Result<void> abort_seeding(const std::string& directory, const std::string
   if (!is_there) return {};
   std::error_code error;
   fs::remove_all(work + "/" + token, error);
-  if (error) return failed("cannot remove", work + "/" + token, error.value());
+  if (error) return seed_failure("cannot remove", work + "/" + token, error.value());
   ::rmdir(work.c_str());  // Fails while another caller uses it.
   return {};
 }

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
@@ -20,6 +19,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/adapters/await.h"
 #include "base/adapters/files/file.h"
 #include "base/core/encoding/codec.h"
 #include "containers/adapters/git/git_branch.h"
@@ -36,7 +36,6 @@ namespace {
 
 using Link = asio::local::stream_protocol::socket;
 
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 // What was killed is gone at once, but for what hangs within the kernel.
 constexpr int kLooks = 100;
 constexpr auto kLook = std::chrono::milliseconds(10);

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstring>
 #include <utility>
 
+#include "base/adapters/await.h"
 #include "containers/guard/verdict_text.h"
 
 namespace adapters {
@@ -22,7 +22,6 @@ using ports::Task;
 
 namespace {
 
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 // What a kill may take (rule Q26), and how often it is looked whether it has.
 constexpr core::Time kKillTime = std::chrono::seconds(1);
 constexpr core::Time kLook = std::chrono::milliseconds(10);

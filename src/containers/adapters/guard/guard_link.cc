@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -21,6 +20,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/adapters/await.h"
+
 namespace adapters {
 
 namespace asio = ports::asio;
@@ -31,7 +32,6 @@ using ports::Task;
 
 namespace {
 
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 // It answers within a millisecond. One that does not is stuck, and is replaced.
 constexpr core::Time kAnswerLimit = std::chrono::seconds(1);
 constexpr core::Time kStartLimit = std::chrono::seconds(10);

@@ -16,7 +16,7 @@ using core::Errc;
 
 namespace {
 
-constexpr std::string_view kPrefix = "clouduler-join-1-";
+constexpr std::string_view kTokenPrefix = "clouduler-join-1-";
 constexpr std::size_t kLongest = 4096;
 
 // Without padding: a shell takes `=` for something else.
@@ -28,7 +28,7 @@ std::string word_of(const std::string& bytes) {
 }
 
 /// Empty: this is no such word.
-std::string bytes_of(std::string word) {
+std::string decoded_word(std::string word) {
   word.append((4 - word.size() % 4) % 4, '=');
   return core::decode_base64(word, core::Base64::url).value_or("");
 }
@@ -45,15 +45,15 @@ core::Result<JoinToken> make_join_token(std::vector<std::string> addresses,
 std::string text_of(const JoinToken& token) {
   std::string bytes = core::encoded(token);
   core::append_crc32c(bytes);
-  return std::string(kPrefix) + word_of(bytes);
+  return std::string(kTokenPrefix) + word_of(bytes);
 }
 
 core::Result<JoinToken> parse_join_token(std::string_view text) {
-  if (!text.starts_with(kPrefix) || text.size() > kLongest) {
+  if (!text.starts_with(kTokenPrefix) || text.size() > kLongest) {
     return core::fail(Errc::invalid, "this is no join token of this version: one begins with " +
-                                         std::string(kPrefix));
+                                         std::string(kTokenPrefix));
   }
-  const std::string bytes = bytes_of(std::string(text.substr(kPrefix.size())));
+  const std::string bytes = decoded_word(std::string(text.substr(kTokenPrefix.size())));
   const auto checked = core::before_crc32c(bytes);
   if (!checked || checked->empty()) {
     return core::fail(Errc::invalid, "the join token is damaged: copy it again, all of it");

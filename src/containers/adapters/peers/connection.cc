@@ -8,13 +8,15 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
+
+#include "base/adapters/await.h"
+#include "containers/adapters/peers/frame.h"
 
 namespace adapters {
 
@@ -24,11 +26,9 @@ namespace {
 
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 // What a length promises is believed piece by piece.
 constexpr std::size_t kPiece = std::size_t{1} << 20;
-constexpr std::size_t kLongestHello = 4096;
 
 // After so long without an acknowledgement what was sent is old, and the connection with it.
 constexpr int kUnacknowledgedMs = 3000;

@@ -67,4 +67,6 @@ std::string encode_failure(const core::Error& error);
 /// A failure that makes no sense is a failure as well.
 core::Error parse_failure(std::string_view bytes);
 
+inline constexpr std::size_t kLongestHello = 4096;
+
 }  // namespace adapters

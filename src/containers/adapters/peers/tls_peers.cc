@@ -4,7 +4,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -12,8 +11,10 @@
 #include <list>
 #include <utility>
 
+#include "base/adapters/await.h"
 #include "base/adapters/files/worker_pool.h"
 #include "base/core/check.h"
+#include "containers/adapters/peers/frame.h"
 #include "containers/adapters/peers/link.h"
 #include "containers/adapters/peers/renewal.h"
 #include "containers/adapters/peers/session.h"
@@ -29,11 +30,9 @@ namespace {
 
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 // Connections that have not said who they are. The oldest goes when there is one more.
 constexpr std::size_t kMostStrangers = 100;
-constexpr std::size_t kLongestHello = 4096;
 constexpr core::Time kAcceptPause = std::chrono::milliseconds(50);
 
 }  // namespace

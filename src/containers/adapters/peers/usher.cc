@@ -58,8 +58,8 @@ ports::Task<core::Result<GivenIdentity>> take_in(PeerHubPtr hub, std::string pay
 }
 
 /// For the key that the node has proved to hold: an expired certificate does not change who it is.
-core::Result<GivenIdentity> renew(const PeerHub& hub, const PeerProof& proof,
-                                  std::string_view public_key) {
+core::Result<GivenIdentity> serve_renewal(const PeerHub& hub, const PeerProof& proof,
+                                          std::string_view public_key) {
   const core::NodeId node = proof.certificate.subject.node;
   const std::optional<KnownNode> known = hub.known(node);
   if (!known || known->key != proof.certificate.key ||
@@ -82,7 +82,7 @@ ports::Task<void> usher_in(PeerHubPtr hub, std::shared_ptr<PeerConnection> conne
       Errc::unavailable, fmt::format("{} is no voter and can sign no certificate: ask another node",
                                      name_of(hub->identity.node)));
   if (hub->identity.signer() && wish == PeerWish::renew) {
-    given = renew(*hub, *proof, request->payload);
+    given = serve_renewal(*hub, *proof, request->payload);
   } else if (hub->identity.signer() && hub->roster.admit) {
     given = co_await take_in(hub, std::move(request->payload));
   }

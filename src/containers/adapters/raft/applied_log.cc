@@ -13,7 +13,7 @@ namespace {
 
 using core::Errc;
 
-constexpr char kVersion = 1;
+constexpr char kAppliedVersion = 1;
 
 /// As stored in raft's snapshots. Checksums are computed again from the payloads.
 struct Stored {
@@ -109,11 +109,11 @@ std::string AppliedLog::encode() const {
   out.begin_array(entries_.size());
   for (const ports::LogEntry& entry : entries_) out.put_bytes(entry.payload);
   core::encode(out, snapshot_);
-  return kVersion + std::move(out).take();
+  return kAppliedVersion + std::move(out).take();
 }
 
 core::Result<void> AppliedLog::restore(std::string_view bytes) {
-  if (bytes.empty() || bytes.front() != kVersion) {
+  if (bytes.empty() || bytes.front() != kAppliedVersion) {
     return core::fail(Errc::invalid, "the snapshot of the log is of another version");
   }
   TRY(Stored stored, core::decoded<Stored>(bytes.substr(1)));

@@ -21,7 +21,7 @@ namespace {
 using core::Errc;
 
 constexpr std::string_view kMagic = "CLDRRAFT";
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kDirectoryVersion = 1;
 
 core::Result<std::string_view> without_checksum(std::string_view bytes, const std::string& path) {
   const auto checked = core::before_crc32c(bytes);
@@ -31,7 +31,7 @@ core::Result<std::string_view> without_checksum(std::string_view bytes, const st
 
 std::string encode_owner(const RaftOptions& options) {
   std::string bytes(kMagic);
-  core::put_le(bytes, kVersion);
+  core::put_le(bytes, kDirectoryVersion);
   core::put_le(bytes, options.cluster.high);
   core::put_le(bytes, options.cluster.low);
   core::put_le(bytes, static_cast<std::uint32_t>(options.self));
@@ -76,7 +76,8 @@ core::Result<void> check_raft_directory(const RaftOptions& options) {
   }
   TRY(const std::string_view owner, without_checksum(*bytes, path));
   core::ByteReader in(owner);
-  const bool is_known = in.bytes(kMagic.size()) == kMagic && in.le<std::uint8_t>() == kVersion;
+  const bool is_known =
+      in.bytes(kMagic.size()) == kMagic && in.le<std::uint8_t>() == kDirectoryVersion;
   core::ClusterIdentity cluster;
   cluster.high = in.le<std::uint64_t>();
   cluster.low = in.le<std::uint64_t>();
@@ -106,7 +107,7 @@ core::Result<void> check_not_retired(const std::string& directory) {
 
 core::Result<void> store_log_snapshot(const std::string& directory,
                                       const ports::LogSnapshot& snapshot) {
-  std::string bytes(1, static_cast<char>(kVersion));
+  std::string bytes(1, static_cast<char>(kDirectoryVersion));
   bytes += core::encoded(snapshot);
   core::append_crc32c(bytes);
   return replace_file(directory, "state", bytes);
@@ -117,7 +118,7 @@ core::Result<std::optional<ports::LogSnapshot>> load_log_snapshot(const std::str
   TRY(const auto bytes, read_file(path));
   if (!bytes) return std::nullopt;
   TRY(const std::string_view stored, without_checksum(*bytes, path));
-  if (stored.empty() || stored.front() != static_cast<char>(kVersion)) {
+  if (stored.empty() || stored.front() != static_cast<char>(kDirectoryVersion)) {
     return core::fail(Errc::invalid, fmt::format("{} was written by another version", path));
   }
   TRY(ports::LogSnapshot snapshot, core::decoded<ports::LogSnapshot>(stored.substr(1)));

@@ -136,8 +136,8 @@ core::Result<adapters::NodeIdentity> next_identity(const adapters::NodeIdentity&
   return next;
 }
 
-core::Result<void> begin(const NodeConfig& config, const adapters::NodeIdentity& present,
-                         const Kept& kept) {
+core::Result<void> begin_emergency(const NodeConfig& config, const adapters::NodeIdentity& present,
+                                   const Kept& kept) {
   const core::WallMs now = adapters::AsioTimers().wall_now();
   container::State state = begin_generation(
       kept.state,
@@ -181,7 +181,7 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
         Errc::invalid,
         fmt::format("nothing was changed. If that is what you want, add --confirm {}", name));
   }
-  return begin(config, identity, kept);
+  return begin_emergency(config, identity, kept);
 }
 
 int run_emergency(const Invocation& invocation) {

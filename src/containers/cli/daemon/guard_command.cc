@@ -5,11 +5,11 @@
 namespace app {
 namespace {
 
-constexpr const char* kCommand = "guard";
+constexpr const char* kGuardCommand = "guard";
 
 int run(const Invocation& invocation) {
   const auto slices = invocation.flags.on("slices");
-  if (!slices) return complain(kCommand, slices.error());
+  if (!slices) return complain(kGuardCommand, slices.error());
   const guard::ProcessOptions options{.directory = invocation.flags.text("directory"),
                                       .group = invocation.flags.text("group"),
                                       .has_slices = *slices,
@@ -17,14 +17,14 @@ int run(const Invocation& invocation) {
   const auto started = guard::start(options);
   // Another one does what this one would have done.
   if (started || started.error().code == core::Errc::conflict) return kDone;
-  return complain(kCommand, started.error());
+  return complain(kGuardCommand, started.error());
 }
 
 }  // namespace
 
 CommandSpec guard_command() {
   return {
-      .path = kCommand,
+      .path = kGuardCommand,
       .summary = "Start what kills this machine's containers if the daemon cannot",
       .arguments = {},
       .flags = {{"directory", "DIR", "/run/clouduler", "Of its socket and of what it remembers"},

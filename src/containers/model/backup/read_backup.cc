@@ -18,23 +18,23 @@ using core::Errc;
 using Json = nlohmann::ordered_json;
 
 template <class... Args>
-tl::unexpected<core::Error> refuse(const std::string& file, fmt::format_string<Args...> rule,
-                                   Args&&... args) {
+tl::unexpected<core::Error> refuse_file(const std::string& file, fmt::format_string<Args...> rule,
+                                        Args&&... args) {
   return core::fail(Errc::corrupt, file + ": " + fmt::format(rule, std::forward<Args>(args)...));
 }
 
 core::Result<Json> read_json(const core::FileTree& files, const std::string& name) {
   const auto found = files.find(name);
-  if (found == files.end()) return refuse(name, "it is missing");
+  if (found == files.end()) return refuse_file(name, "it is missing");
   Json json = Json::parse(found->second.content, nullptr, false);
-  if (!json.is_object()) return refuse(name, "it must be a JSON object");
+  if (!json.is_object()) return refuse_file(name, "it must be a JSON object");
   return json;
 }
 
 core::Result<std::uint64_t> read_number(const Json& json, const char* key) {
   const auto found = json.find(key);
   if (found == json.end() || !found->is_number_unsigned()) {
-    return refuse(kStampFile, "'{}' must be a number", key);
+    return refuse_file(kStampFile, "'{}' must be a number", key);
   }
   return found->get<std::uint64_t>();
 }
@@ -42,7 +42,7 @@ core::Result<std::uint64_t> read_number(const Json& json, const char* key) {
 core::Result<std::string> read_text(const Json& json, const char* key) {
   const auto found = json.find(key);
   if (found == json.end() || !found->is_string()) {
-    return refuse(kStampFile, "'{}' must be a text", key);
+    return refuse_file(kStampFile, "'{}' must be a text", key);
   }
   return found->get<std::string>();
 }
@@ -51,7 +51,7 @@ core::Result<std::string> read_text(const Json& json, const char* key) {
 core::Result<Texts> read_texts(const Json& json, const std::string& file) {
   Texts texts;
   for (const auto& [name, value] : json.items()) {
-    if (!value.is_string()) return refuse(file, "'{}' must be a text", name);
+    if (!value.is_string()) return refuse_file(file, "'{}' must be a text", name);
     texts[name] = value.get<std::string>();
   }
   return texts;
@@ -60,7 +60,7 @@ core::Result<Texts> read_texts(const Json& json, const std::string& file) {
 core::Result<std::string> read_sealed(const std::string& file, std::string_view text) {
   while (text.ends_with('\n') || text.ends_with('\r')) text.remove_suffix(1);
   auto sealed = core::decode_base64(text);
-  if (!sealed || sealed->empty()) return refuse(file, "it must be a sealed text in base64");
+  if (!sealed || sealed->empty()) return refuse_file(file, "it must be a sealed text in base64");
   return std::move(*sealed);
 }
 
@@ -85,18 +85,18 @@ class BackupReader {
     TRY(backup_.stamp, read_stamp(files));
     TRY(const Json settings, read_json(files, kSettingsFile));
     const Json failover = settings.value("failover", Json::object());
-    if (!failover.is_object()) return refuse(kSettingsFile, "'failover' must be an object");
+    if (!failover.is_object()) return refuse_file(kSettingsFile, "'failover' must be an object");
     TRY(backup_.failover, read_texts(failover, kSettingsFile));
     const Json volumes = settings.value("volumes", Json::object());
-    if (!volumes.is_object()) return refuse(kSettingsFile, "'volumes' must be an object");
+    if (!volumes.is_object()) return refuse_file(kSettingsFile, "'volumes' must be an object");
     TRY(Texts of_volumes, read_texts(volumes, kSettingsFile));
     backup_.default_drive = of_volumes["default_drive"];
     const auto key = files.find(kSealingKeyFile);
-    if (key == files.end()) return refuse(kSealingKeyFile, "it is missing");
+    if (key == files.end()) return refuse_file(kSealingKeyFile, "it is missing");
     TRY(backup_.sealing_key, read_sealed(kSealingKeyFile, key->second.content));
     for (const auto& [name, stack] : backup_.stacks) {
       const std::string compose = StackFolder(name).compose();
-      if (!files.contains(compose)) return refuse(compose, "it is missing");
+      if (!files.contains(compose)) return refuse_file(compose, "it is missing");
     }
     return std::move(backup_);
   }
@@ -110,7 +110,7 @@ class BackupReader {
 
   static core::Result<void> check_name(const std::string& path, std::string_view name) {
     if (is_service_name(name)) return {};
-    return refuse(path, "'{}' cannot be the name of a config or secret", name);
+    return refuse_file(path, "'{}' cannot be the name of a config or secret", name);
   }
 
   /// `rest`: NAME/compose.yaml and the like.
@@ -119,7 +119,7 @@ class BackupReader {
     const std::size_t slash = std::min(rest.find('/'), rest.size());
     const std::string name(rest.substr(0, slash));
     if (slash == rest.size() || !is_stack_name(name)) {
-      return refuse(path, "'{}' cannot be the folder of a stack", name);
+      return refuse_file(path, "'{}' cannot be the folder of a stack", name);
     }
     rest.remove_prefix(slash + 1);
     StackBackup& stack = backup_.stacks[name];
@@ -142,7 +142,7 @@ class BackupReader {
   static core::Result<void> take_variables(const std::string& path, const std::string& text,
                                            StackInputs& inputs) {
     const Json json = Json::parse(text, nullptr, false);
-    if (!json.is_object()) return refuse(path, "it must be a JSON object");
+    if (!json.is_object()) return refuse_file(path, "it must be a JSON object");
     TRY(inputs.variables, read_texts(json, path));
     for (auto& [name, value] : inputs.variables) {
       TRY(value, read_sealed(path + ", " + name, value));
@@ -154,14 +154,14 @@ class BackupReader {
                                       const core::TreeFile& file, bool is_sealed,
                                       StackInputs& inputs) {
     const auto beside = from_git_path(rest);
-    if (!beside) return refuse(path, "this is no path beside a compose file");
+    if (!beside) return refuse_file(path, "this is no path beside a compose file");
     StackFile taken{
         .content = file.content, .is_sealed = is_sealed, .is_executable = file.is_executable};
     if (is_sealed) {
       TRY(taken.content, read_sealed(path, file.content));
     }
     if (inputs.files.emplace(*beside, std::move(taken)).second) return {};
-    return refuse(path, "the same file is there as well as it is");
+    return refuse_file(path, "the same file is there as well as it is");
   }
 
   Backup backup_;
@@ -184,7 +184,7 @@ core::Result<BackupStamp> read_stamp(const core::FileTree& files) {
   BackupStamp stamp;
   TRY(const std::string cluster, read_text(json, "cluster"));
   const auto identity = core::parse_cluster_identity(cluster);
-  if (!identity) return refuse(kStampFile, "'cluster' must be 32 hexadecimal digits");
+  if (!identity) return refuse_file(kStampFile, "'cluster' must be 32 hexadecimal digits");
   stamp.cluster = *identity;
   TRY(stamp.name, read_text(json, "name"));
   TRY(stamp.generation, read_number(json, "generation"));

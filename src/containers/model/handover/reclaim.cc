@@ -9,7 +9,7 @@
 namespace container {
 namespace {
 
-core::Time time_of(std::uint64_t ms) {
+core::Time from_ms(std::uint64_t ms) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
 }
 
@@ -31,8 +31,8 @@ core::Time longest_hold(const State& state) {
   }
   for (const auto& [run, row] : state.leaving) grace = std::max(grace, row.grace_ms);
   // Who cannot read the mark renews its guard until its writers are overdue, and may die just then.
-  const core::Time unread = time_of(fence_timeout) + time_of(grace);
-  return kMarkSeen + unread + longest_afterlife(time_of(fence_timeout), time_of(grace));
+  const core::Time unread = from_ms(fence_timeout) + from_ms(grace);
+  return kMarkSeen + unread + longest_afterlife(from_ms(fence_timeout), from_ms(grace));
 }
 
 std::vector<Command> DriveWatch::look(const State& state, core::Time now, core::WallMs at_ms) {

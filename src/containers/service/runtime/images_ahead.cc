@@ -10,7 +10,7 @@
 namespace drivers {
 namespace {
 
-constexpr core::Time kPause = std::chrono::seconds(10);
+constexpr core::Time kPrefetchPause = std::chrono::seconds(10);
 // Somebody may have removed it; a registry that fails may be back.
 constexpr core::Time kLookAgain = std::chrono::minutes(30);
 constexpr core::Time kTryAgain = std::chrono::minutes(1);
@@ -35,7 +35,7 @@ std::set<std::string> ImagesAhead::wanted() const {
 
 ports::Task<void> ImagesAhead::run() {
   for (;;) {
-    co_await ports_.timers.sleep_until(ports_.timers.now() + kPause);
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kPrefetchPause);
     const std::set<std::string> images = wanted();
     std::erase_if(again_, [&images](const auto& one) { return !images.contains(one.first); });
     for (const std::string& image : images) {

@@ -9,7 +9,7 @@ namespace drivers {
 namespace {
 
 // Something that nobody placed may use it.
-constexpr core::Time kPause = std::chrono::minutes(1);
+constexpr core::Time kSweepPause = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -27,7 +27,7 @@ ports::Task<void> NetworkSweep::run() {
     is_done = is_done && removed.has_value();
   }
   if (is_done) swept_for_ = here;
-  not_before_ = is_done ? core::Time{} : ports_.timers.now() + kPause;
+  not_before_ = is_done ? core::Time{} : ports_.timers.now() + kSweepPause;
 }
 
 }  // namespace drivers

@@ -110,6 +110,7 @@ Task<Result<void>> VolumeRegistry::adopt(std::string container_id) {
 
 Task<bool> VolumeRegistry::refresh() {
   std::vector<std::string> ids;
+  ids.reserve(to_adopt_.size());
   for (const auto& entry : to_adopt_) ids.push_back(entry.first);
   for (const std::string& id : ids) {
     const auto adopted = co_await adopt(id);

@@ -34,6 +34,7 @@ ports::Task<core::Result<std::vector<ports::ListedWal>>> ChainStore::list_all() 
     if (life) removed[*life] |= object.name.ends_with("/removed");
   }
   std::vector<ports::ListedWal> listed;
+  listed.reserve(removed.size());
   for (const auto& [life, is_removed] : removed) listed.push_back({life, is_removed});
   co_return listed;
 }

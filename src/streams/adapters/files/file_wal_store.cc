@@ -34,7 +34,7 @@ constexpr int kMostLooks = 5;        // At a log whose owner removes what it nee
 constexpr const char* kSealed = "/sealed";
 constexpr const char* kRemoving = ".removing";  // Behind the name of a directory.
 
-tl::unexpected<core::Error> failed(const char* what, const std::string& path, int error) {
+tl::unexpected<core::Error> disk_failure(const char* what, const std::string& path, int error) {
   return tl::unexpected<core::Error>(disk_error(what, path, error));
 }
 
@@ -42,7 +42,7 @@ tl::unexpected<core::Error> failed(const char* what, const std::string& path, in
 core::Result<void> clear(const std::string& path) {
   std::error_code error;
   std::filesystem::remove_all(path, error);
-  if (error) return failed("cannot remove", path, error.value());
+  if (error) return disk_failure("cannot remove", path, error.value());
   return {};
 }
 
@@ -51,7 +51,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> make_log(const std::string& maki
                                                          const SegmentHeader& header) {
   TRY_VOID(clear(making));
   if (const int error = make_directories(making); error != 0) {
-    return failed("cannot make WAL directory", making, error);
+    return disk_failure("cannot make WAL directory", making, error);
   }
   const WalOwner owner{header.origin.cluster, header.origin.life};
   core::Result<std::unique_ptr<WalSegmentWriter>> first = WalSegmentWriter::create(making, header);
@@ -161,7 +161,7 @@ core::Result<core::Marker> FileWalStore::make_marker(core::ClusterIdentity clust
                             "the one that the log was written to",
                             root_, name));
   }
-  if (error) return failed("cannot list WAL directory", root_, error.value());
+  if (error) return disk_failure("cannot list WAL directory", root_, error.value());
   const core::Marker marker{core::StoreKind::local_wal, cluster, fresh, ""};
   TRY_VOID(replace_file(root_, "marker", core::encode_marker(marker)));
   return marker;
@@ -211,7 +211,7 @@ core::Result<std::shared_ptr<WalThread>> FileWalStore::start(const ports::WalOri
   if (::rename(making.c_str(), path.c_str()) != 0) {
     const int error = errno;
     (void)clear(making);
-    return failed("cannot make WAL directory", path, error);
+    return disk_failure("cannot make WAL directory", path, error);
   }
   sync_directory_or_die(node_path(life.node));
   first->moved_to(path);
@@ -247,7 +247,7 @@ core::Result<std::vector<core::Life>> FileWalStore::list_lives(core::NodeId node
   TRY(const bool is_there, exists(path));
   if (!is_there) {
     TRY(const bool has_root, exists(root_));
-    if (!has_root) return failed("cannot list WAL directory", root_, ENOENT);
+    if (!has_root) return disk_failure("cannot list WAL directory", root_, ENOENT);
     return found;
   }
   TRY(const std::vector<std::string> names, list_directory(path));
@@ -290,7 +290,7 @@ core::Result<void> FileWalStore::seal(core::Life ended) {
   const File mark = File::open(path + kSealed, O_WRONLY | O_CREAT);
   const int error = errno;
   if (!mark && error != ENOSPC && error != EDQUOT && error != EROFS) {
-    return failed("cannot seal WAL", path + kSealed, error);
+    return disk_failure("cannot seal WAL", path + kSealed, error);
   }
   if (mark) {
     sync_or_die(mark.fd(), path + kSealed);
@@ -366,7 +366,7 @@ core::Result<std::vector<core::Bytes>> FileWalStore::read_now(
     }
     if (!file) {
       if (errno == ENOENT) return fail(Errc::not_found, fmt::format("there is no {}", path));
-      return failed("cannot read WAL segment", path, errno);
+      return disk_failure("cannot read WAL segment", path, errno);
     }
     const std::shared_ptr<char[]> block(new char[run.length]);
     std::size_t got = 0;
@@ -402,7 +402,8 @@ core::Result<void> FileWalStore::remove_now(core::Life ended) {
   }
   if (is_there) {
     TRY_VOID(clear(going));
-    if (::rename(path.c_str(), going.c_str()) != 0) return failed("cannot remove", path, errno);
+    if (::rename(path.c_str(), going.c_str()) != 0)
+      return disk_failure("cannot remove", path, errno);
     sync_directory_or_die(node_path(ended.node));
   }
   return clear(going);

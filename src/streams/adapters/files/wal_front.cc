@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kMagic = "CWFR";
 constexpr std::uint16_t kVersion = 2;
-constexpr std::size_t kCrcAt = 60;
+constexpr std::size_t kFrontCrcAt = 60;
 constexpr const char* kName = "/front";
 
 struct OwnedFront {
@@ -36,14 +36,14 @@ std::string encode(const WalOwner& owner, const WalFront& front) {
   core::put_le(bytes, owner.cluster.low);
   core::put_le(bytes, front.segment);
   core::put_le(bytes, front.sequence);
-  bytes.resize(kCrcAt, '\0');
+  bytes.resize(kFrontCrcAt, '\0');
   core::append_crc32c(bytes);
   bytes.resize(kWalBlock, '\0');
   return bytes + bytes;
 }
 
 std::optional<OwnedFront> decode_copy(std::string_view bytes) {
-  const auto checked = core::before_crc32c(bytes.substr(0, kCrcAt + core::kCrc32cSize));
+  const auto checked = core::before_crc32c(bytes.substr(0, kFrontCrcAt + core::kCrc32cSize));
   if (!checked) return {};
   core::ByteReader in(*checked);
   if (in.bytes(4) != kMagic || in.le<std::uint16_t>() != kVersion) return {};

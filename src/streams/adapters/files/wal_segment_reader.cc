@@ -21,20 +21,16 @@ using core::fail;
 constexpr std::size_t kLargestWindow = 1 << 20;  // Fits into a cache while its checksums are taken.
 constexpr std::size_t kScan = 256 << 10;
 
-tl::unexpected<core::Error> failed(core::Error error) {
-  return tl::unexpected<core::Error>(std::move(error));
-}
-
 }  // namespace
 
 core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
                                                       const WalOwner& owner, std::uint64_t number,
                                                       std::optional<std::uint64_t> salt) {
   File file = File::open(path, O_RDONLY);
-  if (!file) return failed(disk_error("cannot open WAL segment", path, errno));
+  if (!file) return tl::unexpected(disk_error("cannot open WAL segment", path, errno));
   struct stat status {};
   if (::fstat(file.fd(), &status) != 0) {
-    return failed(disk_error("cannot look at WAL segment", path, errno));
+    return tl::unexpected(disk_error("cannot look at WAL segment", path, errno));
   }
   (void)::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_SEQUENTIAL);
   const auto size = static_cast<std::uint64_t>(status.st_size);

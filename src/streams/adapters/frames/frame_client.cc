@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/read.hpp>
@@ -14,6 +13,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/adapters/await.h"
 #include "base/adapters/tls/host.h"
 #include "base/core/encoding/fixed.h"
 
@@ -22,8 +22,7 @@ namespace {
 
 namespace asio = boost::asio;
 using namespace asio::experimental::awaitable_operators;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
-constexpr std::size_t kLength = 4;
+constexpr std::size_t kLengthBytes = 4;
 
 }  // namespace
 
@@ -100,7 +99,7 @@ ports::Task<core::Result<std::string>> FrameClient::ask(std::string frame) {
   };
   const auto [unsent, sent] = co_await send(asio::buffer(frame));
   if (unsent) co_return lost(unsent);
-  std::array<char, kLength> head{};
+  std::array<char, kLengthBytes> head{};
   const auto [silent, heard] = co_await receive(asio::buffer(head));
   if (silent) co_return lost(silent);
   const auto length = core::load_be<std::uint32_t>(head.data());

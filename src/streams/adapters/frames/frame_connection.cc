@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
@@ -14,6 +13,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/adapters/await.h"
 #include "base/adapters/tls/certificate_files.h"
 #include "base/core/encoding/fixed.h"
 
@@ -21,7 +21,6 @@ namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 // What a length promises is believed piece by piece. So much is moved before others have a turn.
 constexpr std::size_t kPiece = std::size_t{1} << 20;

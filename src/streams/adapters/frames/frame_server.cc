@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -14,6 +13,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/adapters/await.h"
 #include "base/core/check.h"
 #include "streams/adapters/frames/frame_connection.h"
 
@@ -22,7 +22,6 @@ namespace {
 
 namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
-constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
 
 constexpr auto kAcceptPause = std::chrono::milliseconds(50);
 constexpr auto kLookInterval = std::chrono::seconds(5);

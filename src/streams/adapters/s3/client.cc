@@ -19,7 +19,7 @@ using core::Errc;
 
 constexpr int kMostClockCorrections = 2;
 
-std::uint64_t size_of(const std::vector<core::Bytes>& parts) {
+std::uint64_t size_of_body(const std::vector<core::Bytes>& parts) {
   std::uint64_t size = 0;
   for (const core::Bytes& part : parts) size += part.size();
   return size;
@@ -146,7 +146,7 @@ Call Client::call_of(const Request& request) const {
   if (!request.query.empty()) call.url += "?" + canonical_query(request.query);
   call.body = request.body;
   call.most_answer = request.most_answer;
-  const std::uint64_t bytes = size_of(request.body) + request.most_answer;
+  const std::uint64_t bytes = size_of_body(request.body) + request.most_answer;
   call.timeout = options_.timeout + std::chrono::seconds(bytes / options_.slowest_bytes_per_sec);
   const core::WallMs now = timers_.wall_now() + store_ahead_ms_;
   call.finish = [signable = std::move(signable), credentials = credentials_, region = place_.region,
@@ -165,7 +165,7 @@ void Client::correct_clock(const Answer& answer) {
 
 void Client::count(const Request& request, const Reply& reply) {
   counters_.requests[static_cast<std::size_t>(request.kind)] += 1;
-  counters_.bytes_sent += size_of(request.body);
+  counters_.bytes_sent += size_of_body(request.body);
   counters_.bytes_received += reply.answer.body.size();
   const bool is_failure = is_worth_another_try(reply.meaning) ||
                           reply.meaning == Meaning::refused || reply.meaning == Meaning::full;

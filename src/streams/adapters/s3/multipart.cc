@@ -28,7 +28,7 @@ bool is_cluster_object(std::string_view name) {
   return core::parse_cluster_identity(name.substr(0, name.find('/'))).has_value();
 }
 
-Request request_of(const char* method, const std::string& key, Fields query) {
+Request multipart_request(const char* method, const std::string& key, Fields query) {
   Request request;
   request.kind = RequestKind::multipart;
   request.method = method;
@@ -38,7 +38,7 @@ Request request_of(const char* method, const std::string& key, Fields query) {
 }
 
 ports::Task<core::Result<Reply>> begin(Client& client, std::string key, Fields headers) {
-  Request request = request_of("POST", key, {{"uploads", ""}});
+  Request request = multipart_request("POST", key, {{"uploads", ""}});
   request.headers = std::move(headers);
   co_return co_await client.send(std::move(request));
 }
@@ -46,14 +46,14 @@ ports::Task<core::Result<Reply>> begin(Client& client, std::string key, Fields h
 ports::Task<core::Result<Reply>> send_part(Client& client, std::string key, std::string id,
                                            std::size_t number, std::vector<core::Bytes> body) {
   Request request =
-      request_of("PUT", key, {{"partNumber", std::to_string(number)}, {"uploadId", id}});
+      multipart_request("PUT", key, {{"partNumber", std::to_string(number)}, {"uploadId", id}});
   request.body = std::move(body);
   co_return co_await client.send(std::move(request));
 }
 
 ports::Task<core::Result<Reply>> complete(Client& client, std::string key, std::string id,
                                           std::vector<std::string> etags) {
-  Request request = request_of("POST", key, {{"uploadId", id}});
+  Request request = multipart_request("POST", key, {{"uploadId", id}});
   request.headers.emplace_back("if-none-match", "*");
   request.headers.emplace_back("content-type", "application/xml");
   request.body.emplace_back(complete_body(etags));
@@ -63,7 +63,7 @@ ports::Task<core::Result<Reply>> complete(Client& client, std::string key, std::
 
 /// What is left behind costs money and nobody sees it; but it is not worth an error.
 ports::Task<void> abort(Client& client, std::string key, std::string id) {
-  Request request = request_of("DELETE", key, {{"uploadId", id}});
+  Request request = multipart_request("DELETE", key, {{"uploadId", id}});
   (void)co_await client.send(std::move(request));
 }
 
@@ -153,7 +153,7 @@ ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, F
 ports::Task<core::Result<std::size_t>> abort_abandoned(Client& client, std::string prefix) {
   Fields query{{"uploads", ""}};
   if (!prefix.empty()) query.emplace_back("prefix", prefix);
-  Request request = request_of("GET", "", std::move(query));
+  Request request = multipart_request("GET", "", std::move(query));
   request.most_answer = kLargestAnswer;
   CO_TRY(const Reply reply, co_await client.send(std::move(request)));
   if (reply.meaning != Meaning::done) {

@@ -23,31 +23,31 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kCommand = "fsck";
-constexpr auto kPollPause = std::chrono::milliseconds(100);
+constexpr const char* kFsckCommand = "fsck";
+constexpr auto kFsckPollPause = std::chrono::milliseconds(100);
 
 /// The status of a check that came to its end, or what kept it from that.
 int conclude(drivers::FindingSink& sink, const core::Result<void>& checked) {
   if (sink.written() && !checked) {
-    return complain(kCommand, "cannot look: " + checked.error().context, kUsage);
+    return complain(kFsckCommand, "cannot look: " + checked.error().context, kUsage);
   }
   const int printed =
-      finish(kCommand, sink.written() ? print(line_of(sink.counts())) : sink.written());
+      finish(kFsckCommand, sink.written() ? print(line_of(sink.counts())) : sink.written());
   return sink.counts().damaged > 0 ? kFailed : printed;
 }
 
 ports::Task<int> check_directory(ports::asio::any_io_executor executor, ServeOptions options) {
   drivers::FindingSink sink([](const drivers::Finding& one) { return print(line_of(one)); });
   const auto copy = LogCopy::make(options.meta.path);
-  if (!copy) co_return complain(kCommand, copy.error().context, kUsage);
+  if (!copy) co_return complain(kFsckCommand, copy.error().context, kUsage);
   const int format = adapters::format_of_log_file(copy->path()).value_or(adapters::kLogFormat);
   if (format != adapters::kLogFormat) {
-    co_return complain(kCommand, adapters::unsupported_log_format(options.meta.path, format),
+    co_return complain(kFsckCommand, adapters::unsupported_log_format(options.meta.path, format),
                        kUsage);
   }
   const auto log = adapters::SqliteLog::open(executor, copy->path());
   if (!log && log.error().code != core::Errc::corrupt) {
-    co_return complain(kCommand, log.error().context, kUsage);
+    co_return complain(kFsckCommand, log.error().context, kUsage);
   }
   if (!log) {  // Without its log a directory says nothing more.
     const drivers::Finding broken{true, "command log", options.meta.path, log.error().context, {}};
@@ -64,13 +64,13 @@ ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpo
   AdminQuestion question{.target = "/admin/fsck", .body = Json::object()};
   auto told = co_await ask_admin(client, std::move(question));
   while (told && told->value("running", false)) {
-    co_await pause_for(kPollPause);
+    co_await pause_for(kFsckPollPause);
     AdminQuestion again{.target = "/admin/fsck"};
     told = co_await ask_admin(client, std::move(again));
   }
-  if (!told) co_return complain(kCommand, told.error().context, kUsage);
+  if (!told) co_return complain(kFsckCommand, told.error().context, kUsage);
   const std::string failure = told->value("failure", std::string());
-  if (!failure.empty()) co_return complain(kCommand, "cannot look: " + failure, kUsage);
+  if (!failure.empty()) co_return complain(kFsckCommand, "cannot look: " + failure, kUsage);
   std::string lines;
   for (const Json& line : told->value("findings", Json::array())) {
     lines += line.get<std::string>() + "\n";
@@ -78,36 +78,36 @@ ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpo
   const auto count = [&](const char* name) { return told->value(name, std::uint64_t{0}); };
   const drivers::FsckCounts counts{count("entries"), count("records"), count("objects"),
                                    count("bytes"), count("damaged")};
-  const int printed = finish(kCommand, print(lines + line_of(counts)));
+  const int printed = finish(kFsckCommand, print(lines + line_of(counts)));
   co_return counts.damaged > 0 ? kFailed : printed;
 }
 
 int run_online(const Flags& flags) {
   const auto endpoint = endpoints_of(flags, "admin-endpoint");
-  if (!endpoint) return complain(kCommand, endpoint.error());
+  if (!endpoint) return complain(kFsckCommand, endpoint.error());
   return run_client([&](auto executor) { return ask_node(executor, *endpoint); });
 }
 
-int run(const Invocation& invocation) {
+int run_fsck(const Invocation& invocation) {
   const auto is_online = invocation.flags.on("online");
-  if (!is_online) return complain(kCommand, is_online.error());
+  if (!is_online) return complain(kFsckCommand, is_online.error());
   if (*is_online) return run_online(invocation.flags);
   const auto options = parse_store_places(invocation.flags);
-  if (!options) return complain(kCommand, options.error());
+  if (!options) return complain(kFsckCommand, options.error());
   if (options->meta.postgres) {
     return complain(
-        kCommand,
+        kFsckCommand,
         "a command log in PostgreSQL is not looked at from here: nodes elsewhere may be "
         "writing to it and to all that it names. Ask one of them with --online",
         kUsage);
   }
   if (options->meta.in_memory) {
-    return complain(kCommand, "a command log in memory ends with its node; there is nothing to see",
-                    kUsage);
+    return complain(kFsckCommand,
+                    "a command log in memory ends with its node; there is nothing to see", kUsage);
   }
   const auto folder = std::filesystem::path(options->meta.path).parent_path();
   const auto lock = adapters::DirectoryLock::take_as_found(folder.empty() ? "." : folder.string());
-  if (!lock) return complain(kCommand, lock.error().context, kUsage);
+  if (!lock) return complain(kFsckCommand, lock.error().context, kUsage);
   return run_client([&](auto executor) { return check_directory(executor, *options); });
 }
 
@@ -126,7 +126,7 @@ std::vector<FlagSpec> fsck_flags() {
 }  // namespace
 
 CommandSpec fsck_command() {
-  return {.path = kCommand,
+  return {.path = kFsckCommand,
           .summary = "Name every damaged thing that a node has stored; changes nothing",
           .arguments = {},
           .flags = fsck_flags(),
@@ -135,7 +135,7 @@ CommandSpec fsck_command() {
               "  clouduler fsck --online\n"
               "Without --online the node must not be running. Exit status: 0 nothing is damaged, "
               "1 something is, 2 it cannot look.\n",
-          .run = run};
+          .run = run_fsck};
 }
 
 }  // namespace app

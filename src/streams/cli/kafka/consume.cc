@@ -20,7 +20,7 @@ using kafka::ErrorCode;
 constexpr std::int32_t kWaitMs = 500;  // For records, of all nodes that lead partitions together.
 constexpr std::int32_t kPartitionBytes = 1 << 20;
 constexpr std::int32_t kAnswerBytes = 16 << 20;
-constexpr std::chrono::minutes kMostAway(10);  // Nodes, before it gives up.
+constexpr std::chrono::minutes kLongestOutage(10);  // Nodes, before it gives up.
 
 struct ConsumeWish {
   KafkaServers servers;
@@ -84,7 +84,7 @@ class TopicFollower {
   /// one, is gone for a while. Positions stay as they are.
   ports::Task<core::Result<void>> come_back(core::Error why) {
     fmt::print(stderr, "{}: {}; trying again\n", wish_.topic, why.context);
-    Patience patience(kMostAway);
+    Patience patience(kLongestOutage);
     while (co_await patience.wait()) {
       auto found = co_await find_leaders();
       if (found) found = co_await look_once();

@@ -66,7 +66,7 @@ ports::Task<core::Result<std::vector<kafka::ListedGroup>>> groups_of(KafkaClient
   }
 }
 
-ports::Task<core::Result<Json>> list(KafkaClient& client, std::string) {
+ports::Task<core::Result<Json>> list_groups(KafkaClient& client, std::string) {
   CO_TRY(const kafka::MetadataAnswer metadata, co_await client.metadata());
   std::map<std::string, std::string> states;  // Each node tells of those that it coordinates.
   for (const kafka::Broker& broker : metadata.brokers) {
@@ -82,7 +82,7 @@ ports::Task<core::Result<Json>> list(KafkaClient& client, std::string) {
 }
 
 int group_ls(const Invocation& invocation) {
-  return run_look("group ls", invocation, list);
+  return run_look("group ls", invocation, list_groups);
 }
 
 ports::Task<core::Result<Json>> lag_of(KafkaClient& client, kafka::OffsetFetchAnswer::Group group) {
@@ -139,7 +139,7 @@ ports::Task<core::Result<Json>> members_of(KafkaClient& client, std::string name
                       [](const auto& member) { return kafka::assigned_partitions(member); });
 }
 
-ports::Task<core::Result<Json>> describe(KafkaClient& client, std::string name) {
+ports::Task<core::Result<Json>> describe_group(KafkaClient& client, std::string name) {
   CO_TRY(Json answer, co_await members_of(client, name));
   CO_TRY(auto committed,
          co_await ask_of_group(client, name, kafka::ask_offsets(name), kafka::hear_offsets));
@@ -149,10 +149,10 @@ ports::Task<core::Result<Json>> describe(KafkaClient& client, std::string name) 
 }
 
 int group_describe(const Invocation& invocation) {
-  return run_look("group describe", invocation, describe);
+  return run_look("group describe", invocation, describe_group);
 }
 
-ports::Task<core::Result<std::string>> remove(KafkaClient& client, std::string name) {
+ports::Task<core::Result<std::string>> remove_group(KafkaClient& client, std::string name) {
   CO_TRY(const ErrorCode done, co_await ask_of_group(client, name, kafka::ask_delete_group(name),
                                                      kafka::hear_delete_group));
   (void)done;
@@ -160,7 +160,7 @@ ports::Task<core::Result<std::string>> remove(KafkaClient& client, std::string n
 }
 
 int group_delete(const Invocation& invocation) {
-  return run_change("group delete", invocation, remove);
+  return run_change("group delete", invocation, remove_group);
 }
 
 struct Reset {

@@ -45,14 +45,14 @@ ports::Task<int> carry_out(ports::asio::any_io_executor executor, Look what) {
   co_return finish(what.command, print(text_of(*answer, what.json)));
 }
 
-struct Change {
+struct ChangeRequest {
   std::string command;
   KafkaServers servers;
   std::string name;
   KafkaChange change;
 };
 
-ports::Task<int> carry_out(ports::asio::any_io_executor executor, Change what) {
+ports::Task<int> carry_out(ports::asio::any_io_executor executor, ChangeRequest what) {
   KafkaClient client(executor, what.servers);
   const auto done = co_await what.change(client, what.name);
   if (!done) co_return complain_of(what.command, what.name, done.error());
@@ -104,7 +104,7 @@ int run_change(const std::string& command, const Invocation& invocation,
                const KafkaChange& change) {
   const auto servers = kafka_servers(invocation.flags);
   if (!servers) return complain(command, servers.error());
-  const Change what{command, *servers, name_in(invocation), change};
+  const ChangeRequest what{command, *servers, name_in(invocation), change};
   return run_client([&](auto executor) { return carry_out(executor, what); });
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Json text_of(const std::optional<std::string_view>& field) {
+Json printed_text(const std::optional<std::string_view>& field) {
   return field ? Json(std::string(*field)) : Json();
 }
 
@@ -24,14 +24,14 @@ std::string line_of(std::int32_t partition, const stream::Record& record, const 
     return line + "\n";
   }
   Json object{{"partition", partition}, {"offset", record.offset}, {"time_ms", record.timestamp}};
-  object["key"] = text_of(record.key);
-  object["value"] = text_of(record.value);
+  object["key"] = printed_text(record.key);
+  object["value"] = printed_text(record.value);
   Json headers = Json::array();
   stream::HeaderReader reader(record.headers);
   for (stream::RecordHeader header; reader.next(header);) {
     Json pair = Json::array();  // A name may come twice.
     pair.push_back(std::string(header.key));
-    pair.push_back(text_of(header.value));
+    pair.push_back(printed_text(header.value));
     headers.push_back(std::move(pair));
   }
   if (!headers.empty()) object["headers"] = std::move(headers);

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kDirectory = "chain+file://";
 
 /// Chains, and the objects that they are made of.
-struct Opened {
+struct OpenedChain {
   std::unique_ptr<ports::ObjectStore> objects;
   std::unique_ptr<ports::WalStore> chains;
 };
@@ -54,7 +54,7 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
     return core::fail(core::Errc::unavailable, "its write-ahead log is at " + url +
                                                    ", where no other node can take it over");
   }
-  auto opened = std::make_shared<Opened>();
+  auto opened = std::make_shared<OpenedChain>();
   if (is_postgres(url)) {
     TRY(opened->objects, open_database(url, own_place));
   } else {

@@ -11,7 +11,7 @@
 namespace app::verify {
 namespace {
 
-tl::unexpected<core::Error> failed(core::Errc code, const std::string& path) {
+tl::unexpected<core::Error> journal_failure(core::Errc code, const std::string& path) {
   return core::fail(code, fmt::format("{}: {}", path, std::strerror(errno)));
 }
 
@@ -38,27 +38,27 @@ core::Result<JournalFile> JournalFile::create(const std::string& path) {
   if (errno == EEXIST) {
     return core::fail(core::Errc::invalid, path + ": exists; a journal is never overwritten");
   }
-  return failed(core::Errc::invalid, path);
+  return journal_failure(core::Errc::invalid, path);
 }
 
 core::Result<void> JournalFile::append(std::string_view line) {
   while (file_ >= 0 && !line.empty()) {
     const ssize_t wrote = ::write(file_, line.data(), line.size());
     if (wrote < 0 && errno == EINTR) continue;
-    if (wrote < 0) return failed(core::Errc::unavailable, path_);
+    if (wrote < 0) return journal_failure(core::Errc::unavailable, path_);
     line.remove_prefix(static_cast<std::size_t>(wrote));
   }
   return {};
 }
 
 core::Result<void> JournalFile::sync() {
-  if (file_ >= 0 && ::fsync(file_) != 0) return failed(core::Errc::unavailable, path_);
+  if (file_ >= 0 && ::fsync(file_) != 0) return journal_failure(core::Errc::unavailable, path_);
   return {};
 }
 
 core::Result<std::string> read_file(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return failed(core::Errc::invalid, path);
+  if (file < 0) return journal_failure(core::Errc::invalid, path);
   std::string text;
   char block[1 << 16];
   ssize_t got = 0;
@@ -68,7 +68,7 @@ core::Result<std::string> read_file(const std::string& path) {
   const int why = errno;
   ::close(file);
   errno = why;
-  if (got < 0) return failed(core::Errc::invalid, path);
+  if (got < 0) return journal_failure(core::Errc::invalid, path);
   return text;
 }
 

@@ -24,7 +24,7 @@ constexpr std::size_t kBytesPerProducer = 40;
 // Of one stream, between two pauses.
 constexpr std::uint64_t kBytesAtOnce = 2u << 20;
 // So many cost as much as a small batch does.
-constexpr std::uint64_t kBytesPerStep = 1'024;
+constexpr std::uint64_t kPackBytesPerStep = 1'024;
 
 /// Batches from the WAL of another incarnation may have been written by an earlier release.
 stream::BatchTimes times_of(const std::vector<CachedBatch>& batches, core::Life self) {
@@ -166,7 +166,7 @@ ports::Task<core::Result<void>> Uploader::pack(Part& part, core::Offset until,
     CO_TRY_VOID(builder.append(part.id, *contents, times));
     part.upto = upto;
     const std::uint64_t bytes = builder.size() - before;
-    if (slice_.is_full(steps + bytes / kBytesPerStep)) co_await slice_.pause();
+    if (slice_.is_full(steps + bytes / kPackBytesPerStep)) co_await slice_.pause();
   }
   co_return core::Result<void>{};
 }

@@ -5,21 +5,10 @@
 #include "base/core/check.h"
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/model/record/batch_layout.h"
 #include "streams/model/record/plain_batch.h"
 
 namespace stream {
-namespace {
-
-// Positions in the header of a batch, see docs/record-batch.md.
-constexpr std::size_t kLengthAt = 8;
-constexpr std::size_t kCrcAt = 17;
-constexpr std::size_t kCheckedFrom = 21;
-constexpr std::size_t kLastOffsetDeltaAt = 23;
-constexpr std::size_t kMaxTimestampAt = 35;
-constexpr std::size_t kRecordCountAt = 57;
-constexpr std::size_t kLengthExcludes = 12;
-
-}  // namespace
 
 core::Result<std::string> cut_batch(std::string_view bytes, core::Offset end) {
   TRY(const PlainBatch plain, PlainBatch::open(bytes));

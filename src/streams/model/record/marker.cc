@@ -4,19 +4,12 @@
 
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/model/record/batch_layout.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/record_reader.h"
 
 namespace stream {
 namespace {
-
-// Of a batch's header.
-constexpr std::size_t kLengthAt = 8;
-constexpr std::size_t kLengthExcludes = 12;
-constexpr std::size_t kCrcAt = 17;
-constexpr std::size_t kAttributesAt = 21;
-constexpr std::size_t kProducerAt = 43;
-constexpr std::size_t kProducerEpochAt = 51;
 
 // The record's key: version and kind. Its value: version, and the epoch of a coordinator, of which
 // there is none here.
@@ -49,7 +42,7 @@ FramedBatch frame_marker(const Marker& marker, core::WallMs at_ms) {
   char* const at = bytes.data();
   core::store_be(at + kLengthAt, static_cast<std::int32_t>(bytes.size() - kLengthExcludes));
   core::store_be(at + kAttributesAt, static_cast<std::int16_t>(kTransactionalBit | kControlBit));
-  core::store_be(at + kProducerAt, marker.producer);
+  core::store_be(at + kProducerIdAt, marker.producer);
   core::store_be(at + kProducerEpochAt, marker.epoch);
   core::store_be(at + kCrcAt, core::crc32c(std::string_view(bytes).substr(kAttributesAt)));
   return framed;
@@ -65,7 +58,7 @@ std::optional<Marker> read_marker(std::string_view batch) {
   }
   const auto kind = core::load_be<std::int16_t>(record.key->data() + 2);
   if (kind != kAbort && kind != kCommit) return std::nullopt;
-  return Marker{core::load_be<std::int64_t>(batch.data() + kProducerAt),
+  return Marker{core::load_be<std::int64_t>(batch.data() + kProducerIdAt),
                 core::load_be<std::int16_t>(batch.data() + kProducerEpochAt), kind == kCommit};
 }
 

@@ -9,27 +9,11 @@
 #include "base/core/check.h"
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/model/record/batch_layout.h"
 #include "streams/model/record/record_reader.h"
 
 namespace stream {
 namespace {
-
-// Positions in the header of a batch.
-constexpr std::size_t kBaseOffsetAt = 0;
-constexpr std::size_t kLengthAt = 8;
-constexpr std::size_t kLeaderEpochAt = 12;
-constexpr std::size_t kMagicAt = 16;
-constexpr std::size_t kCrcAt = 17;
-constexpr std::size_t kCheckedFrom = 21;  // The checksum covers everything from here on.
-constexpr std::size_t kAttributesAt = 21;
-constexpr std::size_t kLastOffsetDeltaAt = 23;
-constexpr std::size_t kFirstTimestampAt = 27;
-constexpr std::size_t kMaxTimestampAt = 35;
-constexpr std::size_t kProducerIdAt = 43;
-constexpr std::size_t kProducerEpochAt = 51;
-constexpr std::size_t kBaseSequenceAt = 53;
-constexpr std::size_t kRecordCountAt = 57;
-constexpr std::size_t kLengthExcludes = 12;  // The length counts what follows it.
 
 constexpr char kMagic = 2;
 

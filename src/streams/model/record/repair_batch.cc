@@ -7,17 +7,12 @@
 
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/model/record/batch_layout.h"
 #include "streams/model/record/plain_batch.h"
 #include "streams/model/record/varint.h"
 
 namespace stream {
 namespace {
-
-// Positions in the header of a batch, see docs/record-batch.md.
-constexpr std::size_t kLengthAt = 8;
-constexpr std::size_t kCrcAt = 17;
-constexpr std::size_t kCheckedFrom = 21;
-constexpr std::size_t kLengthExcludes = 12;
 
 /// Appends the record at `at` to `out` with the offset delta `index`, and moves `at` past it.
 bool copy_renumbered(const char*& at, const char* end, std::int64_t index, std::string& out) {

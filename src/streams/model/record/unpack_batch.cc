@@ -11,16 +11,11 @@
 
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/model/record/batch_layout.h"
 #include "streams/model/record/record_batch.h"
 
 namespace stream {
 namespace {
-
-// Positions in the header of a batch, see docs/record-batch.md.
-constexpr std::size_t kLengthAt = 8;
-constexpr std::size_t kCrcAt = 17;
-constexpr std::size_t kCheckedFrom = 21;
-constexpr std::size_t kLengthExcludes = 12;
 
 constexpr std::size_t kPiece = std::size_t{64} << 10;
 

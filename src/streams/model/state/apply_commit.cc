@@ -24,7 +24,7 @@ bool names_each_stream_once(const std::vector<StreamCommit>& commits) {
 }
 
 /// What can be judged without looking at the state.
-bool makes_sense(const CommitObject& command) {
+bool is_valid_commit(const CommitObject& command) {
   const bool only_ends = command.object == core::ObjectId{0};
   const auto sound = [&](const StreamCommit& commit) {
     if (!commit.extent) return commit.ended.has_value();
@@ -80,7 +80,7 @@ bool commit_stream(View& state, const StreamCommit& commit) {
 }  // namespace
 
 Outcome apply_one(View& state, const CommitObject& command) {
-  if (!makes_sense(command)) return {.verdict = Verdict::invalid};
+  if (!is_valid_commit(command)) return {.verdict = Verdict::invalid};
   if (speaks_for_another(command) && !state.nodes.is_fenced(command.of)) {
     return {.verdict = Verdict::changed_since};
   }

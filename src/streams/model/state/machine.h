@@ -1,7 +1,5 @@
 #pragma once
 
-#include <variant>
-
 #include "base/log/replica.h"
 #include "streams/model/state/apply.h"
 #include "streams/model/state/snapshot.h"
@@ -19,27 +17,11 @@ struct Machine {
     return stream::apply(state, command);
   }
   /// What adds to the state, or costs space elsewhere, waits until there is space again.
-  static bool may_use_reserve(const Command& command) {
-    return !std::holds_alternative<CreateStream>(command) &&
-           !std::holds_alternative<OpenStream>(command) &&
-           !std::holds_alternative<ReserveObjects>(command) &&
-           !std::holds_alternative<ReserveProducers>(command) &&
-           !std::holds_alternative<CompactObjects>(command) &&
-           !std::holds_alternative<TouchStreams>(command) &&
-           !std::holds_alternative<BeginProducer>(command) &&
-           !std::holds_alternative<JoinTransaction>(command);
-  }
+  static bool may_use_reserve(const Command& command);
   /// What only says that this process begins: a node whose disk takes nothing can read.
-  static bool may_stay_in_memory(const Command& command) {
-    return std::holds_alternative<cluster::RegisterNode>(command) ||
-           std::holds_alternative<AdoptLife>(command);
-  }
+  static bool may_stay_in_memory(const Command& command);
   /// What says who is alive waits behind nothing else (rule P12).
-  static bool goes_first(const Command& command) {
-    return std::holds_alternative<cluster::Heartbeat>(command) ||
-           std::holds_alternative<cluster::FenceNode>(command) ||
-           std::holds_alternative<cluster::FenceSelf>(command);
-  }
+  static bool goes_first(const Command& command);
   static core::Result<View> decode_snapshot(const std::vector<std::string>& parts) {
     return stream::decode_snapshot(parts);
   }

@@ -12,7 +12,7 @@ constexpr core::Time kInterval = std::chrono::seconds(1);
 // Like Kafka: how long a transactional id is remembered that nobody uses.
 constexpr std::chrono::milliseconds kIdle = std::chrono::hours(7 * 24);
 // What is looked at, and told, in one go.
-constexpr std::size_t kAtOnce = Slice::kSteps;
+constexpr std::size_t kAbortsAtOnce = Slice::kSteps;
 
 }  // namespace
 
@@ -41,10 +41,10 @@ std::vector<stream::Command> TransactionTimeouts::look(std::uint64_t& from) {
   const stream::ViewPtr view = context_.view();
   const core::WallMs now_ms = context_.now_ms();
   const core::WallMs used_ms = now_ms - kIdle.count();
-  std::vector<std::uint64_t> idle = stream::idle_producers(*view, used_ms, from, kAtOnce);
+  std::vector<std::uint64_t> idle = stream::idle_producers(*view, used_ms, from, kAbortsAtOnce);
   std::vector<stream::Command> commands;
   const core::Time now = context_.ports.timers.now();
-  for (stream::EndTransaction& late : clock_.look(*view, context_.life, now, from, kAtOnce)) {
+  for (stream::EndTransaction& late : clock_.look(*view, context_.life, now, from, kAbortsAtOnce)) {
     late.at_ms = now_ms;
     commands.emplace_back(late);
   }

@@ -15,7 +15,7 @@ namespace {
 // Bodies of usual sizes need no new working memory; a huge one must not keep its for ever.
 constexpr std::size_t kLeastCapacity = 64 << 10;
 constexpr std::size_t kKeptCapacity = 4 << 20;
-constexpr std::size_t kLargestBody = 0xFFFFFF00;  // Positions are 32 bits wide.
+constexpr std::size_t kLargestJson = 0xFFFFFF00;  // Positions are 32 bits wide.
 
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
@@ -232,7 +232,7 @@ struct JsonSplitter::Scanner {
 /// Fills in where the tokens of `text` begin.
 simdjson::error_code JsonSplitter::Scanner::scan(std::string_view text) {
   if (text.empty()) return simdjson::EMPTY;
-  if (text.size() > kLargestBody) return simdjson::CAPACITY;
+  if (text.size() > kLargestJson) return simdjson::CAPACITY;
   if (tokens == nullptr || tokens->capacity() < text.size()) {
     const auto error = simdjson::get_active_implementation()->create_dom_parser_implementation(
         std::max(text.size(), kLeastCapacity), 1, tokens);

@@ -145,7 +145,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   const auto cursor = query->single("cursor");
   if (cursor) read.cursor = *cursor;
   read.accepts = http::preferred_coding(fields);
-  read.http::takes_gzip = http::takes_gzip(fields);
+  read.takes_gzip = http::takes_gzip(fields);
   read.is_personal = fields.has("Authorization") || fields.has("Cookie");
   read.if_none_match = std::string(fields.find("If-None-Match").value_or(""));
   return read;

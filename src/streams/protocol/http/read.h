@@ -27,7 +27,7 @@ struct ReadQuery {
   std::string if_none_match;
   std::optional<std::uint64_t> max_bytes;         // About so much at once, and no more.
   http::Coding accepts = http::Coding::identity;  // Of what it is sent.
-  bool http::takes_gzip = false;
+  bool takes_gzip = false;
   bool is_personal = false;  // The request says who asks: nobody else may get the answer.
   bool resumes = false;      // An event stream, from where the client lost another.
   bool in_base64 = false;    // An event stream whose text must come byte for byte.

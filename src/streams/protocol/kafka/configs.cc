@@ -3,7 +3,7 @@
 namespace kafka {
 namespace {
 
-std::optional<std::string_view> text_of(const std::string& message) {
+std::optional<std::string_view> config_text(const std::string& message) {
   if (message.empty()) return std::nullopt;
   return message;
 }
@@ -96,7 +96,7 @@ void write_describe_configs(Writer& out, std::int16_t version,
   out.array(answer.resources.size());
   for (const DescribeConfigsAnswer::Resource& resource : answer.resources) {
     out.i16(static_cast<std::int16_t>(resource.error));
-    out.nullable_string(text_of(resource.message));
+    out.nullable_string(config_text(resource.message));
     out.i8(resource.kind);
     out.string(resource.name);
     out.array(resource.entries.size());
@@ -121,7 +121,7 @@ void write_altered(Writer& out, const std::vector<AlteredResource>& resources) {
   out.array(resources.size());
   for (const AlteredResource& resource : resources) {
     out.i16(static_cast<std::int16_t>(resource.error));
-    out.nullable_string(text_of(resource.message));
+    out.nullable_string(config_text(resource.message));
     out.i8(resource.kind);
     out.string(resource.name);
     out.end_struct();

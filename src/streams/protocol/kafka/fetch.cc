@@ -68,7 +68,7 @@ void write_aborted(Writer& out, const std::optional<std::vector<AbortedTransacti
   }
 }
 
-void write_partition(Parts& parts, std::int16_t version, FetchAnswer::Partition partition) {
+void write_fetched_partition(Parts& parts, std::int16_t version, FetchAnswer::Partition partition) {
   Writer& out = parts.writer;
   out.i32(partition.index);
   out.i16(static_cast<std::int16_t>(partition.error));
@@ -144,7 +144,8 @@ std::vector<core::Bytes> write_fetch(const RequestHeader& header, FetchAnswer an
       out.string(topic.name);
     }
     out.array(topic.partitions.size());
-    for (auto& partition : topic.partitions) write_partition(parts, version, std::move(partition));
+    for (auto& partition : topic.partitions)
+      write_fetched_partition(parts, version, std::move(partition));
     out.end_struct();
   }
   if (version >= 16 && !answer.leaders.empty()) {

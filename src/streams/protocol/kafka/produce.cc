@@ -3,7 +3,8 @@
 namespace kafka {
 namespace {
 
-void write_partition(Writer& out, std::int16_t version, const ProduceAnswer::Partition& one) {
+void write_produced_partition(Writer& out, std::int16_t version,
+                              const ProduceAnswer::Partition& one) {
   out.i32(one.index);
   out.i16(static_cast<std::int16_t>(one.error));
   out.i64(one.base_offset);
@@ -81,7 +82,8 @@ void write_produce(Writer& out, std::int16_t version, const ProduceAnswer& answe
   for (const ProduceAnswer::Topic& topic : answer.topics) {
     out.string(topic.name);
     out.array(topic.partitions.size());
-    for (const auto& partition : topic.partitions) write_partition(out, version, partition);
+    for (const auto& partition : topic.partitions)
+      write_produced_partition(out, version, partition);
     out.end_struct();
   }
   out.i32(0);

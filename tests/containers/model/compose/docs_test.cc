@@ -10,6 +10,7 @@
 
 namespace container::compose {
 namespace {
+namespace docs_test {
 
 /// Takes the next block between ``` off the front of `text`, if it is one of `kind`.
 std::string take_block(std::string& text, const std::string& kind) {
@@ -45,5 +46,6 @@ TEST(ComposeDocsTest, EveryExampleIsReadAsThePageSays) {
   EXPECT_EQ(page.find("```"), std::string::npos) << "a block is neither yaml nor text";
 }
 
+}  // namespace docs_test
 }  // namespace
 }  // namespace container::compose

@@ -6,6 +6,7 @@
 
 namespace container {
 namespace {
+namespace probe_tracker_test {
 
 using core::Index;
 using core::NodeId;
@@ -124,5 +125,6 @@ TEST(ProbeTrackerTest, ANodeThatJoinsLaterHasAFullTimeoutToo) {
   EXPECT_EQ(tracker.silence(kNode), seconds(1));
 }
 
+}  // namespace probe_tracker_test
 }  // namespace
 }  // namespace container

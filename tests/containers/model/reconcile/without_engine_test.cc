@@ -4,6 +4,7 @@
 
 namespace container {
 namespace {
+namespace without_engine_test {
 
 using core::Index;
 using core::NodeId;
@@ -64,5 +65,6 @@ TEST_F(WithoutEngineTest, WhatWasTakenAwayIsKilledAndThenConfirmed) {
   EXPECT_EQ(plan({{.start = "s", .run = kRun, .is_closed = true}}).stopped, stopped);
 }
 
+}  // namespace without_engine_test
 }  // namespace
 }  // namespace container

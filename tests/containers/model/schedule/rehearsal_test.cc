@@ -11,6 +11,7 @@
 
 namespace container {
 namespace {
+namespace rehearsal_test {
 
 using core::NodeId;
 using std::chrono::seconds;
@@ -80,5 +81,6 @@ TEST(RehearsalTest, ItEndsWhereTheClusterWouldComeToRest) {
   EXPECT_TRUE(rehearsal.waits.empty());
 }
 
+}  // namespace rehearsal_test
 }  // namespace
 }  // namespace container

@@ -16,6 +16,7 @@
 
 namespace container {
 namespace {
+namespace snapshot_history_test {
 
 constexpr std::uint64_t kSeeds = 12;
 constexpr int kCommands = 800;
@@ -109,5 +110,6 @@ TEST(ContainerSnapshotHistoryTest, AReloadedStateEqualsTheLiveOneAndBehavesTheSa
   EXPECT_TRUE(levels.contains(kNewestFormat));
 }
 
+}  // namespace snapshot_history_test
 }  // namespace
 }  // namespace container

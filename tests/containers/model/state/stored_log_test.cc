@@ -12,6 +12,7 @@
 
 namespace container {
 namespace {
+namespace stored_log_test {
 
 using core::Epoch;
 using core::Index;
@@ -435,5 +436,6 @@ TEST(ContainerLogTest, ASnapshotWithTwoWritersIsRefused) {
   EXPECT_THAT(read.error().context, testing::HasSubstr("may both write to shared:a"));
 }
 
+}  // namespace stored_log_test
 }  // namespace
 }  // namespace container

@@ -4,6 +4,7 @@
 
 namespace adapters::s3 {
 namespace {
+namespace place_test {
 
 std::string refusal(const std::string& url) {
   const auto place = parse_place(url);
@@ -59,5 +60,6 @@ TEST(S3PlaceTest, AHostHasItsPortUnlessItIsTheSchemesOwn) {
   EXPECT_EQ(host_of("http://127.0.0.1:9000"), "127.0.0.1:9000");
 }
 
+}  // namespace place_test
 }  // namespace
 }  // namespace adapters::s3

@@ -4,6 +4,7 @@
 
 namespace stream {
 namespace {
+namespace consumer_group_test {
 
 using std::chrono::seconds;
 
@@ -230,5 +231,6 @@ TEST_F(ConsumerGroupTest, WhoeverReadsWhatIsStoredGoesOnWithTheSameMembers) {
   EXPECT_EQ(next.beat(waits, find, now).assigned, parts({2, 3}));
 }
 
+}  // namespace consumer_group_test
 }  // namespace
 }  // namespace stream

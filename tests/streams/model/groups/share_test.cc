@@ -6,6 +6,7 @@
 
 namespace stream {
 namespace {
+namespace share_test {
 
 const TopicId kA{1, 1};
 const TopicId kB{1, 2};
@@ -105,5 +106,6 @@ TEST(ShareTest, SharesOfAnyWishesAreWholeAndEvenAndStayAsTheyAre) {
   }
 }
 
+}  // namespace share_test
 }  // namespace
 }  // namespace stream

@@ -17,6 +17,7 @@
 
 namespace stream {
 namespace {
+namespace object_test {
 
 const DataObject kObject{.cluster = {0x1122334455667788, 0x99aabbccddeeff00},
                          .life = {core::NodeId{3}, core::Epoch{9}},
@@ -353,5 +354,6 @@ TEST(ObjectTest, WhatCannotBeAddedLeavesTheObjectAsItWas) {
   EXPECT_EQ(build(true), build(false));
 }
 
+}  // namespace object_test
 }  // namespace
 }  // namespace stream

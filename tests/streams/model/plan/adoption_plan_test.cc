@@ -7,6 +7,7 @@
 
 namespace stream {
 namespace {
+namespace adoption_plan_test {
 
 using core::Epoch;
 using core::Life;
@@ -69,5 +70,6 @@ TEST(AdoptionPlanTest, WhatThePlannerDidNotKnowIsAdoptedToo) {
   EXPECT_TRUE(after(view_with(9), plan) == after(view_with(9), kWhole));
 }
 
+}  // namespace adoption_plan_test
 }  // namespace
 }  // namespace stream

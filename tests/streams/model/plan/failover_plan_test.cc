@@ -6,6 +6,7 @@
 
 namespace stream {
 namespace {
+namespace failover_plan_test {
 
 using cluster::HeartbeatClock;
 using core::Epoch;
@@ -113,5 +114,6 @@ TEST_F(FailoverPlanTest, ANodeTriesItsLogWhileAnothersHangs) {
   EXPECT_FALSE(tries());
 }
 
+}  // namespace failover_plan_test
 }  // namespace
 }  // namespace stream

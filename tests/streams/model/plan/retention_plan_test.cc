@@ -6,6 +6,7 @@
 
 namespace stream {
 namespace {
+namespace retention_plan_test {
 
 using core::Epoch;
 using core::Life;
@@ -132,5 +133,6 @@ TEST(RetentionPlanTest, ARoundGoesOnWhereTheLastOneEnded) {
   EXPECT_EQ(plan_retention(view, kMine, second.next, 3, kNow), RetentionPlan{});
 }
 
+}  // namespace retention_plan_test
 }  // namespace
 }  // namespace stream

@@ -6,6 +6,7 @@
 
 namespace stream {
 namespace {
+namespace route_test {
 
 using core::Epoch;
 using core::Life;
@@ -94,5 +95,6 @@ TEST(RouteTest, ACreationThatAnotherNodePlacedHereStaysUnlessThisNodeIsFenced) {
   EXPECT_EQ(route_creation(view, kTwo, nullptr, true).address, "http://n1");
 }
 
+}  // namespace route_test
 }  // namespace
 }  // namespace stream

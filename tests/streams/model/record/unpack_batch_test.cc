@@ -10,6 +10,7 @@
 
 namespace stream {
 namespace {
+namespace unpack_batch_test {
 
 std::string raw_snappy(const std::string& text) {
   std::string out;
@@ -133,5 +134,6 @@ INSTANTIATE_TEST_SUITE_P(, UnpackBatchTest,
                                          Codec{"zstd", 4, zstd}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+}  // namespace unpack_batch_test
 }  // namespace
 }  // namespace stream

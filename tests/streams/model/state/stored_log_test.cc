@@ -12,6 +12,7 @@
 
 namespace stream {
 namespace {
+namespace stored_log_test {
 
 using core::Epoch;
 using core::Life;
@@ -430,5 +431,6 @@ TEST(StoredLogTest, ASnapshotThatLacksAPartOrHasOneTwiceIsRefused) {
   }
 }
 
+}  // namespace stored_log_test
 }  // namespace
 }  // namespace stream

@@ -4,6 +4,7 @@
 
 namespace durable {
 namespace {
+namespace read_test {
 
 Parsed<ReadQuery> parsed(std::string_view query) {
   return parse_read(query, {});
@@ -278,5 +279,6 @@ TEST(ReadTest, APartIsNeverTakenForTheWholeThatItWas) {
   EXPECT_EQ(answer_read(query, reply(0, 3, 9, false), {}, std::nullopt).status, 304u);
 }
 
+}  // namespace read_test
 }  // namespace
 }  // namespace durable

@@ -9,6 +9,7 @@
 
 namespace kafka {
 namespace {
+namespace transactions_test {
 
 RequestHeader header_of(ApiKey key, std::int16_t version) {
   RequestHeader header;
@@ -139,5 +140,6 @@ TEST(TransactionsTest, ListsAreFilteredByHowLongFromVersion1On) {
   }
 }
 
+}  // namespace transactions_test
 }  // namespace
 }  // namespace kafka

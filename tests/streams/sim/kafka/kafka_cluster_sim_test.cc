@@ -162,7 +162,8 @@ TEST(KafkaClusterSimTest, AnyGroupCountsExactlyOnceWhateverBefallsTheNodes) {
   std::map<std::string, std::uint64_t> reached;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/sim_test --gtest_filter='KafkaClusterSim*'", seed));
+        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='KafkaClusterSim*'",
+        seed));
     KafkaClusterRun run(seed);
     run.run();
     for (const auto& [what, times] : run.cluster.reached) reached[what] += times;

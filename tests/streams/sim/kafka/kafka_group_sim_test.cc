@@ -17,6 +17,7 @@
 
 namespace sim {
 namespace {
+namespace kafka_group_sim_test {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
 constexpr std::uint64_t kSeeds = 3;
@@ -183,7 +184,8 @@ TEST(KafkaGroupSimTest, APartitionHasOneOwnerAndItsOffsetNeverGoesBack) {
   std::map<std::string, std::uint64_t> reached;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/sim_test --gtest_filter='KafkaGroupSim*'", seed));
+        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='KafkaGroupSim*'",
+        seed));
     GroupRun run(seed);
     run.run();
     for (const auto& [what, times] : run.reached()) reached[what] += times;
@@ -198,5 +200,6 @@ TEST(KafkaGroupSimTest, APartitionHasOneOwnerAndItsOffsetNeverGoesBack) {
   }
 }
 
+}  // namespace kafka_group_sim_test
 }  // namespace
 }  // namespace sim

@@ -9,6 +9,7 @@
 
 namespace sim {
 namespace {
+namespace transaction_sim_test {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
 constexpr std::uint64_t kSeeds = 10;
@@ -194,5 +195,6 @@ TEST(TransactionSimTest, AnyTransactionIsSeenWholeOrNotAtAll) {
   }
 }
 
+}  // namespace transaction_sim_test
 }  // namespace
 }  // namespace sim

@@ -121,7 +121,7 @@ constexpr Key<RestartPolicy> kRestartKeys[] = {
     {"window", [](const Place& at, RestartPolicy& to) { to.window_ms = read_duration_ms(at); }},
 };
 
-void read_mode(const Place& place, ServiceDraft& service) {
+void read_deploy_mode(const Place& place, ServiceDraft& service) {
   const std::string mode = read_text(place);
   service.spec.is_global = mode == "global";
   if (mode != "global" && mode != "replicated") {
@@ -156,7 +156,7 @@ constexpr Key<ServiceDraft> kUpdateKeys[] = {
 };
 
 constexpr Key<ServiceDraft> kDeployKeys[] = {
-    {"mode", read_mode},
+    {"mode", read_deploy_mode},
     {"replicas",
      [](const Place& at, ServiceDraft& to) {
        const std::optional replicas = read_count(at, kMostReplicas);

@@ -127,7 +127,7 @@ void read_security_option(const Place& place, ServiceDraft& draft) {
 }
 
 /// Empty for a word that says what is so anyway.
-std::string read_mode(const Place& place, const std::vector<std::string_view>& known) {
+std::string read_namespace_mode(const Place& place, const std::vector<std::string_view>& known) {
   const std::string mode = read_text(place);
   if (place.kind() != Kind::text || is_in(mode, known)) return mode;
   const bool is_shared = mode.starts_with("service:") || mode.starts_with("container:");
@@ -190,20 +190,20 @@ void read_groups(const Place& place, ServiceDraft& draft) {
 }
 
 void read_pid_mode(const Place& place, ServiceDraft& draft) {
-  const std::string mode = read_mode(place, {"host", "private"});
+  const std::string mode = read_namespace_mode(place, {"host", "private"});
   draft.spec.engine.pid_mode = mode == "private" ? "" : mode;  // Docker has no word for it.
 }
 
 void read_ipc_mode(const Place& place, ServiceDraft& draft) {
-  draft.spec.engine.ipc_mode = read_mode(place, {"host", "private", "shareable", "none"});
+  draft.spec.engine.ipc_mode = read_namespace_mode(place, {"host", "private", "shareable", "none"});
 }
 
 std::string read_host_mode(const Place& place) {
-  return read_mode(place, {"host"});
+  return read_namespace_mode(place, {"host"});
 }
 
 std::string read_cgroup_mode(const Place& place) {
-  return read_mode(place, {"host", "private"});
+  return read_namespace_mode(place, {"host", "private"});
 }
 
 void read_mac_address(const Place& place, ServiceDraft& draft) {

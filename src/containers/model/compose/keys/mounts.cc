@@ -161,7 +161,7 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
 }
 
 /// TARGET, SOURCE:TARGET or SOURCE:TARGET:OPTIONS, where a source may be `drive:NAME/PATH`.
-void read_short(const Place& place, ServiceDraft& service) {
+void read_short_mount(const Place& place, ServiceDraft& service) {
   const std::string text = read_text(place);
   if (place.kind() != Kind::text) return;
   std::vector<std::string_view> parts = split(text, ':');
@@ -194,7 +194,7 @@ constexpr Key<MountDraft> kBindKeys[] = {
     {"recursive", nullptr, Severity::error, ""},
 };
 
-constexpr Key<MountDraft> kVolumeKeys[] = {
+constexpr Key<MountDraft> kVolumeMountKeys[] = {
     {"nocopy", [](const Place& at, MountDraft& to) { to.is_uncopied = read_truth(at); }},
     {"subpath", [](const Place& at, MountDraft& to) { to.subpath = read_text(at); }},
     {"labels", nullptr, Severity::warning, ""},
@@ -212,7 +212,7 @@ constexpr Key<MountDraft> kLongKeys[] = {
     {"read_only", [](const Place& at, MountDraft& to) { to.read_only = read_truth(at); }},
     {"consistency", [](const Place& at, MountDraft&) { read_text(at); }},
     {"bind", [](const Place& at, MountDraft& to) { read_map(at, kBindKeys, to); }},
-    {"volume", [](const Place& at, MountDraft& to) { read_map(at, kVolumeKeys, to); }},
+    {"volume", [](const Place& at, MountDraft& to) { read_map(at, kVolumeMountKeys, to); }},
     {"tmpfs", [](const Place& at, MountDraft& to) { read_map(at, kTmpfsKeys, to); }},
     {"image", nullptr, Severity::error, ""},
 };
@@ -270,7 +270,7 @@ void read_mounts(const Place& place, ServiceDraft& service) {
     if (item.kind() == Kind::map) {
       read_long(item, service);
     } else {
-      read_short(item, service);
+      read_short_mount(item, service);
     }
   }
 }

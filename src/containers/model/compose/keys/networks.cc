@@ -17,7 +17,7 @@ void read_driver(const Place& place, NetworkSpec&) {
   }
 }
 
-void read_external(const Place& place, NetworkSpec& network) {
+void read_external_network(const Place& place, NetworkSpec& network) {
   network.is_external = place.kind() == Kind::map || read_truth(place);
   if (const auto name = place.find("name")) network.name = read_text(*name);
   if (network.is_external) {
@@ -32,7 +32,7 @@ constexpr Key<NetworkSpec> kNetworkKeys[] = {
     {"name", [](const Place& at, NetworkSpec& to) { to.name = read_text(at); }},
     {"driver", read_driver},
     {"driver_opts", [](const Place& at, NetworkSpec& to) { to.driver_options = read_labels(at); }},
-    {"external", read_external},
+    {"external", read_external_network},
     {"internal", [](const Place& at, NetworkSpec& to) { to.is_internal = read_truth(at); }},
     {"attachable", [](const Place& at, NetworkSpec&) { read_truth(at); }},
     {"labels", [](const Place& at, NetworkSpec& to) { to.labels = read_labels(at); }},
@@ -43,7 +43,7 @@ constexpr Key<NetworkSpec> kNetworkKeys[] = {
 
 constexpr std::string_view kNoAddresses = "Docker chooses the addresses: use names";
 
-constexpr Key<NetworkUse> kUseKeys[] = {
+constexpr Key<NetworkUse> kNetworkUseKeys[] = {
     {"aliases", [](const Place& at, NetworkUse& to) { to.aliases = read_words(at); }},
     {"ipv4_address", nullptr, Severity::error, kNoAddresses},
     {"ipv6_address", nullptr, Severity::error, kNoAddresses},
@@ -55,7 +55,7 @@ constexpr Key<NetworkUse> kUseKeys[] = {
     {"gw_priority", nullptr, Severity::warning, ""},
 };
 
-void add_use(const Place& place, NetworkUse use, ServiceDraft& service) {
+void add_network_use(const Place& place, NetworkUse use, ServiceDraft& service) {
   if (use.network != "default" && !place.reading().stack.networks.contains(use.network)) {
     place.refuse(
         fmt::format("there is no network {} below the top-level `networks`", shown(use.network)));
@@ -83,9 +83,9 @@ void read_network_uses(const Place& place, ServiceDraft& service) {
       use.network = read_text(item);
     } else {
       use.network = item.key();
-      if (item.kind() != Kind::null) read_map(item, kUseKeys, use);
+      if (item.kind() != Kind::null) read_map(item, kNetworkUseKeys, use);
     }
-    add_use(item, std::move(use), service);
+    add_network_use(item, std::move(use), service);
   }
 }
 

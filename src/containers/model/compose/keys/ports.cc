@@ -112,7 +112,7 @@ void read_short(const Place& place, ServiceDraft& service) {
   add_ports(place, std::move(draft), service);
 }
 
-void read_mode(const Place& place, PortDraft&) {
+void read_port_mode(const Place& place, PortDraft&) {
   const std::string mode = read_text(place);
   if (mode != "host" && mode != "ingress") {
     place.refuse(fmt::format("{} must be host or ingress", shown(mode)));
@@ -126,7 +126,7 @@ constexpr Key<PortDraft> kPortKeys[] = {
     {"published", [](const Place& at, PortDraft& to) { to.published = read_text_or_number(at); }},
     {"host_ip", [](const Place& at, PortDraft& to) { to.host_ip = read_text(at); }},
     {"protocol", [](const Place& at, PortDraft& to) { to.protocol = read_text(at); }},
-    {"mode", read_mode},
+    {"mode", read_port_mode},
     {"name", nullptr, Severity::warning, "it only documents the port"},
     {"app_protocol", nullptr, Severity::warning, "it only documents the port"},
 };

@@ -1,17 +1,9 @@
 #include "streams/protocol/kafka/client/cluster.h"
 
+#include "streams/protocol/kafka/client/question.h"
+
 namespace kafka {
 namespace {
-
-constexpr std::int32_t kTimeoutMs = 30'000;
-
-std::string text_or_nothing(const std::optional<std::string_view>& text) {
-  return std::string(text.value_or(""));
-}
-
-ErrorCode read_error(Reader& in) {
-  return static_cast<ErrorCode>(in.i16("error code"));
-}
 
 MetadataAnswer::Partition read_partition(Reader& in) {
   MetadataAnswer::Partition partition;

@@ -1,15 +1,9 @@
 #include "streams/protocol/kafka/client/configs.h"
 
+#include "streams/protocol/kafka/client/question.h"
+
 namespace kafka {
 namespace {
-
-ErrorCode read_error(Reader& in) {
-  return static_cast<ErrorCode>(in.i16("error code"));
-}
-
-std::string text_or_nothing(const std::optional<std::string_view>& text) {
-  return std::string(text.value_or(""));
-}
 
 ConfigEntry read_entry(Reader& in) {
   ConfigEntry entry;

@@ -1,11 +1,9 @@
 #include "streams/protocol/kafka/client/groups.h"
 
+#include "streams/protocol/kafka/client/question.h"
+
 namespace kafka {
 namespace {
-
-ErrorCode read_error(Reader& in) {
-  return static_cast<ErrorCode>(in.i16("error code"));
-}
 
 /// A question that consists of the names of groups: of this one.
 std::string one_name(const std::string& group) {

@@ -33,4 +33,14 @@ bool may_pass(ErrorCode error);
 /// The server's refusal for a human. unavailable if it may pass, else conflict.
 core::Error refusal(ErrorCode error, std::string_view message = {});
 
+inline constexpr std::int32_t kTimeoutMs = 30'000;
+
+inline ErrorCode read_error(Reader& in) {
+  return static_cast<ErrorCode>(in.i16("error code"));
+}
+
+inline std::string text_or_nothing(const std::optional<std::string_view>& text) {
+  return std::string(text.value_or(""));
+}
+
 }  // namespace kafka

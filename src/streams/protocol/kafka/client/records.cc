@@ -1,14 +1,11 @@
 #include "streams/protocol/kafka/client/records.h"
 
+#include "streams/protocol/kafka/client/question.h"
+
 namespace kafka {
 namespace {
 
-constexpr std::int32_t kTimeoutMs = 30'000;
 constexpr std::int16_t kAllAcks = -1;
-
-ErrorCode read_error(Reader& in) {
-  return static_cast<ErrorCode>(in.i16("error code"));
-}
 
 /// What comes next is the partition's index.
 core::Result<void> enter_partition(Reader& in) {

@@ -3,7 +3,7 @@
 namespace kafka {
 namespace {
 
-std::optional<std::string> text(const std::optional<std::string_view>& view) {
+std::optional<std::string> owned_text(const std::optional<std::string_view>& view) {
   return view ? std::optional(std::string(*view)) : std::nullopt;
 }
 
@@ -16,7 +16,7 @@ core::Result<JoinGroupRequest> read_join_group(std::string_view body, const Requ
   request.session_ms = in.i32("session timeout");
   request.rebalance_ms = header.version >= 1 ? in.i32("rebalance timeout") : request.session_ms;
   request.member = std::string(in.string("member id"));
-  if (header.version >= 5) request.instance = text(in.nullable_string("group instance id"));
+  if (header.version >= 5) request.instance = owned_text(in.nullable_string("group instance id"));
   request.protocol_type = std::string(in.string("protocol type"));
   const std::size_t protocols = in.array("protocols");
   for (std::size_t i = 0; i < protocols && in.ok(); ++i) {
@@ -68,10 +68,10 @@ core::Result<SyncGroupRequest> read_sync_group(std::string_view body, const Requ
   request.group = std::string(in.string("group id"));
   request.generation = in.i32("generation id");
   request.member = std::string(in.string("member id"));
-  if (header.version >= 3) request.instance = text(in.nullable_string("group instance id"));
+  if (header.version >= 3) request.instance = owned_text(in.nullable_string("group instance id"));
   if (header.version >= 5) {
-    request.protocol_type = text(in.nullable_string("protocol type"));
-    request.protocol = text(in.nullable_string("protocol name"));
+    request.protocol_type = owned_text(in.nullable_string("protocol type"));
+    request.protocol = owned_text(in.nullable_string("protocol name"));
   }
   const std::size_t assignments = in.array("assignments");
   for (std::size_t i = 0; i < assignments && in.ok(); ++i) {
@@ -105,7 +105,7 @@ core::Result<HeartbeatRequest> read_heartbeat(std::string_view body, const Reque
   request.group = std::string(in.string("group id"));
   request.generation = in.i32("generation id");
   request.member = std::string(in.string("member id"));
-  if (header.version >= 3) request.instance = text(in.nullable_string("group instance id"));
+  if (header.version >= 3) request.instance = owned_text(in.nullable_string("group instance id"));
   in.end_struct();
   TRY_VOID(in.finish());
   return request;
@@ -129,7 +129,7 @@ core::Result<LeaveGroupRequest> read_leave_group(std::string_view body,
     for (std::size_t i = 0; i < members && in.ok(); ++i) {
       LeaveGroupRequest::Member member;
       member.id = std::string(in.string("member id"));
-      member.instance = text(in.nullable_string("group instance id"));
+      member.instance = owned_text(in.nullable_string("group instance id"));
       if (header.version >= 5) (void)in.nullable_string("reason");
       in.end_struct();
       request.members.push_back(std::move(member));
