@@ -1,5 +1,4 @@
 """Whole processes: the built binary, real ports, real files. See Node below."""
-import collections
 import ctypes
 import os
 import pathlib
@@ -26,15 +25,12 @@ PATIENCE_SEC = 90
 NETWORK_THREADS = {"network_threads": os.environ["SCENARIO_NETWORK_THREADS"]} if "SCENARIO_NETWORK_THREADS" in os.environ else {}
 SANITIZED = "SCENARIO_SANITIZED" in os.environ
 
-QUICK = {"cli_test.py", "forgotten_wal_test.py", "damage_test.py", "readme_test.py", "docs_test.py"}
+pytest_plugins = ["tiers", "quarantine", "pytester"]
 
-
-def pytest_collection_modifyitems(items):
-    for item in items:
-        if item.path.name in QUICK:
-            item.add_marker(pytest.mark.quick)
-        if item.path.name == "load_test.py":
-            item.add_marker(pytest.mark.load)
+def seed_of(variable):
+    """The seed that the environment sets, or else one that depends only on the commit."""
+    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True).stdout
+    return int(os.environ.get(variable, int(commit[:7] or "1", 16)))
 
 
 _given_out = set()
@@ -214,24 +210,13 @@ def pytest_runtest_makereport(item):
         report.sections.append((f"output of {node.dir.name}", node.output()[-8000:]))
 
 
-def pytest_sessionfinish(session):
-    """Tells ./dev which ones to try once more."""
-    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
-    if "SCENARIO_FAILED" not in os.environ or reporter is None or hasattr(session.config, "workerinput"):
-        return
-    failed = collections.Counter(  # One that fails and cannot clean up counts twice in pytest's last line.
-        report.nodeid for kind in ("failed", "error") for report in reporter.stats.get(kind, []))
-    with open(os.environ["SCENARIO_FAILED"], "a") as file:
-        file.writelines(f"{count} {BINARY} {session.config.rootpath / name}\n" for name, count in failed.items())
-
-
 @pytest.fixture(scope="session")
 def sanitizer_reports(tmp_path_factory):
     """The folder to which all processes of the tests write what their sanitizers find."""
     folder = tmp_path_factory.mktemp("sanitizers")
     for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
         os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
-    os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/scenario/known_leaks.txt:print_suppressions=0"
+    os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/base/scenario/known_leaks.txt:print_suppressions=0"
     return folder
 
 

@@ -1,26 +1,17 @@
 #!/usr/bin/env python3
 """Removes one check at a time from copies of the tree and demands that the simulation notices.
 
-    tools/mutants.py [NAME...]     all of tests/mutants, or those named
-    MUTANT_MINUTES=12 tools/mutants.py
-                                   as many as that takes, each day beginning with others
+    tools/mutants.py [SERVICE_OR_NAME...]     all of tests/*/mutants, those of a service, or those named
 
 A mutant is a file: what it breaks, and then once or more a source file, the text that goes and the
-text that comes. Those below tests/mutants/cluster are for the simulated cluster of stream nodes to
-notice, those below tests/mutants/containers for that of container nodes, those below
-tests/mutants/raft for simulated groups that keep one log, those below tests/mutants/transactions for
-Kafka's transactions on a simulated node, those below tests/mutants/kafka for them and
-groups on three. Those below tests/mutants/chain, drivers, log, quorum and stream are for the
-unit tests of that folder. What takes many runs to notice lies below tests/mutants/long and is tried
-if CLOUDULER_LONG is set. As many are tried at once as there are cores. One that the simulated runs
-did not come across gets four times as many before it counts as a survivor.
+text that comes. Its folder says which tests must notice it (NOTICED_BY). As many are tried at once as
+there are cores. One that the simulated runs did not come across gets four times as many before it
+counts as a survivor.
 Exit 1 if the unchanged tree fails, if a mutant survives, or if its text is not there any more.
 """
-import datetime
 import os
 import pathlib
 import queue
-import random
 import shutil
 import subprocess
 import sys
@@ -29,25 +20,24 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 WORK = ROOT / "build" / "mutants"
-# By folder below tests/mutants: the program and the tests that have to notice, and in how many runs.
+# By folder below tests/*/mutants: the program and the tests that have to notice, and in how many runs.
 NOTICED_BY = {
-    "mutants": ("sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*:ClusterExpiryTest.*", 60),
-    "cluster": ("sim_test", "ClusterSimTest.AnyCluster*", 1000),
-    "containers": ("sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
-    "raft": ("sim_test", "RaftSimTest.*", 100),
-    "transactions": ("sim_test", "TransactionSimTest.*", 60),
-    "kafka": ("sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*", 150),
-    "chain": ("adapters_test", "ChainWalTest.*:ChainSimulationTest.*", 1),
-    "drivers": ("drivers_test", "*", 1),
-    "quorum": ("container_test", "FenceTest.*:ProbeTrackerTest.*", 1),
-    "log": ("log_test", "*", 1),
-    "stream": ("stream_test", "*", 1),
+    "engine": ("streams_sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*:ClusterExpiryTest.*", 60),
+    "cluster": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 1000),
+    "cluster_rare": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 5000),
+    "containers": ("containers_sim_test", "ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
+    "raft": ("containers_sim_test", "RaftSimTest.*", 100),
+    "transactions": ("streams_sim_test", "TransactionSimTest.*", 60),
+    "kafka": ("streams_sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*", 150),
+    "chain": ("streams_system_test", "ChainWalTest.*:ChainSimulationTest.*", 1),
+    "drivers": ("streams_sim_test", "AdmissionTest.*:LeftoverWalTest.*:WalLookTest.*:CheckWalsTest.*:ForkedLogTest.*:Proposer*", 1),
+    "quorum": ("containers_model_test", "FenceTest.*:ProbeTrackerTest.*", 1),
+    "log": ("base_model_test", "SealedTest.*:EntryTest.*", 1),
 }
 PARTS = ("src", "sim", "tests", "bench", "fuzz", "cmake", "tools", "CMakeLists.txt",
          "CMakePresets.json")
 MADE = {"node_modules", "__pycache__"}  # By installing and running, not by us.
 CRASHES, CALM_SEEDS = "40", 10
-LONGER = 5  # So many times the runs for those that take many.
 PATIENCE = 1200  # Seconds; a run that does not end has not noticed anything.
 
 
@@ -90,7 +80,7 @@ class Tree:
                 path.unlink()
         if not (self.build_dir / "build.ninja").exists():
             shutil.rmtree(self.build_dir, ignore_errors=True)
-            subprocess.run(["cmake", "--preset", "release"], cwd=self.root, check=True,
+            subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON"], cwd=self.root, check=True,
                            capture_output=True)
 
     def build(self, program):
@@ -134,8 +124,6 @@ class Tree:
             print(f"{path.stem}: a source does not have its text once; bring it up to date", flush=True)
             return False
         program, tests, seeds = NOTICED_BY[path.parent.name]
-        if "long" in path.parts:
-            seeds *= LONGER
         built = self.build(program)
         broken = None
         if built.returncode:
@@ -143,7 +131,7 @@ class Tree:
         else:
             try:
                 broken = self.run(program, tests, seeds)
-                if broken is None and program == "sim_test":
+                if broken is None and seeds > 1:
                     broken = self.run(program, tests, 4 * seeds)
             except subprocess.TimeoutExpired:
                 pass
@@ -157,13 +145,11 @@ class Tree:
 
 
 def main(names):
-    folder = ROOT / "tests" / "mutants"
-    due = [path for path in sorted(folder.rglob("*.mutant"))
-           if path.stem in names or not names and ("long" not in path.parts or "CLOUDULER_LONG" in os.environ)]
-    minutes = float(os.environ.get("MUTANT_MINUTES", "inf"))
-    deadline = time.monotonic() + 60 * minutes
-    if minutes < float("inf"):
-        random.Random(datetime.date.today().toordinal()).shuffle(due)
+    every = sorted(ROOT.glob("tests/*/mutants/*/*.mutant"))
+    if unknown := set(names) - {name for path in every for name in (path.stem, path.parents[2].name)}:
+        print(f"mutants: no service or mutant is called {', '.join(sorted(unknown))}: see tests/*/mutants")
+        return 1
+    due = [path for path in every if not names or {path.stem, path.parents[2].name} & set(names)]
     paths, programs = queue.SimpleQueue(), {NOTICED_BY[path.parent.name][0] for path in due}
     for path in due:
         paths.put(path)
@@ -178,16 +164,15 @@ def main(names):
         if broken := first.run(program, everything, CALM_SEEDS):
             print(f"mutants: the unchanged tree fails already: {broken}")
             return 1
-    tried, caught = [], []
+    caught = []
 
     def work(tree):
         tree.update()
-        while time.monotonic() < deadline:
+        while True:
             try:
                 path = paths.get_nowait()
             except queue.Empty:
                 return
-            tried.append(path)
             if tree.try_out(path):
                 caught.append(path)
 
@@ -197,8 +182,8 @@ def main(names):
         thread.start()
     for thread in threads:
         thread.join()
-    print(f"{len(caught)} mutants caught, {len(tried) - len(caught)} not, {len(due) - len(tried)} left for another day")
-    return 1 if len(caught) != len(tried) else 0  # One that could not be tried was not caught.
+    print(f"{len(caught)} mutants caught, {len(due) - len(caught)} not")
+    return 1 if len(caught) != len(due) else 0  # One that could not be tried was not caught.
 
 
 if __name__ == "__main__":

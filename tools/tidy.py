@@ -1,39 +1,13 @@
 #!/usr/bin/env python3
-"""Checks the rules that no compiler knows. Runs as a test; prints one line a breach."""
+"""Checks the rules that no compiler knows. Part of ./dev lint; prints one line a breach."""
 import pathlib
 import re
+import subprocess
 import sys
 
+import layout
 import mutants
-
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-
-# Which folder may include which. The order is the architecture, bottom first.
-BELOW = {
-    "core": "",
-    "log": "core",
-    "cluster": "core log",
-    "permit": "core",
-    "stream": "core log cluster",
-    "durable": "core log cluster stream",
-    "container": "core log cluster",
-    "kafka": "core",
-    "guard": "core",
-    "ports": "core log",
-    "adapters": "core log ports kafka guard",
-    "drivers": "core permit log cluster stream durable container kafka ports",
-    "format1": "core log cluster stream durable ports adapters",
-    "sim": "core log cluster stream durable container kafka guard ports drivers",
-    "app": "core permit log cluster stream durable container kafka guard ports adapters drivers",
-}
-MAY_INCLUDE = {name: {name, *deps.split()} for name, deps in BELOW.items()}
-PURE = {"core", "permit", "log", "cluster", "stream", "durable", "container", "kafka"}
-# The consensus that ships is the one that is simulated (rule Q16, decision 39).
-ALSO = {"sim": "adapters/raft/"}
-# The readers of format 1 are private: one file may include their entry point, and no file the rest.
-PRIVATE = {"format1": ("src/app/format1_start.cc", "format1/conversion.h")}
-# One contract test of a port runs over its real and its simulated implementation.
-REAL_AND_SIMULATED = {"ports", "adapters", "drivers"}
+from repository import EXEMPT_LIST, ROOT, all_files, exempt_files
 
 # (where, pattern, reason); where is "pure", "tests" or "all".
 BANNED = [
@@ -49,6 +23,7 @@ BANNED = [
      "a pure folder does no I/O and does not log"),
     ("pure", r"\bnew \w|\bdelete \w", "ownership is held by a value or a smart pointer"),
     ("tests", r"sleep_for|sleep_until\(std|\b(u|nano)?sleep\(", "a test waits for a fact, not for time"),
+    ("tests", r"this_thread::yield", "every wait has a deadline: use tests::wait_until"),
     ("all", r"using namespace std;", "write std::"),
     ("all", r"\} while \([^;{]*\bco_await\b",
      "g++ 12 makes a trap of a co_await in the condition of a do loop: name its result first"),
@@ -56,6 +31,7 @@ BANNED = [
     ("all", r'#include "(src/|\.\.?/)', "include by path from src/ or the root"),
 ]
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|(?i:\bfor now\b|not implemented|unimplemented)")
+WAIT_HELPER = pathlib.Path("tests/base/support/wait_until.h")
 LINES_WANTED, LINES_MAX = 400, 450
 
 
@@ -87,40 +63,19 @@ def coroutine_traps(code):
                 before = char
 
 
-def folder_of(name):
-    """('stream', is a test) for src/stream/..., tests/stream/..., sim/..."""
-    parts = name.parts
-    if parts[0] in {"src", "tests"}:
-        return parts[1], parts[0] == "tests"
-    return parts[0], parts[0] in {"fuzz", "bench"}
-
-
-def allowed(folder, is_test):
-    if not is_test:
-        return MAY_INCLUDE.get(folder, set())
-    every = set(BELOW)
-    if folder in PURE:
-        return every - {"adapters", "app"} | {"tests"}
-    if folder in REAL_AND_SIMULATED or folder == "sim":
-        return every - {"app"} | {"tests"}
-    return every | {"tests"} | ({"bench"} if folder == "bench" else set())
-
-
 def breaches_of_code(name, text):
-    folder, is_test = folder_of(name)
+    layer = layout.layer_of(name)
     code = without_comments(text)
-    if not is_test and folder not in BELOW:
-        yield f"{name}: tools/tidy.py does not know the folder {folder}"
-    for hit in re.finditer(r'#include "((\w+)/[^"]*)', code):
-        line = code.count("\n", 0, hit.start()) + 1
-        if hit[2] in PRIVATE and name.parts[:2] != ("src", hit[2]):
-            if (str(name), hit[1]) != PRIVATE[hit[2]]:
-                yield f"{name}:{line}: {hit[2]}/ is private: only {' may include '.join(PRIVATE[hit[2]])}"
-        elif hit[2] not in allowed(folder, is_test) and not (folder in ALSO and hit[1].startswith(ALSO[folder])):
-            yield f"{name}:{line}: {name.parts[0]}/{folder} may not include {hit[2]}/"
-    kinds = {"all"} | ({"tests"} if is_test else {"pure"} if folder in PURE else set())
-    if folder == "bench":
-        kinds = {"all"}  # what it measures may be an idle server
+    if layer is None:
+        yield f"{name}: tools/layout.py does not know this folder"
+        return
+    for hit in re.finditer(r'#include "(\w+/[^"]*)', code):
+        included = pathlib.Path(hit[1] if (ROOT / hit[1]).exists() else f"src/{hit[1]}")
+        if broken := layout.broken_include_rule(name, included):
+            yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {broken} ({hit[1]})"
+    kinds = {"all", layer}
+    if name.parts[0] == "bench" or name == WAIT_HELPER:
+        kinds = {"all"}  # what a benchmark measures may be an idle server
     for where, pattern, reason in BANNED:
         if where in kinds:
             for hit in re.finditer(pattern, code):
@@ -133,12 +88,13 @@ def breaches_of_code(name, text):
 
 
 def breaches():
+    texts = {}
     for top in ("src", "sim", "tests", "fuzz", "bench", "tools"):
         for path in sorted((ROOT / top).rglob("*")):
             name = path.relative_to(ROOT)
             if path.suffix not in {".h", ".cc", ".py"} or "node_modules" in name.parts:
                 continue
-            text = path.read_text()
+            text = texts[name] = path.read_text()
             if path.suffix != ".py":
                 yield from breaches_of_code(name, text)
             if name != pathlib.Path("tools/tidy.py"):
@@ -150,17 +106,31 @@ def breaches():
                 yield f"{name}: {lines} lines, more than {LINES_MAX}: one noun per file"
             elif lines > LINES_WANTED:
                 print(f"note: {name}: {lines} lines, more than {LINES_WANTED} is too long to like")
+    yield from layout.name_clashes(texts)
+    yield from layout.crowded_folders(all_files())
 
 
 def stale_mutants():
     """Not every run tries all of them, so that one could go out of date unseen."""
-    for path in sorted((ROOT / "tests/mutants").rglob("*.mutant")):
+    for path in sorted(ROOT.glob("tests/*/mutants/*/*.mutant")):
         for source, old, _ in mutants.read(path)[1]:
             if (ROOT / source).read_text().count(old) != 1:
                 yield f"{path.relative_to(ROOT)}: {source} does not have its text once"
 
 
+def wrong_exemptions():
+    """The list of files that the linters skip must not gain a file, or keep a path for a new one."""
+    where, exempt = EXEMPT_LIST.relative_to(ROOT), exempt_files()
+    for then, now in exempt.items():
+        if pathlib.Path(now).suffix in layout.CODE and not (ROOT / now).exists():
+            yield f"{where}: {now} is gone: give the new path of {then}, or -, after a tab"
+    tree = subprocess.run(["git", "ls-tree", "-r", "--name-only", "a12c56b"], cwd=ROOT, capture_output=True, text=True)
+    if tree.returncode == 0:  # A shallow clone lacks the commit.
+        for name in sorted(set(exempt) ^ set(tree.stdout.splitlines())):
+            yield f"{where}: differs from commit a12c56b in {name}"
+
+
 if __name__ == "__main__":
-    found = [*breaches(), *stale_mutants()]
+    found = [*breaches(), *stale_mutants(), *wrong_exemptions()]
     print("\n".join(found))
     sys.exit(bool(found))

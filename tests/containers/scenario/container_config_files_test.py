@@ -49,7 +49,8 @@ def test_a_data_directory_may_lie_in_a_new_folder_with_a_one_letter_name(tmp_pat
 
 def test_an_existing_node_still_starts_with_a_literal_variable_in_its_path(tmp_path):
     api = f"127.0.0.1:{free_port()}"
-    config = f"node: {{name: a, address: 'localhost:{free_port()}', data_dir: '%s/data'}}\napi: {{listen: '{api}'}}\ndocker: {{socket: none}}\n"
+    config = (f"node: {{name: a, address: 'localhost:{free_port()}', data_dir: '%s/data'}}\n"
+              f"api: {{listen: '{api}'}}\ndocker: {{socket: none}}\n")
     assert init(tmp_path, config % "plain").returncode == 0
     (tmp_path / "plain").rename(tmp_path / "${HOME}")
     (tmp_path / "clouduler.yaml").write_text(config % "${HOME}")

@@ -1,6 +1,7 @@
 """What `stack deploy`, `node drain` and `stack rm` report on real Docker, and what they leave running when they cannot succeed."""
 import json
 import subprocess
+import time
 
 import pytest
 
@@ -10,6 +11,7 @@ from docker_host import IMAGE, Network
 
 # No failover is wanted here, however busy the machine is.
 SETTINGS = {"probe_interval": "1s", "fence_timeout": "30s", "node_timeout": "60s", "stop_grace": "1s"}
+DOCKER_GRACE_SEC = 10
 REGISTRY = "127.0.0.1:5000"
 LOCAL = {"image": IMAGE, "pull_policy": "never", "init": True, "command": ["sleep", "100000"]}
 
@@ -201,6 +203,19 @@ def test_stack_rm_can_wait_until_the_containers_have_stopped(cluster):
     cluster.up({"app": LOCAL | {"init": False, "stop_grace_period": "3s"}})
     done = cluster.cli("stack", "rm", cluster.stack, "--wait")
     assert done.returncode == 0 and not cluster.running(), done.stderr
+
+
+# C15
+def test_a_service_without_a_grace_period_gets_the_one_of_the_cluster(cluster):
+    assert cluster.cli("settings", "set", "failover.stop_grace=3s").returncode == 0
+    try:
+        cluster.up({"app": LOCAL | {"init": False}})  # As process 1, sleep ignores SIGTERM.
+        begun = time.monotonic()
+        done = cluster.cli("stack", "rm", cluster.stack, "--wait")
+        assert done.returncode == 0 and not cluster.running(), done.stderr
+        assert 3 <= time.monotonic() - begun < DOCKER_GRACE_SEC
+    finally:
+        cluster.cli("settings", "set", f"failover.stop_grace={SETTINGS['stop_grace']}")
 
 
 def test_a_move_that_waits_fails_if_the_container_exits_on_the_new_node(cluster):

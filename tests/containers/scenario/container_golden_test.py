@@ -9,7 +9,8 @@ from container_golden import JOB, SHOP, UPDATES, Daemon, content
 
 @pytest.fixture
 def upgraded(tmp_path):
-    subprocess.run(["tar", "-xzf", ROOT / "tests/golden/containers/container_node_a12c56b.tar.gz", "--no-same-owner", "-C", tmp_path], check=True)
+    archive = ROOT / "tests/golden/containers/container_node_a12c56b.tar.gz"
+    subprocess.run(["tar", "-xzf", archive, "--no-same-owner", "-C", tmp_path], check=True)
     return Daemon(BINARY, tmp_path, "a", free_port(), free_port())
 
 

@@ -23,18 +23,18 @@ services:
     command: [sh, -c, "echo start >>/data/starts; exec sleep 100000"]
 """
 
-SLEEPER = """\
+SLEEPER = f"""\
 services:
   app:
-    image: %s
+    image: {IMAGE}
     pull_policy: never
     restart: always
     command: [sleep, "100000"]
-""" % IMAGE
+"""
 
 
 @pytest.fixture(scope="module", autouse=True)
-def database_image(cluster, tmp_path_factory):  # noqa: F811
+def database_image(cluster, tmp_path_factory):
     """Like the official database images: USER 1000, and a VOLUME that this user owns. /data has a file."""
     root = tmp_path_factory.mktemp("image") / "root"
     for directory in ("bin", "data", "cache"):
@@ -51,26 +51,26 @@ def database_image(cluster, tmp_path_factory):  # noqa: F811
         node.host.docker("import", "-c", "USER 1000", "-c", "VOLUME /data /cache/", archive, DATABASE_IMAGE)
 
 
-def deploy(cluster, tmp_path, stack, text):  # noqa: F811
+def deploy(cluster, tmp_path, stack, text):
     (tmp_path / "compose.yaml").write_text(text)
     command = [BINARY, "stack", "deploy", "-c", tmp_path / "compose.yaml", stack, "--patience", "60", "--api", cluster.first.url]
     return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SEC)
 
 
-def deploy_up(cluster, tmp_path, stack, text):  # noqa: F811
+def deploy_up(cluster, tmp_path, stack, text):
     done = deploy(cluster, tmp_path, stack, text)
     assert done.returncode == 0, done.stderr
     return done.stderr
 
 
-def starts(cluster, id):  # noqa: F811
+def starts(cluster, id):
     """The number of starts that the running container finds in its volume."""
     host = cluster.nodes[cluster.wait_running(id)].host
     read = ("exec", id.replace(".", "-"), "sh", "-c", "until [ -s /data/starts ]; do sleep 0.1; done; cat /data/starts")
     return len(host.docker(*read).split())
 
 
-def test_data_in_an_image_volume_survives_a_redeploy_and_a_kill_and_is_kept_after_a_move(cluster, tmp_path):  # noqa: F811
+def test_data_in_an_image_volume_survives_a_redeploy_and_a_kill_and_is_kept_after_a_move(cluster, tmp_path):
     output = deploy_up(cluster, tmp_path, "kept", COUNTER % (DATABASE_IMAGE, 1))
     deploy_up(cluster, tmp_path, "kept", COUNTER % (DATABASE_IMAGE, 2))
     assert starts(cluster, "kept.db.1") == 2
@@ -90,10 +90,11 @@ def test_data_in_an_image_volume_survives_a_redeploy_and_a_kill_and_is_kept_afte
     assert left["node"] == home.name
     cluster.remove("kept")
     assert left["name"] in cluster.first.run("instance", "ls", "--api", cluster.first.url)
-    assert home.host.docker("run", "--rm", "--network=none", "-v", f"{left['name']}:/old", IMAGE, "cat", "/old/starts").split() == ["start"] * 3
+    kept = home.host.docker("run", "--rm", "--network=none", "-v", f"{left['name']}:/old", IMAGE, "cat", "/old/starts")
+    assert kept.split() == ["start"] * 3
 
 
-def test_a_new_directory_on_a_drive_gets_the_owner_mode_and_files_of_the_image(cluster, tmp_path):  # noqa: F811
+def test_a_new_directory_on_a_drive_gets_the_owner_mode_and_files_of_the_image(cluster, tmp_path):
     mounts = '    volumes: ["drive:shared/seeded/data:/data", "drive:shared/seeded/empty:/bin/x:nocopy"]\n'
     before = {name: set(node.host.docker("volume", "ls", "-q").split()) for name, node in cluster.nodes.items()}
     deploy_up(cluster, tmp_path, "seeded", COUNTER % (DATABASE_IMAGE, 1) + mounts)
@@ -115,7 +116,7 @@ def test_a_new_directory_on_a_drive_gets_the_owner_mode_and_files_of_the_image(c
     cluster.remove("seeded")
 
 
-def test_a_missing_bind_directory_is_created_once_and_is_an_error_later(cluster, tmp_path):  # noqa: F811
+def test_a_missing_bind_directory_is_created_once_and_is_an_error_later(cluster, tmp_path):
     source = tmp_path / "appdata/new"
     deploy_up(cluster, tmp_path, "bound", SLEEPER + f'    volumes: ["{source}:/config"]\n')
     assert source.is_dir()
@@ -127,7 +128,7 @@ def test_a_missing_bind_directory_is_created_once_and_is_an_error_later(cluster,
     cluster.remove("bound")
 
 
-def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(cluster, tmp_path):  # noqa: F811
+def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(cluster, tmp_path):
     def text(internal, replicas):
         second = SLEEPER.removeprefix("services:\n").replace("app:", "second:")
         return SLEEPER + second + f"    deploy: {{replicas: {replicas}}}\nnetworks: {{default: {{internal: {internal}}}}}\n"

@@ -14,6 +14,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -37,7 +38,8 @@ func say(format string, values ...any) {
 
 func must(err error) {
 	if err != nil {
-		say("error %v", err)
+		_, _, line, _ := runtime.Caller(1)
+		say("error in line %d: %v", line, err)
 		log.Fatal(err)
 	}
 }

@@ -10,7 +10,7 @@ from conftest import wait_for
 NO_FAILOVER = {"node_timeout_sec": 120}
 
 
-def test_one_of_many_clients_that_create_the_same_stream_gets_201(cluster):  # noqa: F811
+def test_one_of_many_clients_that_create_the_same_stream_gets_201(cluster):
     nodes = cluster.grow(3, **NO_FAILOVER)
     with ThreadPoolExecutor(12) as pool:
         for number in range(10):
@@ -18,7 +18,7 @@ def test_one_of_many_clients_that_create_the_same_stream_gets_201(cluster):  # n
             assert sorted(statuses) == [200] * 11 + [201]
 
 
-def test_a_creation_is_redirected_at_most_once(cluster):  # noqa: F811
+def test_a_creation_is_redirected_at_most_once(cluster):
     nodes = cluster.grow(3, **NO_FAILOVER)
     clients, streams = 16, 240
 

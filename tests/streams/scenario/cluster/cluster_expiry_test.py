@@ -1,5 +1,4 @@
 """What the death of a node does to the TTL of its streams, in real time: the least slack is a minute (docs/decisions/0013)."""
-import os
 import time
 
 import pytest
@@ -13,7 +12,7 @@ SLACK_SEC = 60
 DEATH_SEC = 100
 
 
-@pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+@pytest.mark.long
 @pytest.mark.timeout(600)
 def test_a_takeover_shortens_no_ttl_and_gives_no_more_than_a_slack(cluster):  # noqa: F811; P16
     victim, witness = cluster.grow(2)

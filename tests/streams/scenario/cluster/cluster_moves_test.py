@@ -13,11 +13,11 @@ import requests
 
 from cluster import NODE_TIMEOUT_SEC, TYPE, append, append_patiently, cluster, create, text_of  # noqa: F401
 from cluster_test import id_of, wait_fenced, wait_placed
-from conftest import BINARY, wait_for
+from conftest import BINARY, wait_for, seed_of
 from faults import FaultyDisk
 
 TRANSFERS = int(os.environ.get("CLOUDULER_TRANSFERS", "100"))
-SEED = int(os.environ.get("CLOUDULER_TRANSFER_SEED", str(random.randrange(1 << 30))))
+SEED = seed_of("CLOUDULER_TRANSFER_SEED")
 
 
 class Counter:

@@ -1,6 +1,5 @@
 """The same script of Kafka API calls against a real broker and against clouduler: the answers are the same, field by field, but
 for what tests/streams/kafka-compare/differences.md explains. Without Java: what the real broker says was recorded."""
-import os
 import pathlib
 import sys
 
@@ -26,7 +25,7 @@ def test_answers_are_those_of_kafka_but_for_what_is_explained(new_kafka_node):  
         pytest.fail(found, pytrace=False)
 
 
-@pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+@pytest.mark.long
 def test_kafka_answers_as_it_was_recorded(new_kafka_node, tmp_path):  # noqa: F811
     versions = connection.versions_of(new_kafka_node().start().kafka)
 

@@ -1,7 +1,6 @@
 """Kafka's clients write and read, idempotently and in transactions, while a node of three fails in one of the ways there are. They
 must not notice, and `clouduler verify --kafka` judges."""
 import itertools
-import os
 import pathlib
 import sys
 
@@ -70,7 +69,7 @@ def lose_postgres(cluster, victim, flow):  # noqa: F811
 
 
 # kafka_verify_test.py has one for every run.
-@pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+@pytest.mark.long
 @pytest.mark.parametrize("mishap", [kill, stand_still, transfer, stop, lose_postgres])
 @pytest.mark.parametrize("client", PROGRAMS)
 def test_clients_do_not_notice_that_a_node_fails(cluster, client, mishap, tmp_path):  # noqa: F811

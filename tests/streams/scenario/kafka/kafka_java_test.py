@@ -1,6 +1,5 @@
 """Kafka's own Java programs: its verifiable clients, Streams and Connect, through crashes. docs/kafka.md"""
 import collections
-import os
 import time
 
 import pytest
@@ -14,7 +13,7 @@ from java_program import HOME, start_broker, start_java  # noqa: F401
 from kafka_test import consume, make_topic, new_kafka_node, produce, settings_of  # noqa: F401
 from kafka_transactions_test import read
 
-long = pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+long = pytest.mark.long
 
 
 @pytest.fixture(params=["node", pytest.param("cluster", marks=long)])

@@ -14,7 +14,7 @@ from kafka_go import go_program
 from kafka_test import new_kafka_node  # noqa: F401
 from link import Link
 
-pytestmark = pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+pytestmark = [pytest.mark.long, pytest.mark.suite]
 
 FRANZ_GO = "github.com/twmb/franz-go@v1.22.3"
 

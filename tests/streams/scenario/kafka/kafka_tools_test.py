@@ -1,6 +1,5 @@
 """Kafka's command line tools, which say of a node what they say of Kafka. docs/kafka.md"""
 import json
-import os
 
 import pytest
 from confluent_kafka import Consumer, TopicPartition
@@ -11,7 +10,7 @@ from java_program import Tools, start_broker, start_java  # noqa: F401
 from kafka_test import make_topic, new_kafka_node, produce, settings_of  # noqa: F401
 from kafka_transactions_test import read, transactional
 
-long = pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+long = pytest.mark.long
 
 
 @pytest.fixture(params=["clouduler", pytest.param("kafka", marks=long)])

@@ -1,6 +1,5 @@
 """`clouduler verify --kafka` with its own load: through a failover, against a real Kafka, and against a node that did lose records."""
 import json
-import os
 import shutil
 import signal
 import subprocess
@@ -83,7 +82,7 @@ def test_a_good_run_leaves_no_topic(new_kafka_node):  # noqa: F811
     assert node.cli("topic", "ls", "--kafka-endpoint", node.kafka) == b""
 
 
-@pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long")
+@pytest.mark.long
 def test_a_real_kafka_is_judged_good(start_java, tmp_path):  # noqa: F811
     report = report_of(start_verify(start_broker(start_java, tmp_path), "--duration", 15, "--rate", 50))
     assert report["good"] and report["transactions"] > 0, report

@@ -15,7 +15,7 @@ import pytest
 from conftest import ROOT
 from kafka_test import new_kafka_node  # noqa: F401
 
-pytestmark = [pytest.mark.skipif("CLOUDULER_LONG" not in os.environ, reason="part of ./dev test long"), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.long, pytest.mark.suite, pytest.mark.timeout(3600)]
 
 PACKAGE = "@confluentinc/kafka-javascript@1.10.1"  # With librdkafka 2.15.1.
 HOME = ROOT / "build/tools/librdkafka-2.15.1"

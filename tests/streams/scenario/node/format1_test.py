@@ -120,7 +120,7 @@ def test_all_streams_belong_to_the_converting_node(old_node):
     check(node.start(), node.golden["probes"])
 
 
-def test_kafka_consumers_get_converted_records_without_internal_headers(old_node, new_kafka_node):  # noqa: F811
+def test_kafka_consumers_get_converted_records_without_internal_headers(old_node, new_kafka_node):
     node = old_node(KILLED, new_kafka_node).start()
     messages = consume(node.kafka, "orders", 5)
     assert [one.value() for one in messages] == [b"orders 0,", b"orders 1,", b"orders 2,", b"late 0,", b"late 1,"]

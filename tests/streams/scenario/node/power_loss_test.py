@@ -6,6 +6,7 @@ import sqlite3
 
 import pytest
 
+from conftest import seed_of
 from faults import small_disk
 from power import copies
 from power.disk import AllKept, AllLost, NewestKept, Only, SomeKept, Torn, difference
@@ -17,7 +18,7 @@ from power.syncs import find_syncs, moments, named_before_synced, without
 # Cuts of one run; 0 is one after every operation.
 CUTS = int(os.environ.get("CLOUDULER_POWER_CUTS", "20"))
 COPIES = int(os.environ.get("CLOUDULER_POWER_COPIES", "10"))
-SEED = int(os.environ.get("CLOUDULER_POWER_SEED", str(random.randrange(1 << 30))))
+SEED = seed_of("CLOUDULER_POWER_SEED")
 
 # Syncs without which nothing is lost, and why they are there all the same.
 COVERED = "the next sync of the same folder comes before anything is promised"

@@ -9,7 +9,7 @@ from kafka_transactions_test import read, transactional
 
 
 @pytest.fixture(params=["a12c56b-stopped", "a12c56b-killed"])
-def released(request, new_kafka_node):  # noqa: F811
+def released(request, new_kafka_node):
     golden = golden_directories.load(request.param)
     node = new_kafka_node(**golden["flags"])
     golden_directories.unpack(request.param, node.dir)

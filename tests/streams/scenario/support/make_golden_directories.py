@@ -1,6 +1,7 @@
 """Writes the golden data directories of a release with that release's binary.
 
-    CLOUDULER_BINARY=/path/to/binary .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b
+    PYTHONPATH=tests CLOUDULER_BINARY=/path/to/binary \\
+        .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b
 
 The expected responses are those of the same binary after a restart on a copy of the directory.
 """
@@ -200,7 +201,7 @@ def kafka_history(servers):
     for protocol, offset in (("classic", 1), ("consumer", 2)):
         consumer = Consumer(config | {"group.id": protocol, "group.protocol": protocol, "enable.auto.commit": False})
         consumer.subscribe(["events"])
-        wait_for("an assignment", lambda: consumer.poll(0.1) is None and len(consumer.assignment()) == 2)
+        wait_for("an assignment", lambda consumer=consumer: consumer.poll(0.1) is None and len(consumer.assignment()) == 2)
         consumer.commit(offsets=[TopicPartition("events", 0, offset), TopicPartition("events", 1, 3)], asynchronous=False)
         clients.append(consumer)
     payer = Producer(config | {"transactional.id": "payer", "transaction.timeout.ms": 900_000})

@@ -1,8 +1,8 @@
 """Starts a node on what a cut left, and holds it against what was promised."""
 import http.client
 import shutil
-import subprocess
 
+from conftest import wait_for
 from power.writers import OFFSET, Act, State, TYPE, request
 
 
@@ -31,11 +31,8 @@ class Survivor:
 
     def _start(self):
         self.node.start(wait=False)
-        while not self.node.is_ready():
-            try:
-                self.node.process.wait(timeout=0.01)
-            except subprocess.TimeoutExpired:
-                continue
+        wait_for("the node to be ready or to exit", lambda: self.node.is_ready() or self.node.process.poll() is not None)
+        if self.node.process.poll() is not None:
             raise Loss(f"it does not start: {self.node.output()[-600:]}")
 
     def _end(self):

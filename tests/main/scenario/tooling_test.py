@@ -1,0 +1,111 @@
+"""The checks on the repository itself notice what they are meant to: tiers, quarantine, layout rules and linters."""
+import sys
+from pathlib import Path
+
+import pytest
+import tiers
+from conftest import ROOT
+
+sys.path.append(str(ROOT / "tools"))
+
+import layout
+import lint
+
+FAILS_ONCE = """
+import pathlib
+
+def test_it():
+    mark = pathlib.Path("tried")
+    is_first = not mark.exists()
+    mark.touch()
+    assert not is_first, {message!r}
+"""
+
+
+def entry(test="once_test.py::test_it", failure="port in use"):
+    return f'[[scenario]]\ntest = "{test}"\nreason = "a reason"\nfailure = "{failure}"\n'
+
+
+def run_flaky(pytester, quarantine, message, *flags):
+    pytester.makeini(f"[pytest]\npythonpath = {ROOT}/tests/base/scenario")
+    (pytester.mkdir("tests") / "quarantine.toml").write_text(quarantine)
+    pytester.makepyfile(once_test=FAILS_ONCE.format(message=message))
+    return pytester.runpytest_subprocess("-p", "quarantine", *flags, timeout=120)
+
+
+def test_every_claim_has_a_scenario():
+    with_scenario = {claim for claim, tests in tiers.claim_tests().items() if any(".py::" in test for test in tests)}
+    assert with_scenario == {f"S{number:02}" for number in range(1, 41)} | {f"C{number:02}" for number in range(1, 21)}
+
+
+def test_a_quarantined_scenario_is_retried_after_its_known_failure(pytester):
+    assert run_flaky(pytester, entry(), "port in use").parseoutcomes() == {"passed": 1, "rerun": 1}
+
+
+@pytest.mark.parametrize(("quarantine", "message"), [
+    ("", "port in use"),
+    (entry(), "another failure"),
+    (entry(), "port in use, and a record was lost"),
+    (entry(), "port in use, and two owners"),
+], ids=["not_listed", "other_failure", "loss", "two_owners"])
+def test_nothing_else_is_retried(pytester, quarantine, message):
+    assert run_flaky(pytester, quarantine, message).parseoutcomes() == {"failed": 1}
+
+
+@pytest.mark.parametrize(("quarantine", "flags", "error"), [
+    (6 * entry(), [], "more than 5"),
+    (entry(failure="."), [], "matches any assertion"),
+    ("", ["--reruns=1"], "would retry every scenario"),
+], ids=["six_entries", "any_failure", "general_retry"])
+def test_a_wider_retry_is_refused(pytester, quarantine, flags, error):
+    assert error in run_flaky(pytester, quarantine, "port in use", *flags).stderr.str()
+
+
+@pytest.mark.parametrize(("file", "included", "is_allowed"), [
+    ("src/streams/engine/a.cc", "src/streams/ports/b.h", True),
+    ("src/containers/cli/a.cc", "src/base/adapters/http/b.h", True),
+    ("src/main/a.cc", "src/containers/cli/b.h", True),
+    ("src/streams/cli/a.cc", "src/containers/model/b.h", False),
+    ("tests/containers/model/a_test.cc", "tests/streams/support/b.h", False),
+    ("src/base/cli/a.cc", "src/streams/model/b.h", False),
+    ("src/streams/cli/a.cc", "src/main/b.h", False),
+    ("src/streams/engine/a.cc", "src/base/adapters/files/b.h", False),
+    ("src/containers/model/a.cc", "src/base/ports/b.h", False),
+    ("src/base/core/a.cc", "src/base/log/b.h", False),
+    ("src/streams/cli/a.cc", "src/streams/format1/conversion.h", False),
+])
+def test_includes_follow_the_layout(file, included, is_allowed):
+    assert (layout.broken_include_rule(Path(file), Path(included)) is None) == is_allowed
+
+
+def test_a_private_name_is_unique_in_its_folder():
+    text = "namespace {\n\nint size_of(int x) {\n  return x;\n}\n\n}  // namespace\n"
+    assert list(layout.name_clashes({Path("src/a/x.cc"): text, Path("src/b/y.cc"): text})) == []
+    [found] = layout.name_clashes({Path("src/a/x.cc"): text, Path("src/a/y.cc"): text})
+    assert "size_of" in found
+
+
+def test_a_crowded_folder_is_reported():
+    files = [Path(f"src/a/{number}.cc") for number in range(layout.MOST_FILES + 1)]
+    assert list(layout.crowded_folders(files[1:])) == []
+    assert len(list(layout.crowded_folders(files))) == 1
+
+
+LONG_FUNCTION = "void grow(int& x) {\n" + 80 * "  x += 1;\n" + "}\n"
+
+
+@pytest.mark.parametrize(("check", "name", "text", "finding"), [
+    ("clang-format", "a.cc", "int   x;\n", "clang-format-violations"),
+    ("clang-tidy", "a.cc", "double half(int x) { return 2.0 * (x / 2); }\n", "bugprone-integer-division"),
+    ("clang-tidy", "a.h", "inline void* at(long x) { return (void*)x; }\n", "performance-no-int-to-ptr"),
+    ("clang-tidy", "a.cc", LONG_FUNCTION, "readability-function-size"),
+    ("ruff", "a.py", "import os\n", "F401"),
+    ("mypy", "a.py", "def f(x):\n    return x\n", "no-untyped-def"),
+    ("shellcheck", "a.sh", "#!/bin/sh\nrm $1\n", "SC2086"),
+    ("eslint", "a.ts", "const unused: number = 1\n", "no-unused-vars"),
+], ids=["format", "bugprone", "performance", "size", "ruff", "mypy", "shellcheck", "eslint"])
+def test_each_linter_reports_a_fault_in_a_new_file(request, check, name, text, finding):
+    file = Path("build/lint-test", request.node.callspec.id, name)
+    (ROOT / file).parent.mkdir(parents=True, exist_ok=True)
+    (ROOT / file).write_text(text)
+    assert finding in lint.checks([file])[check]()

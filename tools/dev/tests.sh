@@ -1,0 +1,195 @@
+# shellcheck shell=bash
+# `./dev test`. Sourced by ./dev. Each step adds to the totals, and the next step still runs.
+# Nothing here retries a test: see tests/quarantine.toml.
+
+passed=0 failed=0
+ALL_SERVICES=(base streams containers main)
+
+# tally PASSED FAILED EXIT_CODE WHAT: a step that fails without a failed test counts as one failure.
+tally() {
+  passed=$((passed + $1)) failed=$((failed + $2))
+  if [ "$3" != 0 ] && [ "$2" = 0 ]; then failed=$((failed + 1)); fi
+  if [ "$3" = 0 ]; then say "$4: passed"; else say "$4: FAILED"; fi
+}
+
+# ---- steps ---------------------------------------------------------------------------------------
+
+need_linters() {
+  need "${LINT_PACKAGES[@]}"
+  need_venv
+  need_npm web
+  need_npm tools/eslint
+  configure_tests release  # clang-tidy takes its flags from there.
+}
+
+test_lint() {
+  local code=0
+  need_linters
+  .venv/bin/python tools/lint.py || code=$?
+  tally $((code == 0)) 0 $code "format, linters and tidy"
+}
+
+# unit_tests PRESET KINDS SERVICE...: KINDS is a regular expression for model, sim, system and fuzz.
+unit_tests() {
+  local preset=$1 kinds=$2 code=0 what report all bad
+  shift 2
+  what="unit tests and simulations ($preset: $*)"
+  need "${SERVER_PACKAGES[@]}"
+  if ! compile_tests "$preset" "${@/%/_tests}"; then tally 0 0 1 "$what do not compile"; return; fi
+  need_versitygw
+  report=$(mktemp)
+  ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
+    --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._]" >"$report.log" 2>&1 || code=$?
+  if [ $code = 0 ]; then tail -n 3 "$report.log"; else grep -vE '^ +Start +[0-9]+:| Passed +[0-9.]+ sec$' "$report.log"; fi
+  all=$(sed -n '0,/tests="/s/.*tests="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
+  bad=$(sed -n '0,/failures="/s/.*failures="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
+  tally $((${all:-0} - ${bad:-0})) "${bad:-0}" $code "$what"
+  rm -f "$report" "$report.log"
+}
+
+# scenarios PRESET [PYTEST_ARG...]
+scenarios() {
+  local preset=$1 code=0 out ok bad errors
+  shift
+  if ! compile "$preset" clouduler; then tally 0 0 1 "scenarios ($preset does not compile)"; return; fi
+  need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+  need_linters  # tooling_test.py tries them.
+  need_go
+  need_versitygw
+  need_kafka_java
+  need_npm tests/streams/conformance
+  need_npm tests/streams/clients
+  out=$(mktemp)
+  CLOUDULER_BINARY=$PWD/build/$preset/clouduler .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
+  read -r ok bad errors < <(for word in passed failed error; do
+    tail -n 1 "$out" | grep -oE "[0-9]+ $word" | grep -oE '[0-9]+' || echo 0
+  done | xargs)
+  rm "$out"
+  tally "$ok" $((bad + errors)) $code "scenarios ($preset)"
+}
+
+# Scenarios mostly wait for timeouts, so several run on each core.
+parallel_scenarios() { scenarios "$@" --numprocesses="${SCENARIO_WORKERS:-4}"; }
+
+# mutants [SERVICE_OR_NAME...]
+mutants() {
+  local code=0 out
+  need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" python3
+  out=$(mktemp)
+  python3 tools/mutants.py "$@" 2>&1 | tee "$out" || code=$?
+  tally "$(grep -c ': caught' "$out" || true)" "$(grep -cE ': SURVIVES|bring it up' "$out" || true)" $code "mutants"
+  rm "$out"
+}
+
+fuzzer_names() { find fuzz -name '*_fuzz.cc' -printf '%f\n' | sed 's/_fuzz.cc//' | sort; }
+
+# fuzzer_home NAME: the folder with that fuzzer, its corpus and its dictionary.
+fuzzer_home() { find fuzz -name "$1_fuzz.cc" -printf '%h\n' | grep .; }
+
+# one_fuzzer NAME SECONDS
+one_fuzzer() {
+  local name=$1 log=build/clang/$1.log home
+  home=$(fuzzer_home "$name")
+  mkdir -p build/clang/found/"$name"
+  if build/clang/"${name}"_fuzz -dict="$home/dictionaries/$name.dict" -max_total_time="$2" \
+    -timeout=20 -rss_limit_mb=4096 -artifact_prefix=build/clang/found/"$name"- \
+    build/clang/found/"$name" "$home/corpus/$name" >"$log" 2>&1; then
+    echo "fuzz $name: $(sed -n 's/^Done \([0-9]*\) runs.*/\1 runs/p' "$log")"
+  else
+    tail -n 60 "$log"
+    echo "fuzz $name: FAILED, input kept as build/clang/found/$name-*"
+    return 1
+  fi
+}
+
+# fuzzers SECONDS: each fuzzer for that long, unless CLOUDULER_FUZZ_SEC is set.
+fuzzers() {
+  local seconds=${CLOUDULER_FUZZ_SEC:-$1} bad failures
+  if ! compile_tests clang fuzzers; then tally 0 0 1 "fuzzers do not compile"; return; fi
+  say "running each fuzzer for $seconds s"
+  export -f one_fuzzer fuzzer_home
+  bad=$(mktemp)
+  fuzzer_names | xargs -P "$(nproc)" -I NAME bash -c "one_fuzzer NAME $seconds || echo NAME >>$bad"
+  failures=$(wc -l <"$bad")
+  rm "$bad"
+  tally $(($(fuzzer_names | wc -l) - failures)) "$failures" "$failures" fuzzers
+}
+
+# ---- the long run --------------------------------------------------------------------------------
+
+SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
+LONG_PARTS=(crashes kafka go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
+  sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
+
+# scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
+scenario_group() {
+  local kafka=tests/streams/scenario/kafka marks="not suite and not load"
+  case "$2" in
+    node) parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" ;;
+    cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" ;;
+    containers) parallel_scenarios "$1" tests/containers -m "$marks" ;;
+    go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
+    librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
+  esac
+}
+
+# Sizes come from the environment, so that a failure can be repeated alone.
+long_part() {
+  case "$1" in
+    crashes)
+      CLOUDULER_KILLS=${CLOUDULER_KILLS:-300} CLOUDULER_POWER_CUTS=${CLOUDULER_POWER_CUTS:-200} \
+        parallel_scenarios release tests/streams/scenario/{node,cluster} -m "long or crashes" ;;
+    kafka) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/streams/scenario/kafka -m "long and not suite" ;;
+    go-suites | librdkafka) scenario_group release "$1" ;;
+    fuzz) fuzzers 180 ;;
+    seeds-*) SIM_SEEDS=${SIM_SEEDS:-3000} SIM_CRASHES=${SIM_CRASHES:-500} unit_tests release 'model|sim' "${1#seeds-}" ;;
+    mutants-streams) mutants base streams ;;
+    mutants-containers) mutants containers ;;
+    sanitize-streams) unit_tests clang '[a-z]+' base streams ;;
+    sanitize-containers) unit_tests clang '[a-z]+' containers main ;;
+    asan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 scenario_group clang "${1#asan-}" ;;
+    tsan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 SCENARIO_NETWORK_THREADS=2 scenario_group tsan "${1#tsan-}" ;;
+  esac
+}
+
+# test_long [NAME]: a part, or all parts that start with `NAME-`.
+test_long() {
+  local name=${1:-} parts part
+  [ "$name" = sanitized ] && name='(sanitize|asan|tsan)'
+  mapfile -t parts < <(printf '%s\n' "${LONG_PARTS[@]}" | grep -E "^${name:-.*}(-|$)")
+  [ ${#parts[@]} != 0 ] || die "the long run has no part '$name'; use one of: ${LONG_PARTS[*]}"
+  for part in "${parts[@]}"; do long_part "$part"; done
+}
+
+# ---- commands ------------------------------------------------------------------------------------
+
+run_tests() {
+  case "${1:-all}" in
+    all)
+      # Before the first compile: a package that upgrades a system header invalidates the compiler cache.
+      need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+      test_lint
+      unit_tests release '[a-z]+' "${ALL_SERVICES[@]}"
+      parallel_scenarios release -m "core and not long" ;;
+    remaining) parallel_scenarios release -m "not core and not long" ;;
+    streams | containers)
+      unit_tests release '[a-z]+' base "$1"
+      parallel_scenarios release "tests/$1" tests/main ;;
+    unit) unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;
+    quick)
+      SIM_SEEDS=10 SIM_CRASHES=10 unit_tests release '[a-z]+' "${ALL_SERVICES[@]}"
+      parallel_scenarios release -m quick ;;
+    scenario) shift; scenarios release "$@" ;;
+    conformance) shift; scenarios release -k conformance "$@" ;;
+    -*) scenarios release "$@" ;;
+    long)
+      if [ "${2:-}" = list ]; then printf '%s\n' "${LONG_PARTS[@]}"; return; fi
+      test_long "${2:-}" ;;
+    mutants) shift; mutants "$@" ;;
+    sanitize) test_long sanitize ;;
+    fuzz) fuzzers 30 ;;
+    *) die "no tests are called '$1'; ./dev help lists them" ;;
+  esac
+  echo "$passed passed, $failed failed"
+  [ "$failed" = 0 ]
+}
