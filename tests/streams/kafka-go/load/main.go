@@ -18,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -120,6 +121,19 @@ func (w *writer) transaction(partitions, number int) {
 	say("committed go %d", number)
 }
 
+// commit retries a refused connection. franz-go gives up when it asks a stopped broker for the
+// coordinator and the next broker answers COORDINATOR_NOT_AVAILABLE, as it does during a handover.
+func commit(client *kgo.Client) error {
+	deadline := time.Now().Add(90 * time.Second)
+	for {
+		err := client.CommitUncommittedOffsets(context.Background())
+		if !errors.Is(err, syscall.ECONNREFUSED) || time.Now().After(deadline) {
+			return err
+		}
+		log.Print("retrying a commit: ", err)
+	}
+}
+
 func read(servers, topic, group string, ended <-chan struct{}) {
 	client := connect(servers, kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.DisableAutoCommit(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -144,7 +158,7 @@ func read(servers, topic, group string, ended <-chan struct{}) {
 		fetches.EachRecord(func(record *kgo.Record) {
 			say("seen %d %d %s", record.Partition, record.Offset, record.Value)
 		})
-		must(client.CommitUncommittedOffsets(context.Background()))
+		must(commit(client))
 		// This is a look only, which is not tried again while the coordinator is down.
 		offsets, err := kadm.NewClient(client).FetchOffsetsForTopics(context.Background(), group, topic)
 		if err == nil && offsets.Ok() {
