@@ -62,12 +62,17 @@ clouduler_executable(conformance_fake SOURCES tests/streams/conformance/fake_ser
 # fuzz/SERVICE/NAME_fuzz.cc -> NAME_fuzz. ctest replays its corpus; ./dev fuzz looks for more.
 if(CLOUDULER_FUZZERS)
   add_custom_target(fuzzers)
+  # An archive, so that a fuzzer links, and scans the coverage of, only the code that it uses.
+  set(fuzzed base_model base_ports base_adapters streams_model streams_ports streams_adapters
+    containers_model containers_adapters)
+  list(TRANSFORM fuzzed REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
+  add_library(fuzzed STATIC EXCLUDE_FROM_ALL ${fuzzed})
   file(GLOB sources CONFIGURE_DEPENDS fuzz/*/*_fuzz.cc)
   foreach(source IN LISTS sources)
     string(REGEX MATCH "([a-z]+)/([a-z_]+)_fuzz.cc$" match ${source})
     set(service ${CMAKE_MATCH_1})
     set(name ${CMAKE_MATCH_2})
-    clouduler_executable(${name}_fuzz SOURCES ${source} DEPS ${service}_adapters)
+    clouduler_executable(${name}_fuzz SOURCES ${source} LIBS fuzzed)
     target_link_libraries(${name}_fuzz_main PRIVATE coverage)
     target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
     add_dependencies(fuzzers ${name}_fuzz)
@@ -75,6 +80,7 @@ if(CLOUDULER_FUZZERS)
     add_test(NAME ${service}.fuzz.${name}
       COMMAND ${name}_fuzz -runs=0 ${PROJECT_SOURCE_DIR}/fuzz/${service}/corpus/${name})
   endforeach()
+  target_sources(sse_fuzz_main PRIVATE src/streams/cli/sse.cc)
 endif()
 
 # bench/SERVICE/NAME_bench.cc -> NAME_bench.

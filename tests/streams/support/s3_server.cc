@@ -48,11 +48,11 @@ pid_t start(const std::string& path, const std::string& root, std::uint16_t port
 }  // namespace
 
 S3Server::S3Server() {
-  constexpr auto kPatience = std::chrono::seconds(30);
+  constexpr auto kStartTimeout = std::chrono::seconds(30);
   const std::string path = program();
   port_ = free_port();
   process_ = start(path, root_.path(), port_);
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kStartTimeout;
   while (!is_listening(port_)) {
     if (::waitpid(process_, nullptr, WNOHANG) == process_) {  // Somebody took the port, it may be.
       port_ = free_port();

@@ -7,9 +7,11 @@
 #include <string_view>
 
 namespace adapters {
-namespace {
 
 using Json = nlohmann::json;
+
+namespace {
+
 using ports::EndedBy;
 
 /// Signals by which programs are told something else than to end: HUP, USR1, USR2, WINCH.
