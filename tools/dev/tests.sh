@@ -40,7 +40,7 @@ unit_tests() {
   report=$(mktemp)
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
     --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._]" >"$report.log" 2>&1 || code=$?
-  if [ $code = 0 ]; then tail -n 3 "$report.log"; else grep -vE '^ +Start +[0-9]+:| Passed +[0-9.]+ sec$' "$report.log"; fi
+  grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
   all=$(sed -n '0,/tests="/s/.*tests="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
   bad=$(sed -n '0,/failures="/s/.*failures="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
   tally $((${all:-0} - ${bad:-0})) "${bad:-0}" $code "$what"
