@@ -30,6 +30,14 @@ class PlainHandler : public ports::HttpHandler {
       if (exchange.request().fields.has("X-Break")) exchange.abort();
       co_return;
     }
+    if (exchange.request().target == "/endless") {
+      exchange.begin({});
+      for (;;) {
+        std::vector<core::Bytes> parts;
+        parts.emplace_back(std::string(100, 'x'));
+        if (!co_await exchange.write(std::move(parts))) co_return;
+      }
+    }
     core::HttpResponse response;
     response.status = 201;
     response.headers.add("X-Name", "value");
@@ -100,6 +108,14 @@ TEST_F(HttpClientTest, AnAnswerThatBreaksOffIsUnknown) {
   HttpCall broken = call(core::HttpMethod::get, "/stream");
   broken.headers.add("X-Break", "1");
   EXPECT_EQ(run(client.request(broken)).error().code, core::Errc::unknown);
+}
+
+TEST_F(HttpClientTest, AnOverallLimitEndsAResponseThatNeverPauses) {
+  HttpClient client(io.get_executor(), "127.0.0.1", std::to_string(port), {.server_name = "peer"});
+  client.finish_within(std::chrono::milliseconds(100));
+  const auto response = run(client.request(call(core::HttpMethod::get, "/endless")));
+  ASSERT_FALSE(response);
+  EXPECT_THAT(response.error().context, testing::EndsWith("peer: no answer in time"));
 }
 
 TEST_F(HttpClientTest, AServerThatIsNotThereIsUnavailable) {
