@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <iostream>
 #include <utility>
 
 #include "base/core/check.h"
@@ -73,7 +74,13 @@ DockerHost::DockerHost(bool has_docker) {
     }
   }
   boot_ = spawn(std::move(boot), path("log"));
-  wait_for([&] { return std::filesystem::exists(path("booted")); });
+  wait_for([&] {
+    if (::waitpid(boot_, nullptr, WNOHANG) != 0) {
+      std::cerr << std::ifstream(path("log")).rdbuf();
+      CHECK(false && "the test host exited while booting; its log is above");
+    }
+    return std::filesystem::exists(path("booted"));
+  });
   first_ = child_of(boot_);
   if (!has_docker) return;
   const std::string docker = "unix://" + socket();

@@ -159,10 +159,10 @@ case $command in
     rm -r "$root"
     ;;
   clear)
+    # The empty parent group stays: another test's host may be about to create its group there.
     for group in $(hierarchies); do
       if [ -d "$group/clouduler-test/$name" ]; then find "$group/clouduler-test/$name" -depth -type d -exec rmdir {} \;; fi
       [ ! -d "$group/clouduler-test/$name" ]
-      rmdir "$group/clouduler-test" 2>/dev/null || true
     done
     ;;
 esac
