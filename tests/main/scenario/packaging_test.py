@@ -2,6 +2,7 @@
 flags which the node knows."""
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -164,7 +165,10 @@ def test_what_a_killed_trial_left_behind_is_stopped(trial):
 def test_a_trial_needs_no_root(tmp_path):
     home = tmp_path / "home"
     home.mkdir()
-    trial = Trial(home / "trial", ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", str(TRIAL)))
+    # Copies, because the clone may be in a directory that only root can read.
+    script, binary, s3 = (shutil.copy(file, tmp_path) for file in (TRIAL, BINARY, PROGRAM))
+    trial = Trial(home / "trial", ("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", script))
+    trial.env |= {"CLOUDULER_BINARY": binary, "CLOUDULER_VERSITYGW": s3}
     home.chmod(0o777)
     trial.output = tmp_path / "trial.out"
     trial.start()
