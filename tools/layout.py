@@ -25,6 +25,9 @@ BELOW = {
     "cli": {"pure", "ports", "guard", "drivers", "adapters"},
     "tests": {"pure", "ports", "guard", "drivers", "adapters", "cli", "sim"},
 }
+# Layers that a unit test may not include, by the layer of the folder that it tests.
+NOT_IN_TESTS = {"pure": {"adapters", "cli"}, "guard": {"adapters", "cli"}, "ports": {"cli"}, "drivers": {"cli"}, "adapters": {"cli"},
+                "sim": {"cli"}}
 # (including file or folder, included file or folder)
 EXCEPTIONS = [
     # The simulation runs the raft adapter that ships (decision 39).
@@ -75,6 +78,10 @@ def broken_include_rule(file: Path, included: Path) -> str | None:
     layer, below = layer_of(file), layer_of(included)
     if layer is None or below != layer and below not in BELOW[layer]:
         return f"the layer '{layer}' may not include the layer '{below}'"
+    if file.parts[0] == "tests" and own != "main":
+        tested = "sim" if file.parts[2] == "sim" else LAYERS[own].get(file.parts[2], "")
+        if below in NOT_IN_TESTS.get(tested, ()):
+            return f"a test of the layer '{tested}' may not include the layer '{below}'"
     for folder, allowed in RESTRICTED.items():
         if file.is_relative_to(folder) and not any(included.is_relative_to(one) for one in (folder, *allowed)):
             return f"{folder} may include only {', '.join((folder, *allowed))}"
