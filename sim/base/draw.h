@@ -5,8 +5,7 @@
 
 namespace sim {
 
-/// What runs draw from their seeds.
-
+/// A random duration between `least` and `most`.
 core::Time draw_time(core::Random& random, core::Time least, core::Time most);
 
 }  // namespace sim

@@ -34,7 +34,7 @@ class HttpMetrics {
   std::array<std::array<Counter, kStatuses.size()>, kMethods> requests_;
 };
 
-/// What HttpMetrics counted, for /metrics.
+/// The counters of HttpMetrics as samples for /metrics.
 std::vector<Sample> samples_of(const HttpMetrics& metrics);
 
 }  // namespace drivers

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -80,5 +81,9 @@ core::Result<std::vector<std::string>> list_directory(const std::string& path);
 
 /// The error for a failed call, for humans: "{what} {path}: {text of errno}, {rule}".
 core::Error disk_error(std::string_view what, const std::string& path, int error);
+
+/// disk_error(), ready to be returned as a Result.
+tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path,
+                                         int error = errno);
 
 }  // namespace adapters

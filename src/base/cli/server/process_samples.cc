@@ -10,20 +10,12 @@
 #include <string>
 
 #include "base/cli/version.h"
+#include "base/drivers/metrics_text.h"
 
 namespace app {
 namespace {
 
 using drivers::Sample;
-
-Sample sample(const char* name, const char* help, Sample::Kind kind, double value) {
-  Sample made;
-  made.name = name;
-  made.help = help;
-  made.kind = kind;
-  made.value = value;
-  return made;
-}
 
 std::vector<double> own_stat() {
   std::ifstream file("/proc/self/stat");
@@ -68,37 +60,37 @@ std::vector<double> stat_fields(const std::string& text) {
 std::vector<Sample> process_samples() {
   constexpr auto kGauge = Sample::Kind::gauge;
   std::vector<Sample> samples{
-      sample("clouduler_build_info", "Which build this is; always 1", kGauge, 1)};
+      drivers::sample_of("clouduler_build_info", "Which build this is; always 1", kGauge, 1)};
   samples.back().labels = {{"version", kVersion}, {"compiler", __VERSION__}};
   rusage usage{};
   if (::getrusage(RUSAGE_SELF, &usage) == 0) {
     const auto seconds = [](const timeval& time) {
       return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
     };
-    samples.push_back(sample("process_cpu_seconds_total", "Time of the processor, in all threads",
-                             Sample::Kind::counter,
-                             seconds(usage.ru_utime) + seconds(usage.ru_stime)));
+    samples.push_back(drivers::sample_of(
+        "process_cpu_seconds_total", "Time of the processor, in all threads", Sample::Kind::counter,
+        seconds(usage.ru_utime) + seconds(usage.ru_stime)));
   }
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-    samples.push_back(sample("process_max_fds", "File descriptors that it may have", kGauge,
-                             static_cast<double>(limit.rlim_cur)));
+    samples.push_back(drivers::sample_of("process_max_fds", "File descriptors that it may have",
+                                         kGauge, static_cast<double>(limit.rlim_cur)));
   }
   samples.push_back(
-      sample("process_open_fds", "File descriptors that it has", kGauge, open_files()));
+      drivers::sample_of("process_open_fds", "File descriptors that it has", kGauge, open_files()));
   // proc(5) counts from 1, and this from its third field.
   constexpr std::size_t kThreads = 20 - 3, kStart = 22 - 3, kVirtual = 23 - 3, kResident = 24 - 3;
   const std::vector<double> stat = own_stat();
   if (stat.size() <= kResident) return samples;
   const auto ticks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   const auto page = static_cast<double>(::sysconf(_SC_PAGESIZE));
-  samples.push_back(sample("process_start_time_seconds", "When it started, since 1970", kGauge,
-                           boot_time() + stat[kStart] / ticks));
-  samples.push_back(sample("process_threads", "Its threads", kGauge, stat[kThreads]));
-  samples.push_back(
-      sample("process_virtual_memory_bytes", "Its address space", kGauge, stat[kVirtual]));
-  samples.push_back(
-      sample("process_resident_memory_bytes", "Its memory", kGauge, stat[kResident] * page));
+  samples.push_back(drivers::sample_of("process_start_time_seconds", "When it started, since 1970",
+                                       kGauge, boot_time() + stat[kStart] / ticks));
+  samples.push_back(drivers::sample_of("process_threads", "Its threads", kGauge, stat[kThreads]));
+  samples.push_back(drivers::sample_of("process_virtual_memory_bytes", "Its address space", kGauge,
+                                       stat[kVirtual]));
+  samples.push_back(drivers::sample_of("process_resident_memory_bytes", "Its memory", kGauge,
+                                       stat[kResident] * page));
   return samples;
 }
 

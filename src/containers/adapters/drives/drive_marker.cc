@@ -25,10 +25,6 @@ std::string id_file(const std::string& path) {
   return marker_folder(path) + "/id";
 }
 
-tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path) {
-  return tl::unexpected<core::Error>(disk_error(what, path, errno));
-}
-
 }  // namespace
 
 core::Result<DriveMark> read_drive_mark(const std::string& path) {

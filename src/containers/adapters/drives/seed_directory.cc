@@ -20,11 +20,6 @@ namespace fs = std::filesystem;
 constexpr mode_t kPermissionBits = 07777;
 constexpr mode_t kNewDirectoryMode = 0755;
 
-tl::unexpected<core::Error> seed_failure(const char* what, const std::string& path,
-                                         int error = errno) {
-  return tl::unexpected(disk_error(what, path, error));
-}
-
 std::string parent_of(const std::string& path) {
   return fs::path(path).parent_path().string();
 }
@@ -39,7 +34,7 @@ core::Result<std::optional<struct stat>> status_of(const std::string& path) {
   struct stat status {};
   if (::lstat(path.c_str(), &status) == 0) return status;
   if (errno == ENOENT) return std::nullopt;
-  return seed_failure("cannot inspect", path);
+  return disk_failure("cannot inspect", path);
 }
 
 /// A container that writes to the parent could have put a symbolic link at `path`.
@@ -52,7 +47,7 @@ core::Result<bool> is_real_directory(const std::string& path) {
 core::Result<void> sync_path(const std::string& path) {
   const File file = File::open(path, O_RDONLY | O_NOFOLLOW);
   if (!file || (::fsync(file.fd()) != 0 && errno != EINVAL))
-    return seed_failure("cannot sync", path);
+    return disk_failure("cannot sync", path);
   return {};
 }
 
@@ -65,7 +60,7 @@ core::Result<void> sync_tree(const std::string& root) {
       TRY_VOID(sync_path(at->path().string()));
     }
   }
-  if (error) return seed_failure("cannot list", root, error.value());
+  if (error) return disk_failure("cannot list", root, error.value());
   return sync_path(root);
 }
 
@@ -79,7 +74,7 @@ core::Result<bool> needs_seeding(const std::string& directory) {
   if (!is_untouched || is_mount_point) return false;
   std::error_code error;
   const bool is_empty = fs::is_empty(directory, error);
-  if (error) return seed_failure("cannot list", directory, error.value());
+  if (error) return disk_failure("cannot list", directory, error.value());
   return is_empty;
 }
 
@@ -88,12 +83,12 @@ core::Result<void> move_entries(const std::string& from, const std::string& dire
   TRY(const auto status, status_of(from));
   if (!status) return {};
   if (::mkdir(directory.c_str(), kNewDirectoryMode) != 0 && errno != EEXIST) {
-    return seed_failure("cannot create", directory);
+    return disk_failure("cannot create", directory);
   }
   const File to = File::open(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (!to || ::fchown(to.fd(), status->st_uid, status->st_gid) != 0 ||
       ::fchmod(to.fd(), status->st_mode & kPermissionBits) != 0) {
-    return seed_failure("cannot set the owner and mode of", directory);
+    return disk_failure("cannot set the owner and mode of", directory);
   }
   TRY(const auto names, list_directory(from));
   for (const std::string& name : names) {
@@ -102,7 +97,7 @@ core::Result<void> move_entries(const std::string& from, const std::string& dire
     // ENOENT: another caller has moved it.
     if (!present && ::renameat(AT_FDCWD, source.c_str(), to.fd(), name.c_str()) != 0 &&
         errno != ENOENT) {
-      return seed_failure("cannot move", source);
+      return disk_failure("cannot move", source);
     }
   }
   return sync_path(directory);
@@ -145,10 +140,10 @@ core::Result<std::optional<std::string>> begin_seeding(const std::string& direct
   const std::string work = work_directory(directory);
   std::string data = fmt::format("{}/{}/data", work, token);
   if (::mkdir(work.c_str(), 0700) != 0 && errno != EEXIST)
-    return seed_failure("cannot create", work);
+    return disk_failure("cannot create", work);
   if (::mkdir(parent_of(data).c_str(), 0700) != 0 || ::mkdir(data.c_str(), 0700) != 0 ||
       ::chmod(data.c_str(), kNewDirectoryMode) != 0) {
-    return seed_failure("cannot create", data);
+    return disk_failure("cannot create", data);
   }
   return data;
 }
@@ -166,7 +161,7 @@ core::Result<void> commit_seeding(const std::string& directory, const std::strin
       TRY_VOID(sync_path(work));
       TRY_VOID(sync_path(parent_of(directory)));
     } else if (errno != ENOTEMPTY && errno != EEXIST && errno != ENOENT) {
-      return seed_failure("cannot commit", own);
+      return disk_failure("cannot commit", own);
     }
   }
   TRY(const bool is_finished, finish(directory, token));
@@ -183,7 +178,7 @@ core::Result<void> abort_seeding(const std::string& directory, const std::string
   if (!is_there) return {};
   std::error_code error;
   fs::remove_all(work + "/" + token, error);
-  if (error) return seed_failure("cannot remove", work + "/" + token, error.value());
+  if (error) return disk_failure("cannot remove", work + "/" + token, error.value());
   ::rmdir(work.c_str());  // Fails while another caller uses it.
   return {};
 }

@@ -15,22 +15,19 @@
 namespace adapters {
 namespace {
 
-tl::unexpected<core::Error> failed(const char* what, const std::string& path, int error) {
-  return tl::unexpected<core::Error>(disk_error(what, path, error));
-}
-
 /// Whether something is mounted there: nothing but this class does so.
 core::Result<bool> is_mounted(const std::string& folder) {
   struct stat here {};
   struct stat above {};
-  if (::stat(folder.c_str(), &here) != 0) return failed("cannot look at", folder, errno);
-  if (::stat((folder + "/..").c_str(), &above) != 0) return failed("cannot look at", folder, errno);
+  if (::stat(folder.c_str(), &here) != 0) return disk_failure("cannot look at", folder, errno);
+  if (::stat((folder + "/..").c_str(), &above) != 0)
+    return disk_failure("cannot look at", folder, errno);
   return here.st_dev != above.st_dev;
 }
 
 core::Result<void> ensure_mounted(const std::string& folder) {
   if (const int error = make_directories(folder); error != 0) {
-    return failed("cannot make", folder, error);
+    return disk_failure("cannot make", folder, error);
   }
   TRY(const bool is_there, is_mounted(folder));
   if (is_there) return {};
@@ -39,17 +36,17 @@ core::Result<void> ensure_mounted(const std::string& folder) {
       return {};
     if (errno != EINVAL) break;
   }
-  return failed("cannot mount memory for configs and secrets at", folder, errno);
+  return disk_failure("cannot mount memory for configs and secrets at", folder, errno);
 }
 
 core::Result<void> write_file(const std::string& path, const ports::MemoryFile& file) {
   const File made = File::open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (!made) return failed("cannot make", path, errno);
+  if (!made) return disk_failure("cannot make", path, errno);
   if (const int error = write_all_at(made.fd(), file.content, 0); error != 0) {
-    return failed("cannot write", path, error);
+    return disk_failure("cannot write", path, error);
   }
   if (::fchown(made.fd(), file.uid, file.gid) != 0 || ::fchmod(made.fd(), file.mode) != 0) {
-    return failed("cannot give away", path, errno);
+    return disk_failure("cannot give away", path, errno);
   }
   return {};
 }
@@ -67,7 +64,7 @@ core::Result<void> remove_files(const std::string& folder, const std::string& ow
   TRY(const std::string its, folder_of(folder, owner));
   std::error_code error;
   std::filesystem::remove_all(its, error);
-  if (error) return failed("cannot remove", its, error.value());
+  if (error) return disk_failure("cannot remove", its, error.value());
   return {};
 }
 
@@ -77,7 +74,7 @@ core::Result<std::vector<std::string>> write_files(const std::string& folder,
   TRY_VOID(ensure_mounted(folder));
   TRY_VOID(remove_files(folder, owner));
   TRY(const std::string its, folder_of(folder, owner));
-  if (::mkdir(its.c_str(), 0700) != 0) return failed("cannot make", its, errno);
+  if (::mkdir(its.c_str(), 0700) != 0) return disk_failure("cannot make", its, errno);
   std::vector<std::string> paths;
   for (const ports::MemoryFile& file : files) {
     paths.push_back(its + "/" + std::to_string(paths.size()));

@@ -12,10 +12,6 @@
 namespace container {
 namespace {
 
-core::Time time_of(std::uint64_t ms) {
-  return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
-}
-
 /// What instances that wait for a node would write to, wherever they go.
 std::set<Writer> wanted_claims(const State& state) {
   std::map<std::string, Drive> drives;
@@ -71,8 +67,8 @@ class Handovers {
 
   void look_at_clock(const Run& run, const LeavingRow& row, const NodeRow& node) {
     const core::Time heard = last_heard(row.node);
-    const core::Time ends =
-        heard + longest_afterlife(time_of(node.fence_timeout_ms), time_of(row.grace_ms));
+    const core::Time ends = heard + longest_afterlife(core::from_ms(node.fence_timeout_ms),
+                                                      core::from_ms(row.grace_ms));
     if (now_ > ends) {
       give_up(run, node, GivenUp::waited, now_ - heard);
       return;

@@ -7,13 +7,6 @@
 #include "containers/model/quorum/timing.h"
 
 namespace container {
-namespace {
-
-core::Time from_ms(std::uint64_t ms) {
-  return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
-}
-
-}  // namespace
 
 core::Time longest_hold(const State& state) {
   std::uint64_t fence_timeout = state.settings.fence_timeout_ms;
@@ -31,8 +24,8 @@ core::Time longest_hold(const State& state) {
   }
   for (const auto& [run, row] : state.leaving) grace = std::max(grace, row.grace_ms);
   // Who cannot read the mark renews its guard until its writers are overdue, and may die just then.
-  const core::Time unread = from_ms(fence_timeout) + from_ms(grace);
-  return kMarkSeen + unread + longest_afterlife(from_ms(fence_timeout), from_ms(grace));
+  const core::Time unread = core::from_ms(fence_timeout) + core::from_ms(grace);
+  return kMarkSeen + unread + longest_afterlife(core::from_ms(fence_timeout), core::from_ms(grace));
 }
 
 std::vector<Command> DriveWatch::look(const State& state, core::Time now, core::WallMs at_ms) {

@@ -19,10 +19,6 @@ using std::chrono::milliseconds;
 /// not.
 constexpr int kMostSteps = 100;
 
-core::Time time_of(std::uint64_t ms) {
-  return milliseconds(static_cast<std::int64_t>(ms));
-}
-
 bool has_majority_without(const State& state, core::NodeId node) {
   std::size_t voters = 0;
   std::size_t answering = 0;
@@ -44,7 +40,8 @@ class Leader {
     // Another leader has to be found first, and knows of no earlier contact (C05).
     contacts_.began = leads ? kRecent : -std::chrono::hours(1);
     contacts_.heard[node] = core::Time(0);
-    result_.noticed = (leads ? kRecent : core::Time(0)) + time_of(state.settings.node_timeout_ms);
+    result_.noticed =
+        (leads ? kRecent : core::Time(0)) + core::from_ms(state.settings.node_timeout_ms);
     result_.has_majority = has_majority_without(state, node);
   }
 

@@ -34,10 +34,6 @@ constexpr int kMostLooks = 5;        // At a log whose owner removes what it nee
 constexpr const char* kSealed = "/sealed";
 constexpr const char* kRemoving = ".removing";  // Behind the name of a directory.
 
-tl::unexpected<core::Error> disk_failure(const char* what, const std::string& path, int error) {
-  return tl::unexpected<core::Error>(disk_error(what, path, error));
-}
-
 /// Removes a directory and all in it, if it is there.
 core::Result<void> clear(const std::string& path) {
   std::error_code error;

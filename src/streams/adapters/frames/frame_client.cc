@@ -16,13 +16,13 @@
 #include "base/adapters/await.h"
 #include "base/adapters/tls/host.h"
 #include "base/core/encoding/fixed.h"
+#include "streams/adapters/frames/frame_input.h"
 
 namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
 using namespace asio::experimental::awaitable_operators;
-constexpr std::size_t kLengthBytes = 4;
 
 }  // namespace
 
@@ -99,7 +99,7 @@ ports::Task<core::Result<std::string>> FrameClient::ask(std::string frame) {
   };
   const auto [unsent, sent] = co_await send(asio::buffer(frame));
   if (unsent) co_return lost(unsent);
-  std::array<char, kLengthBytes> head{};
+  std::array<char, kFrameLengthBytes> head{};
   const auto [silent, heard] = co_await receive(asio::buffer(head));
   if (silent) co_return lost(silent);
   const auto length = core::load_be<std::uint32_t>(head.data());

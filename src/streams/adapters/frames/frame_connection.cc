@@ -24,7 +24,6 @@ namespace asio = boost::asio;
 
 // What a length promises is believed piece by piece. So much is moved before others have a turn.
 constexpr std::size_t kPiece = std::size_t{1} << 20;
-constexpr std::size_t kLength = 4;
 
 std::string address_of(const FrameConnection::Socket& socket) {
   boost::system::error_code error;
@@ -187,7 +186,7 @@ void FrameConnection::hold(std::size_t bytes) {
 
 /// Empty: none comes any more.
 ports::Task<core::Bytes> FrameConnection::read_frame() {
-  std::array<char, kLength> head{};
+  std::array<char, kFrameLengthBytes> head{};
   const bool has_begun = co_await receive(head.data(), head.size());
   if (!has_begun) co_return core::Bytes();
   const auto length = core::load_be<std::int32_t>(head.data());
@@ -282,7 +281,7 @@ ports::Task<void> FrameConnection::write_all() {
 ports::Task<bool> FrameConnection::write(const ports::FrameReply& reply) {
   std::size_t size = 0;
   for (const core::Bytes& part : reply.parts) size += part.size();
-  std::array<char, kLength> head{};
+  std::array<char, kFrameLengthBytes> head{};
   core::store_be(head.data(), static_cast<std::int32_t>(size));
   std::vector<iovec> parts;
   parts.reserve(reply.parts.size() + 1);

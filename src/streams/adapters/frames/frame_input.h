@@ -6,6 +6,9 @@
 
 namespace adapters {
 
+/// The size of the length field that starts each frame.
+inline constexpr std::size_t kFrameLengthBytes = 4;
+
 /// What comes in on a socket, with few system calls: small pieces come several at once, large ones
 /// go to where they are wanted, without a copy. Never waits.
 class FrameInput {

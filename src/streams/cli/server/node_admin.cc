@@ -9,6 +9,7 @@
 
 #include "base/cli/server/access_samples.h"
 #include "base/cli/server/process_samples.h"
+#include "base/drivers/metrics_text.h"
 #include "base/drivers/slice.h"
 #include "streams/cli/stream_count.h"
 #include "streams/http/admin_handler.h"
@@ -22,12 +23,7 @@ using drivers::Sample;
 constexpr std::size_t kMostLags = 1'000;  // Each is a series that somebody keeps.
 
 Sample sample(const char* name, const char* help, Sample::Kind kind, double value) {
-  Sample made;
-  made.name = std::string("clouduler_") + name;
-  made.help = help;
-  made.kind = kind;
-  made.value = value;
-  return made;
+  return drivers::sample_of(std::string("clouduler_") + name, help, kind, value);
 }
 
 Sample counter(const char* name, const char* help, std::uint64_t value) {

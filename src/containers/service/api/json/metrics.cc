@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "base/drivers/metrics_text.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/service/api/names.h"
 
@@ -11,12 +12,7 @@ namespace drivers {
 namespace {
 
 Sample gauge(const char* name, const char* help, double value) {
-  Sample made;
-  made.name = std::string("clouduler_container_") + name;
-  made.help = help;
-  made.kind = Sample::Kind::gauge;
-  made.value = value;
-  return made;
+  return sample_of(std::string("clouduler_container_") + name, help, Sample::Kind::gauge, value);
 }
 
 Sample gauge(const char* name, const char* help, std::size_t value) {

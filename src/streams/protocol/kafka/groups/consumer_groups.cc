@@ -1,5 +1,7 @@
 #include "streams/protocol/kafka/groups/consumer_groups.h"
 
+#include "streams/protocol/kafka/groups/owned_text.h"
+
 namespace kafka {
 namespace {
 
@@ -8,10 +10,6 @@ constexpr std::int16_t kKindsOfMembersFrom = 1;
 constexpr std::int8_t kNull = -1;  // Of a struct.
 constexpr std::int8_t kThere = 1;
 constexpr std::int8_t kConsumer = 1;  // The kind of all members here.
-
-std::optional<std::string> text(const std::optional<std::string_view>& view) {
-  return view ? std::optional(std::string(*view)) : std::nullopt;
-}
 
 std::optional<std::string_view> message_of(const std::string& text) {
   return text.empty() ? std::nullopt : std::optional<std::string_view>(text);
@@ -66,13 +64,14 @@ core::Result<ConsumerHeartbeatRequest> read_consumer_heartbeat(std::string_view 
   request.group = std::string(in.string("group id"));
   request.member = std::string(in.string("member id"));
   request.epoch = in.i32("member epoch");
-  request.instance = text(in.nullable_string("instance id"));
+  request.instance = owned_text(in.nullable_string("instance id"));
   (void)in.nullable_string("rack id");
   const std::int32_t rebalance_ms = in.i32("rebalance timeout");
   if (rebalance_ms >= 0) request.rebalance_ms = rebalance_ms;
   request.topics = read_names(in);
-  if (header.version >= kPatternsFrom) request.pattern = text(in.nullable_string("topic regex"));
-  request.assignor = text(in.nullable_string("server assignor"));
+  if (header.version >= kPatternsFrom)
+    request.pattern = owned_text(in.nullable_string("topic regex"));
+  request.assignor = owned_text(in.nullable_string("server assignor"));
   request.owned = read_owned(in);
   in.end_struct();
   TRY_VOID(in.finish());

@@ -1,13 +1,8 @@
 #include "streams/protocol/kafka/groups/group_members.h"
 
+#include "streams/protocol/kafka/groups/owned_text.h"
+
 namespace kafka {
-namespace {
-
-std::optional<std::string> owned_text(const std::optional<std::string_view>& view) {
-  return view ? std::optional(std::string(*view)) : std::nullopt;
-}
-
-}  // namespace
 
 core::Result<JoinGroupRequest> read_join_group(std::string_view body, const RequestHeader& header) {
   Reader in(body, header.flexible);
