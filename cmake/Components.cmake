@@ -38,10 +38,11 @@ clouduler_pch(async HEADERS ${PCH_ASYNC} OPTIMIZE ${ASYNC_OPTIMIZE})
 # files of a folder are compiled in batches of at most this many bytes of source.
 set(UNITY_BYTES 160000)
 # Small batches rebuild about as fast as one large file.
-set(UNITY_SMALL_BYTES 18000)
+set(UNITY_SMALL_BYTES 14000)
 # These take much longer to compile than their size suggests, and get a batch of their own.
 set(UNITY_ALONE src/streams/node/proposer.cc src/streams/kafka/kafka_handler.cc
-  src/containers/service/proposer.cc)
+  src/containers/service/proposer.cc src/streams/node/failover.cc src/streams/node/stream_tokens.cc
+  src/streams/kafka/kafka_fetch.cc)
 
 # Sets `out` to generated files that include the sources. CMake's own unity files have absolute
 # paths, so that two clones could not share them through ccache.
@@ -51,6 +52,13 @@ function(unity_batches out most_bytes)
     cmake_path(GET source PARENT_PATH folder)
     string(MAKE_C_IDENTIFIER ${folder} folder)
     file(SIZE ${PROJECT_SOURCE_DIR}/${source} bytes)
+    if(most_bytes EQUAL UNITY_SMALL_BYTES)
+      # Coroutines dominate the compile time. Files without them get batches of their own.
+      file(STRINGS ${PROJECT_SOURCE_DIR}/${source} awaits REGEX "co_await" LIMIT_COUNT 1)
+      if(awaits STREQUAL "")
+        string(APPEND folder _plain)
+      endif()
+    endif()
     if(source IN_LIST UNITY_ALONE)
       set(bytes ${most_bytes})
     endif()
