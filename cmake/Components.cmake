@@ -39,10 +39,21 @@ clouduler_pch(async HEADERS ${PCH_ASYNC} OPTIMIZE ${ASYNC_OPTIMIZE})
 set(UNITY_BYTES 160000)
 # Small batches rebuild about as fast as one large file.
 set(UNITY_SMALL_BYTES 14000)
-# These take much longer to compile than their size suggests, and get a batch of their own.
-set(UNITY_ALONE src/streams/node/proposer.cc src/streams/kafka/kafka_handler.cc
-  src/containers/service/proposer.cc src/streams/node/failover.cc src/streams/node/stream_tokens.cc
-  src/streams/kafka/kafka_fetch.cc)
+# These compile much slower or faster than their size suggests, and get a batch of their own.
+set(UNITY_ALONE
+  src/containers/service/proposer.cc
+  src/streams/engine/append_line.cc
+  src/streams/http/json_reply.cc
+  src/streams/http/metrics.cc
+  src/streams/http/serve_thread.cc
+  src/streams/kafka/kafka_fetch.cc
+  src/streams/kafka/kafka_handler.cc
+  src/streams/node/failover.cc
+  src/streams/node/fsck/findings.cc
+  src/streams/node/lease_keeper.cc
+  src/streams/node/proposer.cc
+  src/streams/node/stream_tokens.cc
+  src/streams/node/topics/outcome_reader.cc)
 
 # Sets `out` to generated files that include the sources. CMake's own unity files have absolute
 # paths, so that two clones could not share them through ccache.
