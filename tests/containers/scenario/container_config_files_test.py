@@ -60,7 +60,8 @@ def test_an_existing_node_still_starts_with_a_literal_variable_in_its_path(tmp_p
     try:
         wait_for("the daemon to start or exit", lambda: "started:" in log.read_text() or daemon.poll() is not None)
         assert '"${HOME}/data" has a variable' in log.read_text()
-        assert requests.get(f"http://{api}/v1/nodes/a", timeout=20).json()["name"] == "a"
+        # A new node logs "started" before the command that founds its cluster is committed.
+        wait_for("the node's row", lambda: requests.get(f"http://{api}/v1/nodes/a", timeout=20).json().get("name") == "a")
     finally:
         daemon.kill()
         daemon.wait()
