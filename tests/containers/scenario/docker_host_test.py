@@ -1,43 +1,93 @@
-"""Test hosts run side by side without disturbing each other."""
-import os
-import signal
+"""The hosts that tests of the container service run on are themselves what they are taken for."""
+import pathlib
+import socket
 import subprocess
-import threading
-from pathlib import Path
 
-import pytest
+import requests
 
-from conftest import ROOT, wait_for
+from conftest import PATIENCE_SEC, wait_for
+from docker_host import GROUPS, IMAGE, docker_network  # noqa: F401 (a fixture)
 
-SCRIPT = ROOT / "tests/containers/support/docker_host.sh"
-
-
-def clear(name):
-    return subprocess.run([SCRIPT, "clear", name], capture_output=True, timeout=60, check=False).returncode == 0
-
-
-def boot_and_stop(name, folder):
-    folder.mkdir()
-    with subprocess.Popen([SCRIPT, "boot", name, folder], stderr=subprocess.PIPE, text=True) as boot:
-        wait_for("the host to boot or exit", lambda: (folder / "booted").exists() or boot.poll() is not None, 60)
-        assert boot.poll() is None, boot.stderr.read()
-        os.kill(int(Path(f"/proc/{boot.pid}/task/{boot.pid}/children").read_text()), signal.SIGKILL)
-    wait_for("its cgroups to be removed", lambda: clear(name), 60)
-
-
-@pytest.mark.skipif(os.geteuid() != 0, reason="namespaces and cgroups need root")
-def test_a_host_boots_while_another_one_is_removed(tmp_path):
-    done = threading.Event()
-
-    def clear_another():
-        while not done.is_set():
-            clear(f"other-{os.getpid()}")
-
-    other = threading.Thread(target=clear_another)
-    other.start()
+ECHO = """
+import socket
+here = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+here.bind(("", 0))
+print(here.getsockname()[1])
+while True:
+    text, sender = here.recvfrom(99)
     try:
-        for number in range(5):
-            boot_and_stop(f"boot-{os.getpid()}-{number}", tmp_path / str(number))
-    finally:
-        done.set()
-        other.join()
+        here.sendto(text, sender)
+    except PermissionError:  # What iptables drops on its way out.
+        pass
+    print(text.decode())
+"""
+
+
+def serve(host, name="web"):
+    host.docker("run", "-d", "--name", name, "-p", "8080:80", IMAGE, "httpd", "-f", "-p", "80", "-h", "/etc")
+
+
+def answers(host, seconds=2):
+    try:
+        return requests.get(f"http://{host.address}:8080/", timeout=seconds).status_code == 404
+    except requests.RequestException:
+        return False
+
+
+def test_hosts_run_side_by_side_and_one_dies_as_by_a_power_cut(docker_network):  # noqa: F811
+    a, b = docker_network.host("a"), docker_network.host("b")
+    serve(a)
+    serve(b)
+    wait_for("both to answer", lambda: answers(a) and answers(b))
+    assert a.run("cat", "/proc/sys/kernel/random/boot_id") != b.run("cat", "/proc/sys/kernel/random/boot_id")
+
+    boot = a.run("cat", "/proc/sys/kernel/random/boot_id")
+    a.power_off()
+    assert not answers(a, seconds=0.5)
+    assert answers(b)
+    a.start()
+    assert a.run("cat", "/proc/sys/kernel/random/boot_id") != boot
+    assert a.docker("ps", "-a", "--format", "{{.Names}} {{.State}}") == "web exited"
+    a.docker("start", "web")
+    wait_for("the container to answer after the power cut", lambda: answers(a))
+
+
+def test_a_host_is_cut_off_one_way_or_the_other(docker_network):  # noqa: F811
+    host = docker_network.host("a")
+    here = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    here.bind((f"{docker_network.prefix}.1", 0))
+    here.settimeout(PATIENCE_SEC)
+    # Answers every datagram, also with one to somebody who is not heard.
+    echo = host.popen("python3", "-uc", ECHO, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+    there = (host.address, int(echo.stdout.readline()))
+
+    def say(text):
+        here.sendto(text.encode(), there)
+    say("one")
+    assert here.recv(99) == b"one"
+    host.deafen()
+    say("not heard")
+    host.heal()
+    host.silence()
+    say("heard, and the answer is lost")
+    assert [echo.stdout.readline() for _ in range(2)] == [b"one\n", b"heard, and the answer is lost\n"]
+    host.heal()
+    say("two")
+    assert here.recv(99) == b"two"
+
+
+def test_nothing_is_left_of_a_host(docker_network):  # noqa: F811
+    a = docker_network.host("a")
+    serve(a)
+    dir, id = a.dir, a.id
+    a.close()
+    assert not dir.exists()
+    assert not list(GROUPS.glob(f"**/{id}"))
+    assert not [p for p in pathlib.Path("/proc").glob("[0-9]*/cmdline") if str(dir).encode() in read(p)]
+
+
+def read(path):
+    try:
+        return path.read_bytes()
+    except (FileNotFoundError, ProcessLookupError):
+        return b""
