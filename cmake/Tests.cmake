@@ -37,7 +37,7 @@ function(clouduler_test service kind)
   endif()
   clouduler_executable(${name} DEPS ${name}_cases LIBS GTest::gmock GTest::gtest_main)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${service}.${kind}.
-    PROPERTIES TIMEOUT 900)
+    PROPERTIES TIMEOUT 2700)  # The limit of a long part, where a simulation runs 3,000 seeds.
   if(NOT TARGET ${service}_tests)
     add_custom_target(${service}_tests)
   endif()
