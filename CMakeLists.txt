@@ -3,6 +3,7 @@ project(clouduler LANGUAGES CXX)
 
 option(CLOUDULER_TESTS "Define the tests and benchmarks; needs GoogleTest and Google Benchmark" OFF)
 option(CLOUDULER_FUZZERS "Define the libFuzzer targets of fuzz/ (clang only)" OFF)
+option(CLOUDULER_WERROR "Treat warnings as errors, as CI does" OFF)
 option(CLOUDULER_UNITY "Compile the files of a folder together, which makes cold builds faster" ON)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -38,6 +39,7 @@ clouduler_component(containers_model PCH pure COLD FUZZED DEPS base_model
   DIRS src/containers/model)
 clouduler_component(containers_adapters PCH async COLD FUZZED DEPS base_adapters containers_model
   DIRS src/containers/guard src/containers/adapters)
+target_include_directories(containers_adapters SYSTEM PRIVATE ${RAFT_INCLUDES})
 clouduler_component(containers_drivers PCH async COLD SMALL DEPS base_drivers containers_model
   DIRS src/containers/service)
 
@@ -57,7 +59,17 @@ set_source_files_properties(src/base/web/page_files.cc PROPERTIES
   COMPILE_DEFINITIONS CLOUDULER_PAGE="${page}" SKIP_PRECOMPILE_HEADERS ON
   OBJECT_DEPENDS "${page}/index.html;${page}/page.js;${page}/page.css")
 
+set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
+add_custom_target(commit BYPRODUCTS ${commit_source} VERBATIM COMMAND ${CMAKE_COMMAND}
+  -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/cmake/Commit.cmake)
+target_sources(main_cli PRIVATE ${commit_source})
+set_source_files_properties(${commit_source} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+
 clouduler_executable(clouduler SOURCES src/main/main.cc DEPS main_cli LIBS allocator)
+# The packages put libraries there. DT_RPATH, unlike DT_RUNPATH, also applies to their dependencies.
+target_link_options(clouduler PRIVATE LINKER:--disable-new-dtags LINKER:--build-id)
+set_target_properties(clouduler PROPERTIES
+  INSTALL_RPATH "$ORIGIN/../lib/clouduler" BUILD_WITH_INSTALL_RPATH ON)
 if(MOLD OR LLD)
   # Keep the static initialisers together, as the GNU linker does. Scattered, they page in the whole
   # program at startup, including the service that does not run.

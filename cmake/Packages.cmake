@@ -26,9 +26,25 @@ pkg_check_modules(snappy REQUIRED IMPORTED_TARGET snappy)
 pkg_check_modules(git2 REQUIRED IMPORTED_TARGET libgit2)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(raft REQUIRED IMPORTED_TARGET raft)
 pkg_check_modules(uv REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(jemalloc REQUIRED jemalloc)
+
+# Debian 12 has libraft 0.22 only in its backports: ./dev unpacks that package, and it is linked
+# statically. Only the raft adapter sees its headers.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  set(DEBIAN_ARCH arm64)
+else()
+  set(DEBIAN_ARCH amd64)
+endif()
+set(raft_root ${PROJECT_SOURCE_DIR}/build/deps/raft-${DEBIAN_ARCH}/usr)
+if(EXISTS ${raft_root})
+  set(RAFT_INCLUDES ${raft_root}/include)
+  set(RAFT_LIBRARIES ${raft_root}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libraft.a)
+else()
+  pkg_check_modules(system_raft REQUIRED raft>=0.22 raft<0.23)
+  set(RAFT_INCLUDES ${system_raft_INCLUDE_DIRS})
+  set(RAFT_LIBRARIES ${system_raft_LINK_LIBRARIES})
+endif()
 
 # Every file is compiled with the same flags, so that it can use any precompiled header.
 # tools/tidy.py checks which layer may use which library.
@@ -38,8 +54,8 @@ target_link_libraries(packages INTERFACE
   Boost::headers Threads::Threads tl::expected fmt::fmt spdlog::spdlog CLI11::CLI11
   nlohmann_json::nlohmann_json simdjson::simdjson pugixml::pugixml yaml-cpp prometheus-cpp::core
   OpenSSL::SSL OpenSSL::Crypto CURL::libcurl SQLiteCpp PostgreSQL::PostgreSQL ZLIB::ZLIB
-  PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2
-  PkgConfig::sodium PkgConfig::git2 PkgConfig::raft PkgConfig::uv)
+  ${RAFT_LIBRARIES} PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2
+  PkgConfig::sodium PkgConfig::git2 PkgConfig::uv)
 
 # What executables allocate with, docs/decisions/0011. Sanitizers bring an allocator of their own.
 add_library(allocator INTERFACE)

@@ -44,7 +44,10 @@ endif()
 
 # Only our own code is held to these; headers of packages are system headers.
 add_library(warnings INTERFACE)
-target_compile_options(warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+target_compile_options(warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
+if(CLOUDULER_WERROR)
+  target_compile_options(warnings INTERFACE -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports these inside inlined library code (coroutine frames, std::string, tl::expected)
   # where nothing is wrong; clang and the sanitizers look for the same mistakes.

@@ -23,9 +23,9 @@ TIMEOUT_SEC = 900
 
 @functools.cache
 def compiler_flags() -> list[str]:
-    """The definitions and system include paths of the build, which are the same for all its files."""
+    """The definitions and system include paths of the build, as the raft adapter has them: it sees every library."""
     entries = json.loads((ROOT / "build/release/compile_commands.json").read_text())
-    words = shlex.split(next(entry["command"] for entry in entries if entry["file"].endswith("src/main/main.cc")))
+    words = shlex.split(next(entry["command"] for entry in entries if "containers_adapters.dir" in entry["command"]))
     system = [f"-isystem{path}" for flag, path in zip(words, words[1:], strict=False) if flag == "-isystem"]
     return ["-std=c++20", "-Isrc", "-I.", *system, *(word for word in words if word.startswith("-D"))]
 

@@ -80,8 +80,14 @@ class Tree:
                 path.unlink()
         if not (self.build_dir / "build.ninja").exists():
             shutil.rmtree(self.build_dir, ignore_errors=True)
-            subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON"], cwd=self.root, check=True,
-                           capture_output=True)
+        deps = self.root / "build/deps"
+        if not deps.is_symlink():
+            deps.parent.mkdir(parents=True, exist_ok=True)
+            deps.symlink_to(ROOT / "build/deps")
+        # The same flags as the original, so that ccache has the objects.
+        werror = "CLOUDULER_WERROR:BOOL=ON" in (ROOT / "build/release/CMakeCache.txt").read_text()
+        subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON", f"-DCLOUDULER_WERROR={werror}"],
+                       cwd=self.root, check=True, capture_output=True)
 
     def build(self, program):
         return subprocess.run(["ninja", "-C", str(self.build_dir), program],

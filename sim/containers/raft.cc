@@ -35,15 +35,14 @@ class SimRaft::Runner final : public adapters::RaftRunner {
     world_.kill(raft_.thread_);
     raft_.runner_ = nullptr;
     disk_.crash(world_.random().below(kMostWrittenInCrash + 1));
-    bool is_closed = false;
-    member_->close([&is_closed] { is_closed = true; });
-    while (!is_closed) disk_.finish_one();  // It writes nothing any more.
+    member_->close([] {});
   }
 
   core::Result<void> start(AppliedLog& log, RaftWorld world, Listener changed) override {
     log_ = &log;
     if (raft_.snapshot_) log.keep_snapshot(*raft_.snapshot_);
-    member_.emplace(disk_.io(), log, settings_of(raft_.options), with_disk(std::move(world)),
+    world.retire = [](const std::string&) {};
+    member_.emplace(disk_, log, settings_of(raft_.options), std::move(world),
                     [this, changed = std::move(changed)] {
                       tell_judge();
                       changed(*member_);
@@ -78,18 +77,6 @@ class SimRaft::Runner final : public adapters::RaftRunner {
   }
 
  private:
-  /// What it does in steps, this disk does whole or not at all.
-  RaftWorld with_disk(RaftWorld world) {
-    world.begin_truncation = [](std::uint64_t) { return core::Result<void>(); };
-    world.begin_installation = [this](std::uint64_t) {
-      raft_.judge_.see_installation();
-      return core::Result<void>();
-    };
-    world.end_change = [] { return core::Result<void>(); };
-    world.retire = [](const std::string&) {};
-    return world;
-  }
-
   core::Time draw_write() { return draw_time(world_.random(), {}, raft_.longest_write); }
 
   void after(core::Time pause, std::function<void()> event) {
@@ -147,10 +134,11 @@ void SimRaft::prepare_to_join(std::uint64_t generation) {
   disk_ = std::make_unique<MemoryDisk>(now_ms, [this] {
     if (runner_ != nullptr) runner_->write_later();
   });
+  disk_->on_installation = [this] { judge_.see_installation(); };
 }
 
 void SimRaft::bootstrap(const std::string& address) {
-  disk_->bootstrap({{core::raw(options.self), address, RAFT_VOTER}});
+  disk_->bootstrap({{core::raw(options.self), address, adapters::kRaftVoter}});
 }
 
 void SimRaft::begin_group(std::uint64_t generation, const std::string& address,
@@ -158,7 +146,7 @@ void SimRaft::begin_group(std::uint64_t generation, const std::string& address,
   prepare_to_join(generation);
   AppliedLog log;
   log.begin_after(std::move(snapshot));
-  disk_->bootstrap_from({{core::raw(options.self), address, RAFT_VOTER}}, log.encode());
+  disk_->bootstrap_from({{core::raw(options.self), address, adapters::kRaftVoter}}, log.encode());
 }
 
 core::Result<std::unique_ptr<adapters::RaftLog>> SimRaft::open(asio::any_io_executor executor,
@@ -170,9 +158,7 @@ core::Result<std::unique_ptr<adapters::RaftLog>> SimRaft::open(asio::any_io_exec
 }
 
 core::Result<adapters::KeptLog> SimRaft::read_kept_log() const {
-  return adapters::read_kept_log(snapshot_, [this](const auto& snapshot, const auto& command) {
-    return disk_->read(snapshot, command);
-  });
+  return adapters::read_kept_log(snapshot_, disk_->durable());
 }
 
 void SimRaft::set_paused(bool is_paused) {

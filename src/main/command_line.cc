@@ -4,12 +4,13 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <memory>
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/version.h"
+#include "base/cluster/command.h"
+#include "containers/model/state/format.h"
 
 namespace app {
 namespace {
@@ -27,6 +28,13 @@ constexpr const char* kFirstSteps =
     "  echo '{\"id\":1}' | clouduler stream append orders\n"
     "  clouduler stream tail orders --from-beginning\n"
     "  clouduler COMMAND --help                           what a command takes, with examples\n";
+
+std::string version_line() {
+  return fmt::format(
+      "clouduler {} (commit {}, stream format levels {}-{}, container format levels {}-{})\n",
+      kVersion, build_commit(), cluster::kOldestFormat, cluster::kNewestFormat,
+      container::kOldestFormat, container::kNewestFormat);
+}
 
 /// One CLI11 subcommand with the places where it puts what it read.
 struct Leaf {
@@ -90,7 +98,7 @@ void add_leaf(Tree& tree, const CommandSpec& command) {
 void build(Tree& tree, const std::vector<CommandSpec>& commands) {
   tree.root.require_subcommand(1);
   tree.root.footer(kFirstSteps);
-  tree.root.add_flag("--version", tree.version, "Print the version");
+  tree.root.add_flag("--version", tree.version, "Print the version, commit and format levels");
   for (const GroupSpec& group : groups()) {
     tree.groups[group.name] = tree.root.add_subcommand(group.name, group.summary);
     tree.groups[group.name]->require_subcommand(1);
@@ -155,7 +163,7 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
   } catch (const CLI::ParseError& error) {
     if (tree.version) {
       Parsed parsed;
-      parsed.output = fmt::format("clouduler {}\n", kVersion);
+      parsed.output = version_line();
       return parsed;
     }
     const CLI::App* at = deepest(tree.root);
@@ -163,7 +171,7 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
   }
   Parsed parsed;
   if (tree.version) {
-    parsed.output = fmt::format("clouduler {}\n", kVersion);
+    parsed.output = version_line();
     return parsed;
   }
   for (const auto& leaf : tree.leaves) {
@@ -187,13 +195,8 @@ int run_command_line(const std::vector<std::string>& words) {
     std::fputs(parsed.output.c_str(), stderr);
     return parsed.status;
   }
-  const Environment environment = [](const std::string& name) -> std::optional<std::string> {
-    const char* value = std::getenv(name.c_str());
-    if (value == nullptr || *value == '\0') return std::nullopt;
-    return value;
-  };
   const Invocation invocation{parsed.arguments,
-                              Flags(parsed.command->flags, parsed.given, environment)};
+                              Flags(parsed.command->flags, parsed.given, process_variable)};
   return parsed.command->run(invocation);
 }
 

@@ -19,6 +19,10 @@ const std::vector<GroupSpec>& groups();
 std::vector<CommandSpec> all_commands();
 
 CommandSpec completion_command();
+CommandSpec doctor_command();
+
+/// The commit that this program was built from. cmake/Commit.cmake generates the definition.
+const char* build_commit();
 
 /// What a command line comes to, before anything is done.
 struct Parsed {

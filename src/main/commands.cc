@@ -49,6 +49,7 @@ std::vector<CommandSpec> all_commands() {
                             backup_commands(), settings_commands()}) {
     commands.insert(commands.end(), group.begin(), group.end());
   }
+  commands.push_back(doctor_command());
   commands.push_back(completion_command());
   return commands;
 }

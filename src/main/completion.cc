@@ -88,7 +88,10 @@ std::string zsh_script(const Choices& choices) {
          "autoload -Uz compinit bashcompinit\n"
          "(( $+functions[compdef] )) || compinit\n"
          "bashcompinit\n" +
-         bash_script(choices);
+         bash_script(choices) +
+         "# Autoloaded from $fpath, this file also has to complete the current word.\n"
+         "if [[ ${funcstack[1]} == _clouduler ]]; then _bash_complete -o default -F _clouduler; "
+         "fi\n";
 }
 
 std::string fish_script(const Choices& choices) {

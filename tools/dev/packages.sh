@@ -1,15 +1,30 @@
 # shellcheck shell=bash disable=SC2034  # ./dev and tests.sh use the package lists.
 # Installs what ./dev needs. Sourced by ./dev; every function does nothing if its tools are there.
 
-BUILD_PACKAGES=(g++ cmake ninja-build ccache mold pkg-config
-  libboost1.81-dev libssl-dev libexpected-dev libfmt-dev libspdlog-dev nlohmann-json3-dev
+# The distribution and its release, such as debian-12 or ubuntu-24.04.
+system_name() (
+  # shellcheck source=/dev/null
+  [ -r /etc/os-release ] && . /etc/os-release
+  echo "${ID:-$(uname -s)}-${VERSION_ID:-unstable}"
+)
+
+LIBRARY_PACKAGES=(libssl-dev libexpected-dev libfmt-dev libspdlog-dev nlohmann-json3-dev
   libsimdjson-dev libcli11-dev libcbor-dev libsqlite3-dev libsqlitecpp-dev libpq-dev libisal-dev
   prometheus-cpp-dev libjemalloc-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev libzstd-dev
-  liblz4-dev libsnappy-dev libre2-dev libyaml-cpp-dev libsodium-dev libgit2-dev libraft-dev libuv1-dev)
+  liblz4-dev libsnappy-dev libre2-dev libyaml-cpp-dev libsodium-dev libgit2-dev libuv1-dev)
+if [ "$(system_name)" = debian-12 ]; then
+  LIBRARY_PACKAGES+=(libboost1.81-dev)  # libraft: see need_raft.
+  DOCKER_PACKAGES=(docker.io)
+else
+  LIBRARY_PACKAGES+=(libboost-dev libraft-dev)
+  DOCKER_PACKAGES=(docker.io docker-cli)
+fi
+BUILD_PACKAGES=(g++ cmake ninja-build ccache mold pkgconf "${LIBRARY_PACKAGES[@]}")
 GTEST_PACKAGES=(libgtest-dev libgmock-dev libbenchmark-dev)
 # Tests start their own servers from these packages; the services that Debian starts are not used.
-SERVER_PACKAGES=(postgresql pgbouncer docker.io iproute2 iptables busybox-static git python3)
-SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make)
+SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" iproute2 iptables busybox-static git python3)
+SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
+  openssh-server openssh-client)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
 CLANG_PACKAGES=(clang-14 libclang-rt-14-dev llvm-14)
 KAFKA_PACKAGES=(maven default-jdk-headless)
@@ -17,10 +32,18 @@ COMPARE_PACKAGES=(wrk nginx-light)
 
 need() {
   local have missing as_root=()
-  command -v dpkg-query >/dev/null || die "this is not Debian: install these yourself: $*"
+  if [ -n "${CLOUDULER_NO_INSTALL:-}" ]; then return; fi
   have=$(dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^ii *//p' || true)
   mapfile -t missing < <(comm -23 <(printf '%s\n' "$@" | sort -u) <(sort -u <<<"$have"))
   [ ${#missing[@]} = 0 ] && return
+  if [[ $(system_name) != debian-* ]]; then
+    die "./dev installs packages only on Debian, and this is $(system_name). Install your system's
+equivalents of these Debian packages, then run the command again with CLOUDULER_NO_INSTALL=1:
+
+$(printf '%s ' "${missing[@]}" | fold -sw 98 | sed 's/^/  /')
+
+The build needs g++ 12, CMake 3.25 and Boost 1.81 or newer, and libraft 0.22 (cowsql/raft)."
+  fi
   say "installing from Debian: ${missing[*]}"
   if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || die "not root and no sudo; install these as root: ${missing[*]}"

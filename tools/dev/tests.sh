@@ -74,7 +74,8 @@ parallel_scenarios() { scenarios "$@" --numprocesses="${SCENARIO_WORKERS:-4}"; }
 # mutants [SERVICE_OR_NAME...]
 mutants() {
   local code=0 out
-  need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" python3
+  need python3
+  configure_tests release
   out=$(mktemp)
   python3 tools/mutants.py "$@" 2>&1 | tee "$out" || code=$?
   tally "$(grep -c ': caught' "$out" || true)" "$(grep -cE ': SURVIVES|bring it up' "$out" || true)" $code "mutants"

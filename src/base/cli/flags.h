@@ -27,6 +27,9 @@ std::string env_name(const std::string& flag);
 
 using Environment = std::function<std::optional<std::string>(const std::string& name)>;
 
+/// The Environment of this process. An empty variable counts as not set.
+std::optional<std::string> process_variable(const std::string& name);
+
 /// What a command was given: flags first, then the environment, then the defaults. Readers return
 /// `invalid` with one line that names the flag (or variable), its value and the rule.
 class Flags {
@@ -36,6 +39,8 @@ class Flags {
 
   /// Given by a flag or a variable, rather than by default.
   bool is_set(const std::string& name) const;
+  /// Given by a flag.
+  bool is_typed(const std::string& name) const { return value(name).typed; }
   /// Which of two that exclude each other was given: a flag wins over a variable. Empty: none was.
   core::Result<std::string> either(const std::string& one, const std::string& other) const;
   const std::string& text(const std::string& name) const;

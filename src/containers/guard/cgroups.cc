@@ -165,6 +165,13 @@ std::string Cgroups::parent_of(std::string_view run) const {
   return has_slices_ ? path.substr(path.rfind('/') + 1) : "/" + path;
 }
 
+std::string Cgroups::slice_of(const std::string& group, std::string_view run) {
+  Cgroups groups;
+  groups.group_ = group;
+  groups.has_slices_ = true;
+  return groups.parent_of(run);
+}
+
 core::Result<Cgroups> Cgroups::open(const std::string& group, bool has_slices) {
   Cgroups groups;
   groups.group_ = group;

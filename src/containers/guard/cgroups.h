@@ -32,6 +32,9 @@ class Cgroups {
   /// The parent to have a container of this run created under.
   std::string parent_of(std::string_view run) const;
 
+  /// The systemd unit of a run, where there are slices.
+  static std::string slice_of(const std::string& group, std::string_view run);
+
   bool make(std::string_view run) const;
 
   /// False: something is in it.

@@ -151,6 +151,12 @@ TEST(DockerJsonTest, ALogComesInPiecesOrAsItIs) {
   EXPECT_EQ(text_of_log(""), "");
 }
 
+TEST(DockerJsonTest, APullErrorIsReadFromEitherField) {
+  EXPECT_EQ(error_in_progress(R"({"errorDetail":{"message":"no such tag"}})"), "no such tag");
+  EXPECT_EQ(error_in_progress(R"({"errorDetail":{"code":1},"error":"denied"})"), "denied");
+  EXPECT_EQ(error_in_progress(R"({"status":"Downloading"})"), "");
+}
+
 TEST(RegistryLoginTest, TheRegistryIsTheFirstPartThatLooksLikeAHost) {
   EXPECT_EQ(registry_of("nginx"), "docker.io");
   EXPECT_EQ(registry_of("ann/web:1"), "docker.io");

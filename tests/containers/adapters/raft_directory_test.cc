@@ -84,6 +84,24 @@ TEST(RaftDirectoryTest, ADamagedEntryIsNeverSkipped) {
   EXPECT_EQ(open_error(group.options(1)), Errc::corrupt);
 }
 
+// The library has no checksum for a snapshot's content, and falls back to an older snapshot.
+TEST(RaftDirectoryTest, ADamagedSnapshotIsNeverSkipped) {
+  RaftGroup group([](RaftOptions& options) { options.snapshot_entries = 5; });
+  for (int i = 0; i < 40; ++i) group.append(std::to_string(i));
+  group.stop(1);
+  const std::string directory = group.options(1).directory;
+  const std::uint64_t newest = *newest_snapshot_index(directory);
+  const auto names = list_directory(directory);
+  ASSERT_EQ(std::ranges::count_if(*names, [](const auto& n) { return n.ends_with(".meta"); }), 2);
+  const auto name = std::ranges::find_if(*names, [&](const std::string& one) {
+    return one.starts_with("snapshot-") && !one.ends_with(".meta") &&
+           one.find("-" + std::to_string(newest) + "-", 10) != std::string::npos;
+  });
+  ASSERT_NE(name, names->end());
+  tests::flip_byte(directory + "/" + *name, 40);
+  EXPECT_EQ(open_error(group.options(1)), Errc::corrupt);
+}
+
 /// What a crash leaves: the entries in an open segment, and zeros after them.
 void reopen_segment(const std::string& directory, const std::string& torn) {
   const std::string segment = file_of(directory, "0000000000000002-");

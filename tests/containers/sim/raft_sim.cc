@@ -30,7 +30,7 @@ int member_of(NodeId node) {
 RaftSim::RaftSim(std::uint64_t seed, int voters, int members) : random_(seed) {
   std::vector<adapters::RaftServer> founders;
   for (int member = 1; member <= voters; ++member) {
-    founders.push_back({core::raw(id_of(member)), std::to_string(member), RAFT_VOTER});
+    founders.push_back({core::raw(id_of(member)), std::to_string(member), adapters::kRaftVoter});
   }
   nodes_.resize(static_cast<std::size_t>(members));
   for (int member = 1; member <= members; ++member) {
@@ -90,8 +90,8 @@ void RaftSim::start(int member) {
   settings.snapshot_entries = 20;
   settings.kept_entries = 5;
   settings.seed = random_.next();
-  started.member = std::make_unique<RaftMember>(started.disk->io(), *started.log, settings,
-                                                world_of(member), [] {});
+  started.member =
+      std::make_unique<RaftMember>(*started.disk, *started.log, settings, world_of(member), [] {});
   const auto begun = started.member->start();
   if (!begun && breach_.empty()) breach_ = begun.error().context;
   tick_later(member);
@@ -102,9 +102,7 @@ void RaftSim::crash(int member, std::size_t written) {
   if (!ended.member) return;
   ended.disk->crash(written);
   ++ended.life;
-  bool is_closed = false;
-  ended.member->close([&is_closed] { is_closed = true; });
-  while (!is_closed) ended.disk->finish_one();
+  ended.member->close([] {});
   ended.member.reset();
   ended.is_dead = false;
 }
@@ -129,10 +127,6 @@ adapters::RaftWorld RaftSim::world_of(int member) {
       if (runs(member) && node(member).life == life) done(arrived);
     });
   };
-  const auto fine = [](auto...) { return core::Result<void>(); };
-  world.begin_truncation = fine;
-  world.begin_installation = fine;
-  world.end_change = fine;
   world.retire = [](const std::string&) {};
   world.on_fatal = [this, member](const std::string& why) {
     deaths_.push_back(fmt::format("member {}: {}", member, why));
@@ -182,6 +176,10 @@ void RaftSim::send(int from, int to, std::function<void(RaftMember&)> arrive) {
   }
   link.last_due = std::max(link.last_due, now_ms_ + random_.below(5));
   at(link.last_due, deliver);
+}
+
+void RaftSim::deliver(int from, int to, const adapters::RaftMessage& message) {
+  node(to).member->receive(id_of(from), message);
 }
 
 void RaftSim::let_go(int from, int to) {

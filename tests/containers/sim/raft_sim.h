@@ -52,6 +52,8 @@ class RaftSim {
   /// What leaves, and what is under way, is lost.
   void cut(int one, int other, bool is_cut);
   void isolate(int member, bool is_isolated);
+  /// Gives `to` a message at once, which `from` has not sent.
+  void deliver(int from, int to, const adapters::RaftMessage& message);
   std::uint64_t lost_percent = 0;
   std::uint64_t doubled_percent = 0;
   std::uint64_t doubled_after_ms = 0;  // At most; what leaves later overtakes such a copy.

@@ -69,11 +69,10 @@ void commit_beside_an_open_change(int earlier) {
   sim.propose(old);
   sim.run_for(30);
   for (const int other : others) sim.hold(old, other);
-  sim.stall_disk(old);  // The library commits only what is the last entry on it.
   sim.change(old, Change::add, 4);
   for (const int other : others) sim.let_go(other, old);
   ASSERT_TRUE(sim.run_until([&] { return sim.acknowledged() == earlier + 1; }));
-  sim.wake_disk(old);
+  sim.run_for(10);  // The change and the snapshot reach its disk.
   sim.crash(old);
 
   const int next = sim.elect();
@@ -81,10 +80,8 @@ void commit_beside_an_open_change(int earlier) {
   sim.start(old);
   ASSERT_EQ(votes_at(sim, old).size(), 4u);
   sim.propose(next);
-  ASSERT_TRUE(sim.run_until([&] {
-    if (!sim.runs(old)) sim.start(old);  // It ends when it has taken the change back.
-    return sim.acknowledged() == earlier + 2 && sim.committed(old) == sim.agreed();
-  }));
+  ASSERT_TRUE(sim.run_until(
+      [&] { return sim.acknowledged() == earlier + 2 && sim.committed(old) == sim.agreed(); }));
   EXPECT_EQ(votes_at(sim, old), (Votes{{1, true}, {2, true}, {3, true}}));
 }
 
@@ -156,9 +153,7 @@ void expect_agreement(RaftSim& sim, const Votes& wanted) {
     return std::all_of(wanted.begin(), wanted.end(), is_there) && sim.acknowledged() > before;
   })) << sim.describe();
   EXPECT_EQ(sim.breach(), "");
-  for (const std::string& death : sim.deaths()) {
-    EXPECT_NE(death.find("never agreed on"), std::string::npos) << death;
-  }
+  EXPECT_TRUE(sim.deaths().empty()) << sim.deaths().front();
 }
 
 /// A step is a message that arrives, a write that ends, or a tick. False: the change was over

@@ -103,9 +103,7 @@ void check_seed(std::uint64_t seed) {
   ASSERT_EQ(sim.breach(), "");
   EXPECT_TRUE(converged) << sim.describe();
   for (const std::string& death : sim.deaths()) {
-    const bool is_expected = death.find("cannot ") != std::string::npos ||
-                             death.find("never agreed on") != std::string::npos;
-    EXPECT_TRUE(is_expected) << death;
+    EXPECT_NE(death.find("cannot write"), std::string::npos) << death;
   }
 }
 
@@ -121,7 +119,7 @@ TEST(RaftSimTest, NothingAcknowledgedIsLostWhateverFails) {
 }
 
 // Rule Q46, figure 8 of the Raft paper: an entry of an older term may be on most disks and still
-// go. As all of these, it runs the very library that ships, on our raft_io (Q16).
+// go. As all of these, it runs the very library that ships (Q16).
 TEST(RaftSimTest, AnEntryOfAnOlderTermIsNotCountedByItself) {
   RaftSim sim(1, 3, 3);
   ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.committed(1) == 0; }));
@@ -200,7 +198,7 @@ TEST(RaftSimTest, WhatAnOldLeaderLeftIsNotCountedForTheNewOne) {
   EXPECT_FALSE(sim.run_until([&] { return sim.standing(next).is_settled; }, 250));
 }
 
-// Rule Q47: the process ends once the change is off its disk, and the next start knows the members.
+// Rule Q47.
 TEST(RaftSimTest, AChangeOfMembersThatWasNeverAgreedOnIsTakenBack) {
   RaftSim sim(1, 3, 4);
   ASSERT_TRUE(
@@ -214,11 +212,12 @@ TEST(RaftSimTest, AChangeOfMembersThatWasNeverAgreedOnIsTakenBack) {
   ASSERT_TRUE(sim.run_until([&] { return sim.leader() != 0 && sim.leader() != old; }));
   sim.propose(sim.leader());
   sim.isolate(old, false);
-  ASSERT_TRUE(sim.run_until([&] { return !sim.runs(old); }));
-  EXPECT_NE(sim.deaths().at(0).find("never agreed on"), std::string::npos) << sim.deaths().at(0);
+  ASSERT_TRUE(sim.run_until([&] { return sim.committed(old) == 2; }));
+  EXPECT_EQ(sim.standing(old).members.size(), 3u);
+  EXPECT_TRUE(sim.deaths().empty()) << sim.deaths().front();
+  sim.crash(old);
   sim.start(old);
   EXPECT_EQ(sim.standing(old).members.size(), 3u);
-  EXPECT_TRUE(sim.run_until([&] { return sim.committed(old) == 2; }));
 }
 
 // Rule Q31: it has forgotten what others count on. Whoever led when it was told so remembers.

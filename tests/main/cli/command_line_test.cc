@@ -95,7 +95,8 @@ TEST(CommandLineTest, EveryCommandsHelpHasExamplesAndItsFlagsWithTheirVariables)
 
 TEST(CommandLineTest, TheVersionIsPrinted) {
   const Parsed parsed = parse({"--version"});
-  EXPECT_EQ(parsed.output, std::string("clouduler ") + kVersion + "\n");
+  EXPECT_EQ(parsed.output, std::string("clouduler ") + kVersion + " (commit " + build_commit() +
+                               ", stream format levels 2-7, container format levels 1-5)\n");
   EXPECT_EQ(parsed.status, kDone);
 }
 

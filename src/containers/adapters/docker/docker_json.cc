@@ -288,7 +288,11 @@ std::string digest_in(const std::string& body) {
 }
 
 std::string error_in_progress(const std::string& line) {
-  return text_in(line, "error");
+  // API 1.48 deprecates `error` in favour of `errorDetail`.
+  const Json json = Json::parse(line, nullptr, false);
+  const auto detail = json.is_object() ? json.find("errorDetail") : json.end();
+  const std::string message = detail == json.end() ? "" : text_in(detail->dump(), "message");
+  return message.empty() ? text_in(line, "error") : message;
 }
 
 ImageName split_image(std::string_view image) {
@@ -312,7 +316,7 @@ std::string text_of_log(std::string_view stream) {
   std::string text;
   std::string_view left = stream;
   while (!left.empty()) {
-    const bool is_piece = left.size() >= kHead && left[0] >= 0 && left[0] <= 2 &&
+    const bool is_piece = left.size() >= kHead && static_cast<unsigned char>(left[0]) <= 2 &&
                           left.substr(1, 3) == std::string_view("\0\0\0", 3);
     if (!is_piece) return std::string(stream);
     const auto size = core::load_be<std::uint32_t>(left.data() + 4);

@@ -28,8 +28,6 @@ class FenceCommands final : public ports::StorageFence {
   ports::Task<core::Result<void>> shut_out(std::string drive, ports::SilentNode node) override;
 
  private:
-  core::Result<void> run(const Words& command, const Words& environment) const;
-
   const std::map<std::string, Words> by_drive_;
   const core::Time patience_;
   std::atomic<bool> is_ending_ = false;

@@ -1,11 +1,15 @@
 #include "containers/adapters/git/git.h"
 
+#include <cstdlib>
+
 #include "base/core/check.h"
 
 namespace adapters {
 
 void start_git() {
   static const bool is_started = [] {
+    // SSH fails without HOME, which systemd does not set. We check host keys ourselves.
+    ::setenv("HOME", "/nonexistent", 0);
     CHECK(git_libgit2_init() > 0);
     for (const int level : {GIT_CONFIG_LEVEL_PROGRAMDATA, GIT_CONFIG_LEVEL_SYSTEM,
                             GIT_CONFIG_LEVEL_XDG, GIT_CONFIG_LEVEL_GLOBAL}) {

@@ -1,6 +1,9 @@
 #include "containers/adapters/git/git_remote.h"
 
 #include <fmt/format.h>
+#if __has_include(<git2/sys/errors.h>)  // libgit2 1.8 has git_error_set_str there.
+#include <git2/sys/errors.h>
+#endif
 
 #include <algorithm>
 #include <filesystem>
@@ -38,6 +41,20 @@ bool lists(const std::string& list, const std::string& word) {
   return ("," + list + ",").find("," + word + ",") != std::string::npos;
 }
 
+bool is_rsa(const std::string& private_key) {
+  // OpenSSH's format has the type "ssh-rsa" at a fixed offset, and so one spelling in base64.
+  return private_key.find("BEGIN RSA PRIVATE KEY") != std::string::npos ||
+         private_key.find("AAAAdzc2gtcn") != std::string::npos;
+}
+
+/// Uses https_proxy, http_proxy and no_proxy.
+git_proxy_options proxy_from_environment() {
+  git_proxy_options options;
+  git_proxy_options_init(&options, GIT_PROXY_OPTIONS_VERSION);
+  options.type = GIT_PROXY_AUTO;
+  return options;
+}
+
 git_strarray one(char*& text) {
   return {.strings = &text, .count = 1};
 }
@@ -68,6 +85,14 @@ int GitRemote::give_credentials(git_credential** out, const std::string& user, u
     return git_credential_username_new(out, user.c_str());
   }
   if (std::exchange(has_tried_, true)) {
+    if ((allowed & GIT_CREDENTIAL_SSH_KEY) != 0 && is_rsa(branch_.ssh_key)) {
+      return refuse(
+          GIT_EAUTH,
+          fmt::format("the RSA key was not accepted for {}. libssh2 before 1.11 signs with "
+                      "SHA-1, which current servers refuse: use a key from `ssh-keygen -t "
+                      "ed25519`",
+                      user));
+    }
     return refuse(GIT_EAUTH,
                   fmt::format("the host does not let {} in with the {} that it was given", user,
                               branch_.ssh_key.empty() ? "password" : "SSH key"));
@@ -143,7 +168,8 @@ core::Result<void> GitRemote::open() {
 core::Result<std::optional<git_oid>> GitRemote::find_head() {
   TRY_VOID(open());
   const git_remote_callbacks answers = callbacks();
-  int code = git_remote_connect(remote_.get(), GIT_DIRECTION_FETCH, &answers, nullptr, nullptr);
+  const git_proxy_options proxy = proxy_from_environment();
+  int code = git_remote_connect(remote_.get(), GIT_DIRECTION_FETCH, &answers, &proxy, nullptr);
   const git_remote_head** heads = nullptr;
   std::size_t count = 0;
   if (code == 0) code = git_remote_ls(&heads, &count, remote_.get());
@@ -158,6 +184,7 @@ core::Result<void> GitRemote::fetch() {
   git_fetch_options options;
   git_fetch_options_init(&options, GIT_FETCH_OPTIONS_VERSION);
   options.callbacks = callbacks();
+  options.proxy_opts = proxy_from_environment();
   options.download_tags = GIT_REMOTE_DOWNLOAD_TAGS_NONE;
   std::string spec = "+" + reference_ + ":" + reference_;
   char* text = spec.data();
@@ -177,6 +204,7 @@ core::Result<void> GitRemote::push(const git_oid& commit) {
   git_push_options options;
   git_push_options_init(&options, GIT_PUSH_OPTIONS_VERSION);
   options.callbacks = callbacks();
+  options.proxy_opts = proxy_from_environment();
   std::string spec = reference_ + ":" + reference_;
   char* text = spec.data();
   const git_strarray specs = one(text);

@@ -81,8 +81,11 @@ Task<Result<std::string>> GuardClient::watch(std::string run, core::Time grace) 
 Task<Result<void>> GuardClient::release(std::string run) {
   const guard::Request request = request_for(Deed::release, run);
   CO_TRY(const GuardReply reply, co_await ask(request));
-  if (reply.head.verdict == guard::Verdict::not_found) co_return Result<void>();
-  co_return guard::result_of(reply.head.verdict, run);
+  if (reply.head.verdict != guard::Verdict::not_found) {
+    CO_TRY_VOID(guard::result_of(reply.head.verdict, run));
+  }
+  if (on_released) on_released(run);
+  co_return Result<void>();
 }
 
 Task<Result<void>> GuardClient::kill(std::string run) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,6 +27,9 @@ class GuardClient final : public ports::FenceGuard {
 
   /// Replaces the words: how a guard has to make cgroups is known only once the engine has said it.
   void set_start(std::vector<std::string> start) { link_->set_start(std::move(start)); }
+
+  /// Called after a run's cgroup has been removed.
+  std::function<void(const std::string& run)> on_released;
 
   ports::Task<core::Result<std::string>> watch(std::string run, core::Time grace) override;
   ports::Task<core::Result<void>> release(std::string run) override;

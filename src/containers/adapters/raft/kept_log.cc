@@ -7,7 +7,7 @@
 #include "containers/adapters/raft/applied_log.h"
 #include "containers/adapters/raft/raft_directory.h"
 #include "containers/adapters/raft/raft_disk.h"
-#include "containers/adapters/raft/raft_message.h"
+#include "containers/adapters/raft/replica/raft_applier.h"
 
 namespace adapters {
 
@@ -16,23 +16,25 @@ core::Result<KeptLog> read_kept_log(const RaftOptions& options) {
   TRY(const DirectoryLock lock, DirectoryLock::take(options.directory));
   TRY_VOID(LogChange(options.directory).finish_after_crash());
   TRY(auto newest, load_log_snapshot(options.directory));
-  return read_kept_log(std::move(newest), [&options](const auto& snapshot, const auto& command) {
-    return RaftDisk::read(options.directory, options.self, snapshot, command);
-  });
+  TRY(const StoredRaftLog stored, RaftDisk::read(options.directory, options.self));
+  return read_kept_log(std::move(newest), stored);
 }
 
 core::Result<KeptLog> read_kept_log(std::optional<ports::LogSnapshot> newest,
-                                    const ReadStored& read) {
+                                    const StoredRaftLog& stored) {
   AppliedLog log;
   if (newest) log.keep_snapshot(std::move(*newest));
-  const auto restore = [&log](std::string_view content) { return log.restore(content); };
-  const auto apply = [&log](std::string_view command) -> core::Result<void> {
-    TRY(std::vector<std::string> batch, decode_batch(command));
-    log.apply(std::move(batch));
-    return {};
-  };
+  RaftApplier applier(log, 0);
   KeptLog kept;
-  TRY(kept.term, read(restore, apply));
+  if (stored.snapshot) {
+    TRY_VOID(applier.restore(*stored.snapshot));
+    kept.term = stored.snapshot->point.term;
+  }
+  std::uint64_t index = stored.first_index;
+  for (const RaftEntry& entry : stored.entries) {
+    kept.term = entry.term;
+    if (index++ > applier.index()) TRY_VOID(applier.apply(entry));
+  }
   kept.snapshot = log.snapshot();
   TRY(kept.entries, log.read(log.snapshot_index(), std::numeric_limits<std::size_t>::max()));
   return kept;
@@ -43,7 +45,7 @@ core::Result<void> begin_group(const RaftOptions& options, const std::string& ad
   AppliedLog log;
   log.begin_after(std::move(snapshot));
   return make_raft_directory(options, [&](const std::string& directory) {
-    return RaftDisk::bootstrap_from(directory, options.self, address, log.encode());
+    return RaftDisk::bootstrap(directory, options.self, address, log.encode());
   });
 }
 

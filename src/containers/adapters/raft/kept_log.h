@@ -1,15 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/core/result.h"
 #include "base/ports/command_log.h"
 #include "containers/adapters/raft/raft_options.h"
+#include "containers/adapters/raft/replica/raft_storage.h"
 
 namespace adapters {
 
@@ -28,14 +27,9 @@ struct KeptLog {
 /// not_found, conflict, corrupt: as RaftLog::open.
 core::Result<KeptLog> read_kept_log(const RaftOptions& options);
 
-/// The same of whatever disk. `read` hands out the content of raft's snapshot, if there is one,
-/// then each command behind it, and answers the newest term; `newest` is the command log's own
-/// snapshot.
-using TakeStored = std::function<core::Result<void>(std::string_view)>;
-using ReadStored = std::function<core::Result<std::uint64_t>(const TakeStored& snapshot,
-                                                             const TakeStored& command)>;
+/// The same of whatever disk. `newest` is the command log's own snapshot.
 core::Result<KeptLog> read_kept_log(std::optional<ports::LogSnapshot> newest,
-                                    const ReadStored& read);
+                                    const StoredRaftLog& stored);
 
 /// Makes the directory of a new group with this member alone, which votes. Its command log begins
 /// behind `snapshot`. Whole or not at all. conflict: there is one already.

@@ -105,6 +105,14 @@ core::Result<void> check_not_retired(const std::string& directory) {
   return core::fail(Errc::conflict, fmt::format("{}: {}", path, why->substr(0, why->find('\n'))));
 }
 
+core::Result<void> check_raft_file_system(const std::string& directory) {
+  if (File::open(directory, O_TMPFILE | O_WRONLY) || errno != EOPNOTSUPP) return {};
+  return core::fail(Errc::invalid,
+                    fmt::format("{} is on a file system without O_TMPFILE, such as NFS. Move "
+                                "data_dir to a local one, such as ext4, XFS, Btrfs or ZFS",
+                                directory));
+}
+
 core::Result<void> store_log_snapshot(const std::string& directory,
                                       const ports::LogSnapshot& snapshot) {
   std::string bytes(1, static_cast<char>(kDirectoryVersion));

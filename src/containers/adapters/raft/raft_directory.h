@@ -27,6 +27,12 @@ core::Result<void> check_raft_directory(const RaftOptions& options);
 core::Result<void> retire_raft_directory(const std::string& directory, const std::string& why);
 core::Result<void> check_not_retired(const std::string& directory);
 
+/// invalid: the file system lacks O_TMPFILE, which the library needs to store a snapshot.
+core::Result<void> check_raft_file_system(const std::string& directory);
+
+/// The index of the newest snapshot that has both of its files; 0: there is none.
+core::Result<std::uint64_t> newest_snapshot_index(const std::string& directory);
+
 core::Result<void> store_log_snapshot(const std::string& directory,
                                       const ports::LogSnapshot& snapshot);
 core::Result<std::optional<ports::LogSnapshot>> load_log_snapshot(const std::string& directory);

@@ -64,6 +64,20 @@ core::Result<bool> has_open_entries(const std::string& directory) {
 
 }  // namespace
 
+core::Result<std::uint64_t> newest_snapshot_index(const std::string& directory) {
+  TRY(const std::vector<std::string> names, list_directory(directory));
+  std::uint64_t newest = 0;
+  for (const std::string& name : names) {
+    unsigned long long term = 0;
+    unsigned long long index = 0;
+    const bool is_snapshot = std::sscanf(name.c_str(), "snapshot-%llu-%llu-", &term, &index) == 2;
+    if (is_snapshot && std::binary_search(names.begin(), names.end(), name + ".meta")) {
+      newest = std::max<std::uint64_t>(newest, index);
+    }
+  }
+  return newest;
+}
+
 core::Result<void> LogChange::begin(const char* what, std::uint64_t index) {
   return replace_file(directory_, "change", fmt::format("{} {}\n", what, index));
 }
@@ -129,15 +143,8 @@ core::Result<void> LogChange::finish_truncation(std::uint64_t index) {
 
 /// The library writes the snapshot, and then removes all segments.
 core::Result<void> LogChange::finish_installation(std::uint64_t index) {
-  TRY(const std::vector<std::string> names, list_directory(directory_));
-  const bool is_stored = std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-    unsigned long long term = 0;
-    unsigned long long stored = 0;
-    const bool is_snapshot = std::sscanf(name.c_str(), "snapshot-%llu-%llu-", &term, &stored) == 2;
-    return is_snapshot && stored == index && !name.ends_with(".meta") &&
-           std::binary_search(names.begin(), names.end(), name + ".meta");
-  });
-  if (!is_stored) return {};
+  TRY(const std::uint64_t newest, newest_snapshot_index(directory_));
+  if (newest != index) return {};
   TRY(const std::vector<Segment> segments, closed_segments(directory_));
   for (const Segment& segment : segments) TRY_VOID(remove_file(directory_ + "/" + segment.name));
   return {};

@@ -3,31 +3,22 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/core/result.h"
 #include "containers/adapters/raft/applied_log.h"
-#include "containers/adapters/raft/raft_io.h"
-#include "containers/adapters/raft/raft_library.h"
 #include "containers/adapters/raft/raft_options.h"
+#include "containers/adapters/raft/replica/raft_replica.h"
 #include "containers/ports/consensus.h"
 
 namespace adapters {
 
-struct MemberSettings {
-  core::NodeId self{};
-  unsigned election_ms = 500;
-  unsigned heartbeat_ms = 100;
-  unsigned snapshot_entries = 1024;
-  unsigned kept_entries = 1024;
-  std::uint64_t seed = 1;
-};
-
 MemberSettings settings_of(const RaftOptions& options);
 
-/// One member of a raft group: the library with a log to apply to, and what is asked of it. Knows
-/// neither threads nor sockets; everything happens inside of its calls and of `disk`'s callbacks.
+/// One member of a raft group: a replica, and the requests that wait for it. Knows neither threads
+/// nor sockets; everything happens inside of its calls and of `disk`'s callbacks.
 class RaftMember {
  public:
   template <class T>
@@ -35,18 +26,18 @@ class RaftMember {
                                                         // not call the member.
 
   /// `changed` is called after everything that may have changed `standing` or the log.
-  RaftMember(raft_io& disk, AppliedLog& log, const MemberSettings& settings, RaftWorld world,
+  RaftMember(RaftStorage& disk, AppliedLog& log, const MemberSettings& settings, RaftWorld world,
              std::function<void()> changed);
   RaftMember(const RaftMember&) = delete;
   RaftMember& operator=(const RaftMember&) = delete;
 
   /// Reads what is stored, and takes part. Before anything else; `close` it even if this fails.
-  core::Result<void> start();
+  core::Result<void> start() { return replica_.start(); }
 
   /// Answers whatever waits. This must live until `closed`, which may be called at once.
   void close(std::function<void()> closed);
 
-  void receive(core::NodeId from, const RaftMessage& message);
+  void receive(core::NodeId from, const RaftMessage& message) { replica_.receive(from, message); }
   void receive_snapshot(core::NodeId from, SnapshotHead head, std::string bytes);
 
   /// Appends an encoded batch and answers its first index when it is committed. unavailable: this
@@ -66,54 +57,45 @@ class RaftMember {
     std::string batch;
     Answer<core::Index> answer;
   };
-
-  void connect_log();
-  int apply(const raft_buffer& entry);
-  int take_snapshot(raft_buffer** buffers, unsigned* count);
-  int restore(raft_buffer& stored);
+  struct Submitted {
+    std::uint64_t index = 0;  // In raft's log.
+    std::size_t bytes = 0;
+    Answer<core::Index> answer;
+  };
+  struct PendingChange {
+    std::vector<RaftServer> servers;
+    Answer<void> answer;
+    // A member that gets a vote must first have the log up to `catch_up_index`.
+    core::NodeId node{};
+    std::uint64_t catch_up_index = 0;
+    std::uint64_t deadline_ms = 0;
+    std::uint64_t index = 0;  // In raft's log; 0 until it is submitted.
+  };
 
   void after_event();
+  void on_applied(std::uint64_t index, core::Index first);
   void begin_lead();
   void submit();
   void refuse_all();
-  static core::Error error_of(int status);
-  bool leads() const { return raft_.state == RAFT_LEADER; }
-  bool is_settled() const { return leads() && settled_term_ == raft_.current_term; }
+  bool leads() const { return replica_.core().is_leader(); }
+  bool is_settled() const;
 
-  const raft_server* find(core::NodeId node) const;
-  bool is_so(Change what, core::NodeId node) const;
   core::Result<void> may_change(Change what, core::NodeId node) const;
-  int begin_change(Change what, core::NodeId node, const std::string& address);
-  void end_change(int status);
-  void give_log_to_new();
+  void advance_change();
+  void end_change(core::Result<void> result);
+  void promote_spare();
 
   const MemberSettings settings_;
-  AppliedLog& log_;
   std::function<void()> changed_;
-  RaftIo io_;
-  raft_fsm machine_{};
-  raft raft_{};
-  bool is_initialised_ = false;
-  std::function<void()> closed_;
+  RaftReplica replica_;
 
-  std::uint64_t led_term_ = 0;      // The newest in which it leads or led.
-  std::uint64_t settled_term_ = 0;  // The newest of whose barrier it knows that it was applied.
-  struct raft_barrier barrier_ {};
+  std::uint64_t led_term_ = 0;  // The newest in which it leads or led.
 
   std::deque<Proposal> queue_;
   std::size_t queued_bytes_ = 0;
-  std::deque<Proposal> in_flight_;    // Handed to the library together, without their batches.
-  std::uint64_t next_in_flight_ = 0;  // Where the first of them lies in raft's log.
-  struct raft_apply lot_ {};
-
-  raft_change change_{};
-  bool is_changing_ = false;    // The library is at it.
-  Answer<void> change_answer_;  // Who waits for it, or for the rest of it.
-
-  std::string snapshot_;  // While the disk writes it.
-  raft_buffer snapshot_buffer_{};
-  std::uint64_t bytes_since_snapshot_ = 0;
-  std::uint64_t last_snapshot_bytes_ = 0;
+  std::deque<Submitted> in_flight_;
+  std::size_t bytes_in_flight_ = 0;
+  std::optional<PendingChange> change_;
 };
 
 }  // namespace adapters

@@ -12,7 +12,6 @@ using core::Errc;
 
 constexpr char kVersion = 1;
 constexpr std::uint64_t kMostServers = 1000;
-constexpr std::uint8_t kConfiguration = 3;
 constexpr std::size_t kAlignment = 8;  // Of entries in the library's files.
 
 template <class T>
@@ -23,9 +22,11 @@ std::string with_version(const T& value) {
 template <class T>
 core::Result<T> without_version(std::string_view bytes, const char* what) {
   if (bytes.empty() || bytes.front() != kVersion) {
-    return core::fail(Errc::invalid,
-                      fmt::format("{} of version {}, this program knows version {}", what,
-                                  bytes.empty() ? 0 : bytes.front(), kVersion));
+    return core::fail(
+        Errc::invalid,
+        fmt::format("{} of version {}, this program knows version {}", what,
+                    bytes.empty() ? 0 : int{static_cast<unsigned char>(bytes.front())},
+                    int{kVersion}));
   }
   auto value = core::decoded<T>(bytes.substr(1));
   if (!value) value.error().context = fmt::format("{}: {}", what, value.error().context);
@@ -51,15 +52,15 @@ bool is_configuration(std::string_view bytes) {
 core::Result<void> check(const AppendEntries& append) {
   std::uint64_t term = append.previous_term;
   for (const RaftEntry& entry : append.entries) {
-    const bool is_known = entry.kind >= 1 && entry.kind <= kConfiguration && !entry.data.empty() &&
-                          entry.data.size() % kAlignment == 0;
+    const bool is_known = entry.kind >= 1 && entry.kind <= kRaftConfiguration &&
+                          !entry.data.empty() && entry.data.size() % kAlignment == 0;
     if (!is_known || entry.term < term || entry.term > append.term) {
       return core::fail(Errc::corrupt,
                         fmt::format("an entry of kind {}, term {} and {} bytes in a "
                                     "message of term {}",
                                     entry.kind, entry.term, entry.data.size(), append.term));
     }
-    if (entry.kind == kConfiguration && !is_configuration(entry.data)) {
+    if (entry.kind == kRaftConfiguration && !is_configuration(entry.data)) {
       return core::fail(Errc::corrupt, "a configuration that makes no sense");
     }
     term = entry.term;
@@ -119,7 +120,7 @@ std::string encode_batch(const std::vector<std::string>& payloads) {
 
 core::Result<std::vector<std::string>> decode_batch(std::string_view bytes) {
   if (bytes.size() < kAlignment || bytes.size() % kAlignment != 0 || bytes[0] != kVersion ||
-      bytes[1] < 0 || static_cast<std::size_t>(bytes[1]) >= kAlignment) {
+      static_cast<unsigned char>(bytes[1]) >= kAlignment) {
     return core::fail(Errc::invalid, "no batch of the log, or one of another version");
   }
   return core::decoded<std::vector<std::string>>(

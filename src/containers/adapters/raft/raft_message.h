@@ -13,10 +13,18 @@ namespace adapters {
 // What members of a raft group tell each other, docs/raft.md. The sender is known from the
 // connection, so no message names it. Fields are only ever appended.
 
-/// One entry of raft's own log; kinds as the library numbers them.
+// Kinds of entries and roles of members, as the library numbers them.
+constexpr std::uint8_t kRaftCommand = 1;
+constexpr std::uint8_t kRaftBarrier = 2;
+constexpr std::uint8_t kRaftConfiguration = 3;
+constexpr std::uint8_t kRaftStandby = 0;  // Receives the log and has no vote.
+constexpr std::uint8_t kRaftVoter = 1;
+constexpr std::uint8_t kRaftSpare = 2;  // Receives nothing. Only earlier releases write this role.
+
+/// One entry of raft's own log.
 struct RaftEntry {
   std::uint64_t term = 0;
-  std::uint8_t kind = 0;  // 1 command, 2 barrier, 3 configuration.
+  std::uint8_t kind = 0;
   std::string data;
   bool operator==(const RaftEntry&) const = default;
 };
@@ -75,11 +83,11 @@ struct Reminder {
 using RaftMessage =
     std::variant<AppendEntries, AppendResult, VoteRequest, VoteResult, Greeting, Reminder>;
 
-/// A member in a stored configuration; roles as the library numbers them.
+/// A member in a stored configuration.
 struct RaftServer {
   std::uint64_t id = 0;
   std::string address;
-  std::uint8_t role = 0;  // 0 standby, 1 voter, 2 spare.
+  std::uint8_t role = 0;
   bool operator==(const RaftServer&) const = default;
 };
 

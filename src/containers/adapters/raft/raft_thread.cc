@@ -8,7 +8,7 @@
 namespace adapters {
 
 RaftThread::RaftThread(const RaftOptions& options, DirectoryLock lock)
-    : options_(options), lock_(std::move(lock)), change_(options.directory), reserve_(options) {}
+    : options_(options), lock_(std::move(lock)), reserve_(options) {}
 
 RaftThread::~RaftThread() {
   if (!thread_.joinable()) return;
@@ -26,15 +26,16 @@ core::Result<void> RaftThread::start(AppliedLog& log, RaftWorld world, Listener 
   TRY(auto snapshot, load_log_snapshot(options_.directory));
   if (snapshot) log.keep_snapshot(std::move(*snapshot));
   reserve_.release_if_needed();
-  TRY_VOID(change_.finish_after_crash());
+  TRY_VOID(check_raft_file_system(options_.directory));
+  TRY_VOID(LogChange(options_.directory).finish_after_crash());
 
   CHECK(uv_loop_init(&loop_) == 0);
   CHECK(uv_async_init(&loop_, &wake_, [](uv_async_t* wake) {
           static_cast<RaftThread*>(wake->data)->run_jobs();
         }) == 0);
   wake_.data = this;
-  disk_.emplace(loop_, options_.directory, options_.segment_bytes);
-  member_.emplace(disk_->io(), log, settings_of(options_), with_directory(std::move(world)),
+  disk_.emplace(loop_, options_.directory, options_.self, options_.segment_bytes);
+  member_.emplace(*disk_, log, settings_of(options_), with_directory(std::move(world)),
                   [this, changed = std::move(changed)] { changed(*member_); });
   thread_ = std::thread([this] { uv_run(&loop_, UV_RUN_DEFAULT); });
 
@@ -44,11 +45,6 @@ core::Result<void> RaftThread::start(AppliedLog& log, RaftWorld world, Listener 
 }
 
 RaftWorld RaftThread::with_directory(RaftWorld world) {
-  world.begin_truncation = [this](std::uint64_t index) { return change_.begin_truncation(index); };
-  world.begin_installation = [this](std::uint64_t index) {
-    return change_.begin_installation(index);
-  };
-  world.end_change = [this] { return change_.end(); };
   world.retire = [this](const std::string& why) {
     (void)retire_raft_directory(options_.directory, why);  // Else the next start is told again.
   };

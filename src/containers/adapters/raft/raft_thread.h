@@ -32,7 +32,6 @@ class RaftThread final : public RaftRunner {
 
   const RaftOptions options_;
   const DirectoryLock lock_;
-  LogChange change_;
   DiskReserve reserve_;
   AppliedLog* log_ = nullptr;
   WorkerPool files_{1};

@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
-#include <array>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
@@ -22,6 +20,7 @@
 #include "base/cli/version.h"
 #include "containers/adapters/identity/join_token.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/daemon/config_file.h"
 #include "containers/cli/daemon/machine_state.h"
 #include "containers/cli/daemon/membership.h"
 #include "containers/cli/daemon/peer_address.h"
@@ -53,11 +52,6 @@ std::uint64_t draw_from_system() {
   spdlog::error("stopping at once: {}", why);
   spdlog::default_logger()->flush();
   std::_Exit(kFailed);
-}
-
-std::string host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 /// This node in the names of cgroups. All nodes of a test machine share one tree (rule Q35).
@@ -168,7 +162,7 @@ void ContainerDaemon::make_node() {
   node.cluster = identity_.cluster;
   node.generation = identity_.generation;
   node.facts.address = config.address.text();
-  node.facts.hostname = host_name();
+  node.facts.hostname = read_machine_defaults().host_name;
   node.facts.labels = config.labels;
   node.facts.build = kVersion;
   node.facts.api = door_->url();
@@ -291,12 +285,31 @@ ports::Task<bool> ContainerDaemon::prepare_guard() {
   // The program that runs, even if another one has taken its place on the disk since.
   std::vector<std::string> start{"/proc/self/exe", "guard",   "--directory",
                                  folder,           "--group", guard_group(identity_)};
-  if (engine->has_systemd_cgroups) start.emplace_back("--slices");
+  if (engine->has_systemd_cgroups) {
+    start.emplace_back("--slices");
+    co_await manage_slices();
+  }
   if (const std::string& watchdog = options_.config.watchdog; !watchdog.empty()) {
     start.insert(start.end(), {"--watchdog", watchdog});
   }
   fence_guard_->set_start(std::move(start));
   co_return true;
+}
+
+ports::Task<void> ContainerDaemon::manage_slices() {
+  slices_ = std::make_unique<adapters::SystemdSlices>(guard_group(identity_));
+  fence_guard_->on_released = [this](const std::string& run) {
+    const auto report = [](const std::exception_ptr&, const core::Result<void>& stopped) {
+      if (!stopped)
+        spdlog::warn("cannot stop an unused systemd slice: {}", stopped.error().context);
+    };
+    asio::co_spawn(logic_, slices_->stop(run), report);
+  };
+  const auto exempted = co_await slices_->exempt_from_shutdown();
+  if (exempted) co_return;
+  spdlog::warn(
+      "at shutdown, systemd will stop containers without their signal and grace period: {}",
+      exempted.error().context);
 }
 
 ports::Task<void> ContainerDaemon::prepare_guard_later() {

@@ -17,6 +17,7 @@
 #include "containers/adapters/drives/tmpfs_files.h"
 #include "containers/adapters/git/git_worker.h"
 #include "containers/adapters/guard/guard_client.h"
+#include "containers/adapters/guard/systemd_slices.h"
 #include "containers/adapters/peers/tls_peers.h"
 #include "containers/adapters/raft/raft_log.h"
 #include "containers/cli/daemon/api_door.h"
@@ -62,6 +63,7 @@ class ContainerDaemon {
   ports::Task<void> stop();
   ports::Task<void> run_warnings();
   ports::Task<bool> prepare_guard();
+  ports::Task<void> manage_slices();
   ports::Task<void> prepare_guard_later();
   adapters::PeerRoster roster();
   ports::Task<core::Result<adapters::Admission>> admit(adapters::Applicant applicant);
@@ -88,6 +90,7 @@ class ContainerDaemon {
   std::unique_ptr<adapters::DriveFiles> drives_;
   std::unique_ptr<adapters::TmpfsFiles> memory_;
   std::unique_ptr<adapters::GuardClient> fence_guard_;
+  std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.
   std::unique_ptr<adapters::GitWorker> backups_;
   std::unique_ptr<adapters::FenceCommands> storage_;
   std::unique_ptr<drivers::ContainerNode> node_;

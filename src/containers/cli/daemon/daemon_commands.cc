@@ -2,14 +2,19 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <functional>
 #include <utility>
 
+#include "base/adapters/files/file.h"
+#include "base/adapters/files/whole_file.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/server/log_lines.h"
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "containers/adapters/drives/drive_marker.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/daemon/config_file.h"
 #include "containers/cli/daemon/container_daemon.h"
 #include "containers/cli/daemon/membership.h"
 #include "containers/cli/daemon/peer_address.h"
@@ -18,8 +23,13 @@ namespace app {
 namespace {
 
 std::vector<FlagSpec> config_flags(std::vector<FlagSpec> own = {}) {
-  std::vector<FlagSpec> flags{
-      {"config", "FILE", "clouduler.yaml", "Who this node is; docs/containers.md lists its keys"}};
+  std::vector<FlagSpec> flags{config_flag()};
+  flags.insert(flags.end(), own.begin(), own.end());
+  return flags;
+}
+
+std::vector<FlagSpec> new_node_flags(const std::vector<FlagSpec>& own) {
+  std::vector<FlagSpec> flags = config_flags(new_config_flags());
   flags.insert(flags.end(), own.begin(), own.end());
   return flags;
 }
@@ -28,7 +38,7 @@ std::vector<FlagSpec> config_flags(std::vector<FlagSpec> own = {}) {
 
 core::Result<DaemonOptions> daemon_options(const Flags& flags) {
   DaemonOptions options;
-  TRY(options.config, read_node_config(flags.text("config")));
+  TRY(options.config, read_node_config(find_config(flags)));
   TRY(options.trusts_everybody, flags.on("insecure-allow-remote"));
   const NodeConfig& config = options.config;
   if (options.trusts_everybody && config.asks_loopback) {
@@ -41,7 +51,7 @@ core::Result<DaemonOptions> daemon_options(const Flags& flags) {
         fmt::format("{}: api.listen: {} reaches beyond this machine, where clients show tokens, "
                     "which others could read on the way: it needs api.tls_cert and api.tls_key. "
                     "--insecure-allow-remote permits everybody everything instead",
-                    flags.text("config"), config.api_listen.text()));
+                    find_config(flags), config.api_listen.text()));
   }
   options.log_level = flags.text("log-level");
   if (std::find(kLogLevels.begin(), kLogLevels.end(), options.log_level) == kLogLevels.end()) {
@@ -95,23 +105,32 @@ int end_with(const std::string& command, const Flags& flags, const ApiJson& json
   return finish(command, print(*is_json ? json.dump() + "\n" : for_people));
 }
 
-int end_of(const std::string& command, const NodeConfig& config, bool is_first,
-           const core::Result<adapters::NodeIdentity>& identity, const Flags& flags) {
-  if (!identity) return complain(command, identity.error());
-  tell("{}{}", note_role(config, *identity), mark_drives(config, is_first));
-  const std::string cluster = text_of(identity->cluster);
-  return end_with(
-      command, flags,
-      {{"name", config.name}, {"id", core::raw(identity->node)}, {"cluster", cluster}},
-      fmt::format("{} is node {} of cluster {}; start it with\n"
-                  "  clouduler daemon --config {}\n",
-                  config.name, core::raw(identity->node), cluster, flags.text("config")));
+std::string start_command(const std::string& file) {
+  std::error_code ignored;
+  const bool uses_unit =
+      file == kSystemConfig && std::filesystem::exists("/run/systemd/system", ignored);
+  return uses_unit ? "systemctl enable --now clouduler-daemon"
+                   : "clouduler daemon --config " + file;
 }
 
-/// Reads the configuration for `init` and `join`, before they write anything. A node that joins
+/// Writes the configuration from the flags if there is none. True: it did.
+core::Result<bool> write_config_if_missing(const Flags& flags, const std::string& file) {
+  TRY(const bool exists, adapters::exists(file));
+  if (exists) return false;
+  TRY(const std::string text, new_config_text(flags, read_machine_defaults(), file));
+  const std::filesystem::path path = std::filesystem::absolute(file);
+  if (const int error = adapters::make_directories(path.parent_path()); error != 0) {
+    return adapters::disk_failure("cannot make", path.parent_path(), error);
+  }
+  TRY_VOID(adapters::replace_file(path.parent_path(), path.filename(), text));
+  return true;
+}
+
+/// Reads the configuration for `init` and `join`, before they write any state. A node that joins
 /// again keeps the configuration that it has been running with.
-core::Result<NodeConfig> read_config_of_new_node(const std::string& file) {
+core::Result<NodeConfig> read_config_of_new_node(const Flags& flags, const std::string& file) {
   TRY(NodeConfig config, read_node_config(file));
+  TRY_VOID(check_flags_match(flags, config, file));
   if (!config.mistakes.empty() && !adapters::load_identity(config.data_dir)) {
     return core::fail(core::Errc::invalid, config.mistakes.front());
   }
@@ -119,11 +138,30 @@ core::Result<NodeConfig> read_config_of_new_node(const std::string& file) {
   return config;
 }
 
+using EnterCluster = std::function<core::Result<adapters::NodeIdentity>(const NodeConfig&)>;
+
+int make_node(const std::string& command, const Flags& flags, const EnterCluster& enter) {
+  const std::string file = find_config(flags);
+  const auto is_new = write_config_if_missing(flags, file);
+  if (!is_new) return complain(command, is_new.error());
+  const auto config = read_config_of_new_node(flags, file);
+  const auto identity = config.and_then(enter);
+  if (!identity) {
+    if (*is_new) (void)adapters::remove_file(file);  // The next attempt may have other flags.
+    return complain(command, identity.error());
+  }
+  if (*is_new) tell("wrote {}; other nodes reach this one at {}\n", file, config->address.text());
+  tell("{}{}", note_role(*config, *identity), mark_drives(*config, command == "init"));
+  const std::string cluster = text_of(identity->cluster);
+  return end_with(command, flags,
+                  {{"name", config->name}, {"id", core::raw(identity->node)}, {"cluster", cluster}},
+                  fmt::format("{} is node {} of cluster {}; start it with\n  {}\n", config->name,
+                              core::raw(identity->node), cluster, start_command(file)));
+}
+
 int run_init(const Invocation& invocation) {
-  const std::string& file = invocation.flags.text("config");
-  const auto config = read_config_of_new_node(file);
-  if (!config) return complain("init", config.error());
-  return end_of("init", *config, true, found_cluster(*config), invocation.flags);
+  return make_node("init", invocation.flags,
+                   [](const NodeConfig& config) { return found_cluster(config); });
 }
 
 core::Result<std::string> read_token(const Flags& flags) {
@@ -141,17 +179,16 @@ core::Result<std::string> read_token(const Flags& flags) {
 }
 
 int run_join(const Invocation& invocation) {
-  const std::string& file = invocation.flags.text("config");
-  const auto config = read_config_of_new_node(file);
-  if (!config) return complain("join", config.error());
-  const auto token = read_token(invocation.flags);
-  if (!token) return complain("join", token.error());
-  return end_of("join", *config, false, join_cluster(*config, *token), invocation.flags);
+  const auto join = [&](const NodeConfig& config) -> core::Result<adapters::NodeIdentity> {
+    TRY(const std::string token, read_token(invocation.flags));
+    return join_cluster(config, token);
+  };
+  return make_node("join", invocation.flags, join);
 }
 
 int run_mark_drive(const Invocation& invocation) {
   const std::string command = "mark-drive";
-  const auto config = read_node_config(invocation.flags.text("config"));
+  const auto config = read_node_config(find_config(invocation.flags));
   if (!config) return complain(command, config.error());
   const std::string& name = invocation.arguments.at(0);
   const auto drive = config->drives.find(name);
@@ -175,7 +212,7 @@ CommandSpec daemon_command() {
                 "Ask nobody for a token, whatever machine they come from"}}),
           .examples =
               "  clouduler init && clouduler daemon\n"
-              "      a cluster of one node, described by ./clouduler.yaml\n"
+              "      a cluster of one node\n"
               "SIGTERM or Ctrl-C ends the daemon alone: containers go on, and the next start\n"
               "adopts them if it comes within failover.fence_timeout.\n",
           .run = run_daemon};
@@ -185,10 +222,11 @@ CommandSpec init_command() {
   return {.path = "init",
           .summary = "Make a container cluster whose first node this machine is",
           .arguments = {},
-          .flags = config_flags({kJson}),
+          .flags = new_node_flags({kJson}),
           .examples =
-              "  echo 'node: {name: a}' > clouduler.yaml\n"
-              "  clouduler init\n",
+              "  clouduler init\n"
+              "      without a configuration it writes one: /etc/clouduler/clouduler.yaml as root\n"
+              "  clouduler init --name a --address 10.0.0.1 --label zone=east\n",
           .run = run_init};
 }
 
@@ -196,11 +234,11 @@ CommandSpec join_command() {
   return {.path = "join",
           .summary = "Enter a container cluster with a token from one of its nodes",
           .arguments = {},
-          .flags = config_flags({{"token", "TOKEN", "",
-                                  "What `clouduler node token` printed; a shell keeps it in its "
-                                  "history, so rather use the next one"},
-                                 {"token-file", "FILE", "", "A file that holds it; - is stdin"},
-                                 kJson}),
+          .flags = new_node_flags({{"token", "TOKEN", "",
+                                    "What `clouduler node token` printed; a shell keeps it in its "
+                                    "history, so rather use the next one"},
+                                   {"token-file", "FILE", "", "A file that holds it; - is stdin"},
+                                   kJson}),
           .examples =
               "  clouduler node token > token           on a member\n"
               "  clouduler join --token-file token      here, then: clouduler daemon\n",

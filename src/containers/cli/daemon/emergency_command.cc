@@ -17,6 +17,7 @@
 #include "containers/adapters/peers/visit.h"
 #include "containers/adapters/raft/kept_log.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/daemon/config_file.h"
 #include "containers/cli/daemon/membership.h"
 #include "containers/cli/recovery.h"
 #include "containers/model/apply/generation.h"
@@ -185,7 +186,7 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
 }
 
 int run_emergency(const Invocation& invocation) {
-  const std::string& file = invocation.flags.text("config");
+  const std::string file = find_config(invocation.flags);
   const auto config = read_node_config(file);
   if (!config) return complain(kCommand, config.error());
   const auto done = end_quorumless(*config, invocation.flags);
@@ -202,7 +203,7 @@ CommandSpec emergency_command() {
       .path = kCommand,
       .summary = "Make this node the only voter of a cluster that lost its majority for good",
       .arguments = {},
-      .flags = {{"config", "FILE", "clouduler.yaml", "Who this node is"},
+      .flags = {config_flag(),
                 {"confirm", "NAME", "", "The cluster's name: you have read what will happen"},
                 {"recovery-key-file", "FILE", "",
                  "On a learner: what `recovery-key create` printed; others need not join again"}},

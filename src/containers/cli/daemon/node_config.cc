@@ -282,8 +282,9 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
 core::Result<NodeConfig> read_node_config(const std::string& file) {
   TRY(const auto text, adapters::read_file(file));
   if (!text) {
-    return core::fail(core::Errc::invalid,
-                      file + ": there is no such file; docs/containers.md shows one");
+    return core::fail(
+        core::Errc::invalid,
+        file + ": there is no such file; `clouduler init` or `clouduler join` writes one");
   }
   return parse_node_config(*text, file);
 }

@@ -42,7 +42,8 @@ def test_help_teaches_by_examples():
 
 def test_the_version_is_printed():
     done = run("--version")
-    assert done.returncode == 0 and re.fullmatch(r"clouduler \d+\.\d+\.\d+\n", done.stdout)
+    assert done.returncode == 0 and re.fullmatch(
+        r"clouduler \d+\.\d+\.\d+ \(commit \S+, stream format levels 2-\d+, container format levels 1-\d+\)\n", done.stdout)
 
 
 @pytest.mark.parametrize("words", [["--help"], ["--version"], ["completion", "bash"]])

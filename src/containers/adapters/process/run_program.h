@@ -1,0 +1,20 @@
+#pragma once
+
+#include <atomic>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/core/time.h"
+
+namespace adapters {
+
+/// Runs a program to its end, without a shell. Blocks. `variables` (NAME=VALUE) take precedence
+/// over this process's environment. The program is killed after `timeout`, or once `cancel` is set.
+///
+/// unavailable: it failed; with the last line that it wrote. unknown: it was killed.
+core::Result<void> run_program(const std::vector<std::string>& command,
+                               std::vector<std::string> variables, core::Time timeout,
+                               const std::atomic<bool>& cancel);
+
+}  // namespace adapters

@@ -1,0 +1,89 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "containers/adapters/docker/docker_engine.h"
+#include "containers/adapters/drives/drive_marker.h"
+#include "containers/adapters/raft/raft_directory.h"
+#include "containers/cli/daemon/node_config.h"
+#include "containers/cli/daemon/peer_address.h"
+#include "main/doctor/checks.h"
+#include "main/doctor/machine.h"
+
+namespace app::doctor {
+namespace {
+
+void check_docker(const std::string& socket, bool is_needed, Findings& findings) {
+  boost::asio::io_context loop;
+  adapters::DockerEngine docker(loop.get_executor(), socket);
+  const auto engine = run_to_end(loop, docker.facts());
+  findings.push_back(judge_docker(engine, is_needed));
+  if (engine) findings.push_back(judge_cgroups(*engine, inspect_cgroups()));
+}
+
+void check_node_ports(const NodeConfig& config, bool is_needed, Findings& findings) {
+  findings.push_back(
+      judge_port("api port", inspect_port(config.api_listen), "api.listen", !is_needed));
+  const auto host = peer_listen_address(config.address);
+  if (!host) {
+    findings.push_back({"peer port", Status::fail, host.error().context, "correct node.address"});
+    return;
+  }
+  findings.push_back(judge_port("peer port", inspect_port({*host, config.address.port}),
+                                "node.address", !is_needed));
+}
+
+Finding check_data_dir(const std::string& path) {
+  const DirectoryFacts facts = inspect_directory(path);
+  const auto usable = adapters::check_raft_file_system(facts.existing);
+  if (usable) return judge_directory("node data", facts, "node.data_dir");
+  return {"node data", Status::fail, usable.error().context, "change node.data_dir"};
+}
+
+Finding check_drive(const std::string& name, const DriveConfig& drive) {
+  const std::string check = "drive " + name;
+  const DirectoryFacts facts = inspect_directory(drive.path);
+  if (facts.existing != facts.path) {
+    return {check, Status::fail, drive.path + " does not exist", "create it and mount the drive"};
+  }
+  Finding finding = judge_directory(check, facts, fmt::format("drives.{}.path", name));
+  const auto mark = adapters::read_drive_mark(drive.path);
+  if (finding.status == Status::fail || mark) return finding;
+  return {
+      check, Status::warn, mark.error().context,
+      fmt::format("mount the drive; if it is new, `clouduler init` or `clouduler mark-drive {}` "
+                  "marks it",
+                  name)};
+}
+
+}  // namespace
+
+Findings check_container_node(const std::string& config_file, bool is_wanted) {
+  std::error_code unknown;
+  const bool is_configured = std::filesystem::exists(config_file, unknown) || unknown;
+  const auto config =
+      is_configured ? read_node_config(config_file) : parse_node_config("node: {name: new}", "");
+  const char* check = "container configuration";
+  if (!config) return {{check, Status::fail, config.error().context, "correct " + config_file}};
+
+  Findings findings{
+      {check, Status::ok,
+       is_configured ? config_file : config_file + " does not exist; `clouduler init` writes it"}};
+  for (const std::string& mistake : config->mistakes) {
+    findings.push_back({check, Status::warn, mistake, "correct " + config_file});
+  }
+  check_docker(config->docker_socket, is_wanted || is_configured, findings);
+  check_node_ports(*config, is_wanted || is_configured, findings);
+  if (!is_configured) return findings;
+  findings.push_back(unless_hung("node data", config->data_dir,
+                                 [path = config->data_dir] { return check_data_dir(path); }));
+  for (const auto& drive : config->drives) {
+    findings.push_back(unless_hung("drive " + drive.first, drive.second.path,
+                                   [drive] { return check_drive(drive.first, drive.second); }));
+  }
+  return findings;
+}
+
+}  // namespace app::doctor

@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# Debian packages that are unpacked under build/ instead of installed. Sourced by ./dev.
+# Nothing here changes the machine's apt sources or architectures.
+
+DEBIAN_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
+
+# The mirror that this machine uses for its own release.
+debian_mirror() {
+  # shellcheck disable=SC2016  # apt expands these.
+  apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' |
+    awk '!found && $1 ~ /^(bookworm|trixie|stable|oldstable|sid|unstable)$/ { found = $2 }
+         END { print found ? found : "http://deb.debian.org/debian" }'
+}
+
+# unpack_packages DIR SUITE ARCH only|closure PACKAGE...: `closure` adds their dependencies.
+# DIR/var/lib/dpkg/info lists the files of each package, as on an installed system.
+unpack_packages() {
+  local dir=$PWD/$1 suite=$2 arch=$3 scope=$4 work deb name
+  shift 4
+  if [ "$(cat "$dir/unpacked" 2>/dev/null)" = "$suite $*" ]; then return; fi
+  say "unpacking from $suite into ${dir#"$PWD"/}: $*"
+  need debian-archive-keyring
+  work=$dir.making
+  rm -rf "$work"
+  mkdir -p "$work"/{lists/partial,archives/partial,root/var/lib/dpkg/info}
+  echo "deb [signed-by=$DEBIAN_KEYRING] $(debian_mirror) $suite main" >"$work/sources.list"
+  local apt=(apt-get -qq -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null
+    -o Dir::State::Lists="$work/lists" -o Dir::State::Status=/dev/null -o Dir::Cache="$work"
+    -o APT::Architecture="$arch" -o APT::Architectures="$arch" -o APT::Sandbox::User="$(id -un)"
+    -o Debug::NoLocking=true)
+  "${apt[@]}" --error-on=any update || die "cannot read the package list of $suite from $(debian_mirror)"
+  if [ "$scope" = only ]; then
+    (cd "$work/archives" && "${apt[@]}" download "$@")
+  else
+    "${apt[@]}" install -y --download-only --no-install-recommends "$@"
+  fi || die "cannot download from $suite: $*"
+  for deb in "$work"/archives/*.deb; do
+    name=${deb##*/}
+    dpkg-deb -X "$deb" "$work/root" | sed 's/^\.//' >"$work/root/var/lib/dpkg/info/${name%%_*}.list"
+  done
+  # Absolute links would point to this machine's own files.
+  find "$work/root" -type l -lname '/*' -printf '%p\0%l\0' | while read -rd '' name && read -rd '' deb; do
+    ln -sfnr "$work/root$deb" "$name"
+  done
+  echo "$suite $*" >"$work/root/unpacked"
+  rm -rf "$dir"
+  mv "$work/root" "$dir"
+  rm -rf "$work"
+}
+
+# need_raft [ARCH]: Debian 12 has libraft 0.22 only in its backports. cmake/Packages.cmake looks here.
+need_raft() {
+  if [ "$(system_name)" != debian-12 ]; then return; fi
+  local arch=${1:-$(dpkg --print-architecture)}
+  unpack_packages "build/deps/raft-$arch" bookworm-backports "$arch" only libraft-dev
+}
+
+# The libraries that cmake/arm64.cmake cross-compiles against.
+need_arm64_sysroot() {
+  [ "$(system_name)" = debian-12 ] || die "arm64 is cross-compiled on Debian 12; this is $(system_name)"
+  need g++-aarch64-linux-gnu qemu-user-static
+  unpack_packages build/deps/sysroot-arm64 bookworm arm64 closure \
+    libc6-dev libstdc++-12-dev "${LIBRARY_PACKAGES[@]}" "${GTEST_PACKAGES[@]}"
+  need_raft arm64
+}
+
+# need_root debian-12|debian-13|debian-unstable: a minimal system with systemd and Docker, and with
+# none of the build's packages. Test hosts run on a copy of it.
+need_root() {
+  local dir=build/tools/roots/$1 suite
+  local packages=systemd,systemd-sysv,dbus,docker.io,iptables,iproute2,procps,ca-certificates
+  case "$1" in
+    debian-12) suite=bookworm ;;
+    debian-13) suite=trixie packages+=,docker-cli ;;
+    debian-unstable) suite=unstable packages+=,docker-cli,docker-compose,docker-buildx ;;
+  esac
+  if [ -d "$dir" ]; then return; fi
+  say "installing a minimal $1 in $dir"
+  need mmdebstrap debian-archive-keyring
+  mkdir -p build/tools/roots
+  rm -rf --one-file-system "$dir.making"
+  unshare --mount mmdebstrap --quiet --variant=minbase --keyring=$DEBIAN_KEYRING --include="$packages" \
+    --dpkgopt=force-unsafe-io --aptopt="$(apt-config dump --no-empty Acquire::Check-Valid-Until Acquire::http::Proxy)" \
+    "$suite" "$dir.making" "$(debian_mirror)" || die "cannot install $1"
+  mv "$dir.making" "$dir"
+}
