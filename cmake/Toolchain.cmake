@@ -34,6 +34,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ collects garbage from 128 MB on, which takes a fifth of its time here. Start at 1 GB.
   add_compile_options(--param=ggc-min-heapsize=1048576 -pipe)
 endif()
+if(CLOUDULER_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+    AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  # -O2 sets this, and g++ rejects a precompiled header that was built with another value.
+  list(APPEND CLOUDULER_COLD_FLAGS -munroll-only-small-loops)
+endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Otherwise the time stamp inside a precompiled header defeats ccache.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")

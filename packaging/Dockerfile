@@ -1,20 +1,27 @@
-# Images of what ./dev has built, on Debian 12: `node` for use, `postgres` and `s3` for packaging/compose.yaml.
+# The image `node` has the tarball of `./dev package`. `postgres` and `s3` are for packaging/compose.yaml.
 #
-#     ./dev build && ./dev tools
+#     ./dev package
 #     docker build -f packaging/Dockerfile --target node -t clouduler .
-#     docker run --rm clouduler serve --help
+#     docker run --rm clouduler --version
 #
-# The build happens outside: what runs is the file that was tested. The libraries are those of Debian 12, where it was linked.
+# For arm64, run `./dev package arm64` and add --platform linux/arm64.
 
 FROM debian:12 AS debian
 
+FROM debian AS unpacked
+# BuildKit sets this. The legacy builder does not.
+ARG TARGETARCH
+ADD build/dist/${TARGETARCH:-amd64}/clouduler-*.tar.gz /unpacked/
+RUN mv /unpacked/clouduler-* /clouduler
+
 FROM debian AS node
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libcbor0.8 libcurl4 libfmt9 libgit2-1.5 libisal2 \
-    libjemalloc2 liblz4-1 libpq5 libprometheus-cpp-core1.0 libpugixml1v5 libraft2 libre2-9 libsimdjson14 libsnappy1v5 libsodium23 \
-    libspdlog1.10 libsqlite3-0 libssl3 libuv1 libyaml-cpp0.7 libzstd1 \
+COPY --from=unpacked /clouduler/share/doc/clouduler /usr/local/share/doc/clouduler
+RUN apt-get update \
+    && xargs apt-get install -y --no-install-recommends </usr/local/share/doc/clouduler/system-packages.txt \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --create-home --home-dir /var/lib/clouduler clouduler
-COPY build/release/clouduler /usr/local/bin/clouduler
+COPY --from=unpacked /clouduler/lib/clouduler /usr/local/lib/clouduler
+COPY --from=unpacked /clouduler/bin /usr/local/bin
 USER clouduler
 WORKDIR /var/lib/clouduler
 # A node listens on loopback alone unless it is told otherwise. To be reached from outside of its container it needs CLOUDULER_LISTEN,

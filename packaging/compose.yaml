@@ -1,23 +1,18 @@
 # A cluster of three nodes with a PostgreSQL and an S3 server, in containers of one machine, to try things on.
 #
-#     ./dev build && ./dev tools
-#     docker-compose -f packaging/compose.yaml up --build
+#     ./dev package && ./dev tools
+#     docker compose -f packaging/compose.yaml up --build
 #     curl -X PUT -H 'Content-Type: text/plain' http://127.0.0.1:4437/v1/stream/hello
 #
-# THERE IS NO AUTHENTICATION YET. Each node listens to all that reaches its container, for which it has to be given
-# CLOUDULER_INSECURE_ALLOW_REMOTE; what keeps others out is that ports are published on 127.0.0.1 alone, and that the
-# network is this file's own. Publish them elsewhere only behind a proxy that asks who is there.
-#
-# All three share one machine, so they share its end; and the passwords below are known to everybody who reads this.
-# What a cluster for use needs is in docs/operations.md.
-#
-# Tried with docker-compose 1.29.2 and Docker 20.10 of Debian 12, on a debian:12 that was made by debootstrap: all three images built,
-# a node killed, one paused until it was fenced and started again by Docker, everything stopped, started and read again. Not tried: the
-# newer `docker compose` and the debian:12 of Docker's registry.
+# This trial turns authentication off (CLOUDULER_INSECURE_ALLOW_REMOTE), so its ports are published on 127.0.0.1 only.
+# Its passwords are public, and its nodes fail together with the machine. For TLS, tokens and a real cluster, see
+# docs/operations.md.
+
+name: clouduler-trial
 
 x-node: &node
+  # No `image`: Compose refuses to build one tag for several services. The build cache makes the three builds one.
   build: {context: .., dockerfile: packaging/Dockerfile, target: node}
-  image: clouduler-node
   # A node that was fenced ends with 1, and begins anew with its next start.
   restart: always
   # Longer than drain, timeout of a stop and five seconds together: see docs/http.md, Stopping.

@@ -64,6 +64,23 @@ need_arm64_sysroot() {
   need_raft arm64
 }
 
+# bootstrap SUITE TARGET [MMDEBSTRAP_ARG...]
+bootstrap() {
+  need mmdebstrap debian-archive-keyring
+  mkdir -p build/tools/roots
+  unshare --mount mmdebstrap --quiet --variant=minbase --keyring=$DEBIAN_KEYRING --dpkgopt=force-unsafe-io \
+    --aptopt="$(apt-config dump Acquire::Check-Valid-Until Acquire::Check-Date | grep . || echo '// none')" \
+    "${@:3}" "$1" "$2" "$(debian_mirror)" || die "cannot install Debian $1 in $2"
+}
+
+# The tests import this as the image debian:12.
+need_base_image() {
+  local file=build/tools/roots/debian-12-image.tar
+  if [ -e $file ]; then return; fi
+  bootstrap bookworm $file.making --format=tar
+  mv $file.making $file
+}
+
 # need_root debian-12|debian-13|debian-unstable: a minimal system with systemd and Docker, and with
 # none of the build's packages. Test hosts run on a copy of it.
 need_root() {
@@ -76,11 +93,19 @@ need_root() {
   esac
   if [ -d "$dir" ]; then return; fi
   say "installing a minimal $1 in $dir"
-  need mmdebstrap debian-archive-keyring
-  mkdir -p build/tools/roots
   rm -rf --one-file-system "$dir.making"
-  unshare --mount mmdebstrap --quiet --variant=minbase --keyring=$DEBIAN_KEYRING --include="$packages" \
-    --dpkgopt=force-unsafe-io --aptopt="$(apt-config dump --no-empty Acquire::Check-Valid-Until Acquire::http::Proxy)" \
-    "$suite" "$dir.making" "$(debian_mirror)" || die "cannot install $1"
+  bootstrap "$suite" "$dir.making" --include="$packages"
+  if [ "$1" = debian-unstable ]; then
+    echo '{"features": {"containerd-snapshotter": true}}' | install -D -m 644 /dev/stdin "$dir.making/etc/docker/daemon.json"
+  fi
   mv "$dir.making" "$dir"
+}
+
+# root_with_package SYSTEM FOLDER: a copy of that root, with the .deb and the tools of the scenarios.
+root_with_package() {
+  need_root "$1"
+  cp -a "build/tools/roots/$1" "$2"
+  cp build/dist/"$(dpkg --print-architecture)"/*.deb "$2/clouduler.deb"
+  chroot "$2" sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends /clouduler.deb curl git' >/dev/null 2>&1 ||
+    die "cannot install the package in $2"
 }

@@ -30,6 +30,7 @@ test_lint() {
 }
 
 # unit_tests PRESET KINDS SERVICE...: KINDS is a regular expression for model, sim, system and fuzz.
+# UNIT_TESTS, if set, is one for the names of the tests.
 unit_tests() {
   local preset=$1 kinds=$2 code=0 what report all bad
   shift 2
@@ -39,7 +40,7 @@ unit_tests() {
   need_versitygw
   report=$(mktemp)
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
-    --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._]" >"$report.log" 2>&1 || code=$?
+    --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._].*(${UNIT_TESTS:-.})" >"$report.log" 2>&1 || code=$?
   grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
   all=$(sed -n '0,/tests="/s/.*tests="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
   bad=$(sed -n '0,/failures="/s/.*failures="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
@@ -60,7 +61,7 @@ scenarios() {
   need_npm tests/streams/conformance
   need_npm tests/streams/clients
   out=$(mktemp)
-  CLOUDULER_BINARY=$PWD/build/$preset/clouduler .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
+  CLOUDULER_BINARY=${SCENARIO_BINARY:-$PWD/build/$preset/clouduler} .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
   read -r ok bad errors < <(for word in passed failed error; do
     tail -n 1 "$out" | grep -oE "[0-9]+ $word" | grep -oE '[0-9]+' || echo 0
   done | xargs)
@@ -120,6 +121,7 @@ fuzzers() {
 
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes kafka go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
+  install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -134,6 +136,33 @@ scenario_group() {
   esac
 }
 
+test_install() {
+  local system
+  for system in debian-{12,13,unstable}; do need_root "$system"; done
+  need_base_image
+  make_packages
+  SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/main/scenario/install_test.py -m long -k "not clone"
+}
+
+# test_docker SYSTEM: container scenarios with that system's Docker and systemd, and the packaged program.
+test_docker() {
+  local work folder=tests/containers/scenario
+  make_packages
+  work=$(mktemp -d)  # Test hosts see only the temporary directory.
+  root_with_package "$1" "$work/root"
+  CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release \
+    $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py
+  rm -rf --one-file-system "$work"
+}
+
+# Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.
+test_arm64() {
+  local formats='Golden|Format|ReadForEver|Codec|Crc|Wal|Object|Snapshot|Batch|RaftMessage|DockerJson'
+  UNIT_TESTS=$formats unit_tests arm64 'model|system' base streams containers
+  make_packages arm64
+  scenarios release tests/main/scenario/arm64_test.py -m long
+}
+
 # Sizes come from the environment, so that a failure can be repeated alone.
 long_part() {
   case "$1" in
@@ -142,6 +171,11 @@ long_part() {
         parallel_scenarios release tests/streams/scenario/{node,cluster} -m "long or crashes" ;;
     kafka) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/streams/scenario/kafka -m "long and not suite" ;;
     go-suites | librdkafka) scenario_group release "$1" ;;
+    install) test_install ;;
+    clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
+    docker-*) test_docker "${1#docker-}" ;;
+    upgrade) scenarios release tests/containers/scenario/container_upgrade_test.py -m long ;;
+    arm64) test_arm64 ;;
     fuzz) fuzzers 180 ;;
     seeds-*) SIM_SEEDS=${SIM_SEEDS:-3000} SIM_CRASHES=${SIM_CRASHES:-500} unit_tests release 'model|sim' "${1#seeds-}" ;;
     mutants-streams) mutants base streams ;;

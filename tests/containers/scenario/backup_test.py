@@ -1,5 +1,7 @@
 """A cluster's git backup: everything is lost but the repository and the recovery key, and all comes back."""
+import os
 import shutil
+import socket
 import subprocess
 
 import pytest
@@ -126,17 +128,19 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         network.close()
 
 
-SSHD = shutil.which("sshd", path="/usr/sbin")
+SSHD = "/usr/sbin/sshd"  # It listens only inside the test's host.
 
 
-@pytest.mark.skipif(SSHD is None, reason="no sshd here, and a test must not install a server that lets others in")
 def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, request):  # Q51
     network = Network()
     try:
         node = ContainerCluster(network, tmp_path / "shared", names="a").first
         request.node.nodes = [node]
-        for name in "host", "deploy":
-            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(tmp_path / name)], check=True)
+        node.terminate()
+        node.env = {"PATH": os.environ["PATH"]}  # As under systemd, there is no HOME.
+        node.start().wait_ready()
+        for name, kind in ("host", "ed25519"), ("deploy", "ed25519"), ("rsa", "rsa"):
+            subprocess.run(["ssh-keygen", "-q", "-t", kind, "-N", "", "-f", str(tmp_path / name)], check=True)
         subprocess.run(["git", "init", "-q", "--bare", str(tmp_path / "backup.git")], check=True)
         options = [f"AuthorizedKeysFile={tmp_path}/deploy.pub", "StrictModes=no", "PermitRootLogin=yes", "PidFile=none"]
         node.host.popen("sh", "-c", 'mkdir -p /run/sshd; exec "$@"', "sh", SSHD, "-D", "-f", "/dev/null", "-p", "2222", "-h", tmp_path / "host",
@@ -149,5 +153,24 @@ def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, 
         cli(node, "backup", "set", url, "--host-key", "SHA256:" + "A" * 43)
         problem = wait_for("the backup to fail", lambda: node.get("/v1/backup")["problem"], PATIENCE_SEC)
         assert f"shows the key {fingerprint}" in problem
+        cli(node, "backup", "set", url, "--ssh-key-file", tmp_path / "rsa", "--host-key", fingerprint)
+        wait_for("the hint for RSA keys", lambda: "ssh-keygen -t ed25519" in (node.get("/v1/backup")["problem"] or ""), PATIENCE_SEC)
+    finally:
+        network.close()
+
+
+def test_a_backup_over_https_goes_through_the_proxy_of_the_environment(tmp_path, request):
+    network = Network()
+    try:
+        node = ContainerCluster(network, tmp_path / "shared", names="a").first
+        request.node.nodes = [node]
+        with socket.create_server((f"{network.prefix}.1", 0)) as proxy:
+            node.terminate()
+            node.env = {"PATH": os.environ["PATH"], "https_proxy": "http://%s:%d" % proxy.getsockname()}
+            node.start().wait_ready().run("recovery-key", "create", "--api", node.url)
+            cli(node, "backup", "set", "https://127.0.0.2/backup.git")
+            proxy.settimeout(PATIENCE_SEC)
+            with proxy.accept()[0] as connection:
+                assert connection.recv(100).startswith(b"CONNECT 127.0.0.2:443 ")
     finally:
         network.close()

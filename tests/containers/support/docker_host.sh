@@ -12,6 +12,9 @@
 # clouduler-test/NAME/host of the machine's. There is no memory controller in it, so that everything stays where the machine counts
 # its memory. CLOUDULER_TEST_CGROUPS=v1 or v2 leaves it only one kind of cgroups, as other machines have; with systemd it has v2,
 # and a systemd that makes Docker's.
+#
+# With CLOUDULER_TEST_ROOT=FOLDER the host runs that system (tools/dev/roots.sh) instead of the machine's. Its changes go to DIR,
+# and of the machine's files it sees only the temporary directory that holds DIR.
 set -eu
 tree=/sys/fs/cgroup
 
@@ -89,6 +92,25 @@ mount_groups() {
   done
 }
 
+# enter_root DIR
+enter_root() {
+  root=$1/root temporary=$(dirname "$1")
+  mkdir -p "$root" "$1/root-changes" "$1/root-work"
+  mount -t overlay -o "lowerdir=$CLOUDULER_TEST_ROOT,upperdir=$1/root-changes,workdir=$1/root-work" root "$root"
+  if [ ! -e "$root$0" ]; then
+    install -D "$0" "$root$0"
+    # The system's own units would configure the kernel, which all hosts share with the machine.
+    find "$root/etc/systemd/system" "$root/usr/lib/systemd/system" -mindepth 1 -maxdepth 1 \
+      ! -name dbus.socket ! -name dbus.service ! -name 'clouduler*' -exec rm -r {} +
+  fi
+  for folder in /dev /proc /sys /run; do mount --rbind $folder "$root$folder"; done
+  mkdir -p "$root$temporary" "$root/machine"
+  mount --bind "$temporary" "$root$temporary"
+  cd "$root"
+  pivot_root . machine
+  umount --lazy /machine
+}
+
 # become_systemd DIR: one that knows nothing of this machine but D-Bus, and touches nothing outside of the host.
 become_systemd() {
   for file in /dev/console /dev/kmsg /dev/tty0; do
@@ -103,7 +125,12 @@ become_systemd() {
     { printf '[Unit]\nDefaultDependencies=no\n' && cat /lib/systemd/system/$unit; } >"$1/units/$unit"
   done
   printf '[Unit]\nDefaultDependencies=no\nWants=dbus.socket dbus.service\n' >"$1/units/host.target"
-  export container=other SYSTEMD_UNIT_PATH="$1/units" SYSTEMD_GENERATOR_PATH=/nowhere SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/nowhere
+  for target in sysinit basic shutdown; do printf '[Unit]\nDefaultDependencies=no\n' >"$1/units/$target.target"; done
+  # A shutdown stops all units as usual, but systemd stays up and powers nothing off.
+  printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >"$1/units/poweroff.target"
+  units=$1/units:/run/systemd/system
+  if [ -n "${CLOUDULER_TEST_ROOT:-}" ]; then units=$units:/etc/systemd/system:/usr/local/lib/systemd/system:/usr/lib/systemd/system; fi
+  export container=other SYSTEMD_UNIT_PATH="$units" SYSTEMD_GENERATOR_PATH=/nowhere SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/nowhere
   exec /lib/systemd/systemd --system --unit=host.target --log-target=null --show-status=no
 }
 
@@ -128,6 +155,7 @@ case $command in
     cat /proc/sys/kernel/random/uuid >/run/boot_id
     mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
     ip link set lo up
+    if [ -n "${CLOUDULER_TEST_ROOT:-}" ]; then enter_root "$dir"; fi
     if [ $# -gt 0 ]; then "$@" & fi
     touch "$dir/booted"
     if [ "${CLOUDULER_TEST_CGROUPS:-}" = systemd ]; then become_systemd "$dir"; fi

@@ -33,9 +33,9 @@ SHUT_OUT = """[ ! -e "$0.refuses" ] || { echo the storage is busy; exit 1; }; ec
 class ContainerNode:
     """One machine of the cluster: a host and its daemon. Keeps its data over power cuts."""
 
-    def __init__(self, name, host, shared, labels=None, drives=None, api=None):
+    def __init__(self, name, host, shared, labels=None, drives=None, api=None, binary=BINARY):
         """`api`: more of clouduler.yaml's `api`; then nobody is trusted but by a token."""
-        self.name, self.host = name, host
+        self.name, self.host, self.binary = name, host, binary
         self.flags = ["--insecure-allow-remote"] if api is None else []
         self.dir = host.dir
         self.config = host.dir / "clouduler.yaml"
@@ -55,12 +55,12 @@ class ContainerNode:
 
     def run(self, *words):
         """A command on this machine to its end; returns what it printed."""
-        return self.host.run(BINARY, *words)
+        return self.host.run(self.binary, *words)
 
     def start(self):
         assert self.daemon is None, "this daemon runs already"
         with self.log.open("ab") as log:
-            self.daemon = self.host.popen(BINARY, "daemon", "--config", self.config, *self.flags,
+            self.daemon = self.host.popen(self.binary, "daemon", "--config", self.config, *self.flags,
                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.env)
         return self
 
@@ -153,8 +153,9 @@ class ContainerNode:
 class ContainerCluster:
     """`nodes` by name: a, b, c ... The first one founds the cluster, the others join it."""
 
-    def __init__(self, network, shared, names="abc", learners="", settings=FAST):
+    def __init__(self, network, shared, names="abc", learners="", settings=FAST, binary=BINARY, cgroups=""):
         self.network, self.shared, self.nodes = network, shared, {}
+        self.binary, self.cgroups = binary, cgroups
         shared.mkdir(parents=True, exist_ok=True)
         for name in names:
             self.add(name, "learner" if name in learners else "voter")
@@ -164,7 +165,7 @@ class ContainerCluster:
 
     def add(self, name, role="voter"):
         """A further machine, whose daemon has started."""
-        node = ContainerNode(name, self.network.host(name), self.shared)
+        node = ContainerNode(name, self.network.host(name, cgroups=self.cgroups), self.shared, binary=self.binary)
         if self.nodes:
             token = node.dir / "token"
             token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))

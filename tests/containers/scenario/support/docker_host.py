@@ -104,14 +104,17 @@ class HostProcess:
 class DockerHost:
     """Keeps `dir` over power cuts: dockerd's images and containers, and whatever a test puts there."""
 
-    def __init__(self, name, network, address, docker_flags=(), cgroups=""):
+    def __init__(self, name, network, address, docker_flags=(), cgroups="", root=None):
+        """`root`: a system to run instead of the machine's, with systemd. CLOUDULER_TEST_ROOT sets it for all hosts."""
+        root = root or os.environ.get("CLOUDULER_TEST_ROOT", "")
+        cgroups = cgroups or ("systemd" if root else "")
         self.name, self.network, self.address = name, network, address
         self.id = f"{os.getpid()}-{next(_numbers)}-{name}"
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix=f"clouduler-{name}-"))  # Short: sockets lie in it.
         self.socket = self.dir / "docker.sock"
         self.docker_flags = list(docker_flags)
         self.cgroups = cgroups  # "v1" or "v2": only that kind; "systemd": made by one; empty: as the machine has them.
-        self.env = os.environ | {"CLOUDULER_TEST_CGROUPS": cgroups}
+        self.env = os.environ | {"CLOUDULER_TEST_CGROUPS": cgroups, "CLOUDULER_TEST_ROOT": str(root)}
         self.device = f"host{int(address.split('.')[-1])}"
         # Kept over power cuts: others have it in their caches.
         self.hardware_address = "02:00:" + ":".join(f"{int(part):02x}" for part in address.split("."))

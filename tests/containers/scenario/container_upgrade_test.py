@@ -1,0 +1,100 @@
+"""A cluster goes from an earlier release to this build and back, node by node, under load.
+
+CLOUDULER_EARLIER_BINARY names the earlier release's program. It has another raft library, so both log formats and both sides
+of every message are exercised."""
+import base64
+import os
+import pathlib
+import threading
+
+import pytest
+import requests
+
+from conftest import BINARY, wait_for
+from container_cluster import PATIENCE_SEC, ContainerCluster
+from docker_host import docker_network  # noqa: F401 (a fixture)
+
+EARLIER = os.environ.get("CLOUDULER_EARLIER_BINARY")
+PATIENT = {"node_timeout": "10m", "fence_timeout": "5m"}
+# A member that lacks two snapshot intervals of 1,024 entries gets a snapshot instead of entries.
+BEYOND_THE_LOG = 2_300
+
+
+class ApiWriter(threading.Thread):
+    """Creates configs one after another, and deletes most of them again. `kept` are those whose creation was acknowledged."""
+
+    def __init__(self, nodes):
+        super().__init__(daemon=True)
+        self.nodes, self.kept, self.writes, self.is_stopping = nodes, set(), 0, False
+        self.session = requests.Session()
+
+    def write(self, method, name):
+        body = {"base64": base64.b64encode(name.encode() * 40).decode()} if method == "POST" else None
+        for node in self.nodes:
+            try:
+                if self.session.request(method, f"{node.url}/v1/configs/{name}", json=body, timeout=20).ok:
+                    self.writes += 1
+                    return True
+            except requests.RequestException:
+                continue
+        return False
+
+    def run(self):
+        number = 0
+        while not self.is_stopping:
+            number += 1
+            if not self.write("POST", f"c{number}"):
+                continue
+            if number % 20 == 0:
+                self.kept.add(f"c{number}")
+            else:
+                self.write("DELETE", f"c{number}")
+
+    def wait_for_writes(self, count):
+        goal = self.writes + count
+        wait_for(f"{count} more writes", lambda: self.writes >= goal, 3 * PATIENCE_SEC)
+
+
+def snapshots_of(node):
+    return {file.name for file in node.dir.glob("data/raft/*/snapshot-*.meta")}
+
+
+def replace_programs(cluster, writer, binary):
+    """A follower goes first, and stays down until it needs a snapshot from a leader that has the other program."""
+    first = cluster.followers()[0]
+    for node in [first, *(node for node in cluster.nodes.values() if node is not first)]:
+        assert node.terminate() == 0
+        before = snapshots_of(node)
+        writer.wait_for_writes(BEYOND_THE_LOG if node is first else 50)
+        node.binary = binary
+        node.start().wait_ready()
+        if node is first:
+            wait_for("it to store a snapshot", lambda before=before: snapshots_of(first) - before, PATIENCE_SEC)
+        cluster.wait_healthy()
+        writer.wait_for_writes(50)
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not EARLIER, reason="set CLOUDULER_EARLIER_BINARY to the program of an earlier release")
+def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_network, tmp_path, request):  # noqa: F811; Q18
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", settings=PATIENT, binary=pathlib.Path(EARLIER))
+    request.node.nodes = nodes = list(cluster.nodes.values())
+    cluster.deploy_writer("steady")
+    cluster.wait_at_rest()
+    containers = [node.containers() for node in nodes]
+    writer = ApiWriter(nodes)
+    writer.start()
+    try:
+        writer.wait_for_writes(1_100)  # Each node has a snapshot in the earlier library's format.
+        for binary in BINARY, pathlib.Path(EARLIER), BINARY:
+            replace_programs(cluster, writer, binary)
+    finally:
+        writer.is_stopping = True
+        writer.join()
+
+    assert len(writer.kept) > 100
+    for node in nodes:
+        wait_for(f"{node.name} to have every acknowledged config",
+                 lambda node=node: writer.kept <= {row["name"] for row in node.get("/v1/configs")["configs"]}, PATIENCE_SEC)
+    assert [node.containers() for node in nodes] == containers
+    assert cluster.check_one_writer("steady") == 1

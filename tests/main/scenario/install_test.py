@@ -1,0 +1,136 @@
+"""Installs Clouduler on fresh systems, which cannot see the checkout, and follows the README there."""
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+from fresh_system import ROOTS, fresh_system
+
+from conftest import ROOT, wait_for
+
+pytestmark = pytest.mark.long
+SYSTEMS = ["debian-12", "debian-13", "debian-unstable"]
+DIST = ROOT / "build/dist"
+DAEMON_IS_READY = "until curl -fs http://127.0.0.1:8420/ready; do sleep 0.2; done"
+HELLO = "curl -fsS 'http://127.0.0.1:4437/v1/stream/hello?offset=-1'"
+
+
+@pytest.fixture
+def system(request):
+    with fresh_system(request.param) as made:
+        yield made
+
+
+def architecture():
+    return subprocess.run(["dpkg", "--print-architecture"], check=True, capture_output=True, text=True).stdout.strip()
+
+
+def download(system):
+    shutil.copytree(DIST / architecture(), system.host.dir / "download")
+    system.sh(f"cp {system.host.dir}/download/* . && sha256sum --check SHA256SUMS")
+
+
+def follow_both_tutorials(system):
+    system.sh("systemctl enable --now clouduler")
+    system.follow_stream_tutorial()
+    system.follow_container_tutorial()
+
+
+def check_upgrade_restarts_no_container(system):
+    def state():
+        return (system.sh("systemctl show --value -p MainPID clouduler-daemon"),
+                system.sh("docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps -q)"))
+    daemon, containers = state()
+    system.apt_install("--reinstall ./clouduler_*.deb")
+    system.sh(DAEMON_IS_READY, timeout=90)
+    assert "running" in system.sh("clouduler stack ps hello")
+    new_daemon, new_containers = state()
+    assert new_daemon != daemon
+    assert new_containers == containers
+
+
+@pytest.mark.parametrize("system", SYSTEMS, indirect=True)
+def test_the_deb_gives_both_services_without_editing_a_file(system):
+    download(system)
+    system.apt_install("./clouduler_*.deb")
+    assert system.sh("systemctl is-enabled clouduler clouduler-daemon || true").split() == ["disabled"] * 2
+    assert system.sh("pgrep clouduler || true") == ""
+    assert "not found" not in system.sh("ldd /usr/bin/clouduler")
+    assert "--meta-url" in system.sh("zcat /usr/share/man/man1/clouduler.1.gz").replace("\\-", "-")
+    assert system.sh("source /usr/share/bash-completion/completions/clouduler; COMP_WORDS=(clouduler doc) COMP_CWORD=1; "
+                     "_clouduler; echo $COMPREPLY") == "doctor\n"
+
+    system.apt_install("curl")
+    system.sh("systemctl enable --now clouduler")
+    system.follow_stream_tutorial()
+    assert system.sh("ps -o user:20= -C clouduler").split() == ["clouduler"]
+    assert "systemctl enable --now clouduler-daemon" in system.sh("clouduler init")
+    system.sh(f"systemctl enable --now clouduler-daemon; {DAEMON_IS_READY}", timeout=90)
+    system.follow_container_tutorial(slice(1, 2))
+    checks = {row["check"]: row for row in json.loads(system.sh("clouduler doctor --json"))["checks"]}
+    assert checks["cgroups"]["finding"] == "cgroup v2, Docker's driver is systemd"
+    assert checks["peer port"]["finding"].startswith(f"{system.host.address}:8421 is in use by clouduler")
+    assert checks["write-ahead log"]["finding"].startswith("/var/lib/clouduler/data/wal is writable")
+
+    check_upgrade_restarts_no_container(system)
+
+    system.sh("apt-get purge -y -qq clouduler")
+    assert system.sh("systemctl is-active clouduler clouduler-daemon || true").split() == ["inactive"] * 2
+    system.apt_install("./clouduler_*.deb")
+    system.sh(f"systemctl start clouduler clouduler-daemon; {DAEMON_IS_READY}", timeout=90)
+    assert system.sh(f"until {HELLO}; do sleep 0.2; done", timeout=90) == "good morning, world"
+    assert "hello" in system.sh("clouduler stack ls")
+
+    # The unit lets the node write outside its state directory.
+    system.sh("install -d -o clouduler /srv/streams; echo CLOUDULER_DATA_DIR=/srv/streams >>/etc/clouduler/clouduler.env; "
+              "systemctl restart clouduler; until curl -fs http://127.0.0.1:9090/ready; do sleep 0.2; done; ls /srv/streams/meta.db",
+              timeout=90)
+
+
+@pytest.mark.parametrize("system", SYSTEMS, indirect=True)
+def test_the_tarball_names_what_it_needs_and_installs(system):
+    download(system)
+    system.sh("tar -xf clouduler-*.tar.gz")
+    refusal = system.sh("! clouduler-*/install.sh 2>&1")
+    system.apt_install("curl " + refusal.partition("install these packages: ")[2])
+    system.sh("clouduler-*/install.sh; clouduler-*/install.sh --prefix 'my programs'; rm -r clouduler-*/")
+    assert system.sh("'my programs'/bin/clouduler --version") == system.sh("clouduler --version")
+    follow_both_tutorials(system)
+
+
+@pytest.mark.timeout(2400)
+@pytest.mark.parametrize("system", SYSTEMS[:2], indirect=True)
+def test_a_clone_builds_and_installs(system):
+    """Takes the last commit. A CCACHE_DIR in the temporary directory makes a repeat fast."""
+    repository = system.host.dir / "clouduler.git"
+    subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", f"file://{ROOT}", repository], check=True)
+    system.apt_install("git curl")
+    sources = system.sh("cat /etc/apt/sources.list; ls /etc/apt/sources.list.d")
+    variables = {name: os.environ[name] for name in ("CCACHE_DIR", "CLOUDULER_WERROR") if name in os.environ}
+    system.sh(f"git clone --quiet file://{repository}; clouduler/dev install", timeout=2100, **variables)
+    assert system.sh("git -C clouduler rev-parse --short=12 HEAD").strip() + "," in system.sh("clouduler --version")
+    assert system.sh("cat /etc/apt/sources.list; ls /etc/apt/sources.list.d") == sources
+    system.sh("rm -r clouduler")
+    follow_both_tutorials(system)
+
+
+@pytest.mark.timeout(1200)
+@pytest.mark.parametrize("system", ["debian-unstable"], indirect=True)
+def test_the_compose_file_builds_a_cluster_from_the_tarball(system):
+    context = system.host.dir / "context"
+    for folder in "packaging", f"build/dist/{architecture()}":
+        shutil.copytree(ROOT / folder, context / folder)
+    shutil.copy(ROOT / ".dockerignore", context)
+    (context / "build/tools").mkdir()
+    shutil.copy(next(ROOT.glob("build/tools/versitygw-*")), context / "build/tools")
+    system.host.docker("import", ROOTS / "debian-12-image.tar", "debian:12")
+    assert "io.containerd.snapshotter" in system.host.docker("info")
+    system.apt_install("curl")
+
+    compose = f"docker compose -f {context}/packaging/compose.yaml"
+    system.sh(f"{compose} build --build-arg http_proxy={system.proxy}; {compose} up --detach", timeout=900)
+    system.sh("for port in 9090 9091 9092; do until curl -fs http://127.0.0.1:$port/ready; do sleep 0.2; done; done")
+    url = "http://127.0.0.1:4437/v1/stream/hello"
+    system.sh(f"curl -fsS -X PUT -H 'Content-Type: text/plain' -d kept {url}; {compose} kill node1")
+    wait_for("another node to serve the stream", lambda: system.sh(HELLO.replace("4437", "4438") + " || true") == "kept")

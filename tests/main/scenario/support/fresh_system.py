@@ -1,0 +1,80 @@
+"""A test host that runs a fresh Debian system (tools/dev/roots.sh) and can install packages."""
+import contextlib
+import http.server
+import re
+import shutil
+import subprocess
+import threading
+import urllib.error
+import urllib.request
+
+import readme_test
+from conftest import ROOT
+from docker_host import IMAGE, Network
+
+ROOTS = ROOT / "build/tools/roots"
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
+
+
+class MirrorProxy(http.server.BaseHTTPRequestHandler):
+    """A host has no route to the outside. This proxy forwards its requests for the Debian mirror, and no others."""
+
+    def do_GET(self):
+        if not self.path.startswith(self.server.mirror):
+            self.send_error(403)
+            return
+        try:
+            with urllib.request.urlopen(self.path, timeout=120) as response:
+                self.send_response(200)
+                if length := response.headers["Content-Length"]:
+                    self.send_header("Content-Length", length)
+                self.end_headers()
+                shutil.copyfileobj(response, self.wfile)
+        except urllib.error.HTTPError as error:
+            self.send_error(error.code)
+
+    def log_message(self, *_):
+        pass
+
+
+class FreshSystem:
+    def __init__(self, host, proxy):
+        self.host, self.proxy = host, proxy
+
+    def sh(self, script, timeout=300, **variables):
+        """Runs a script as root, in /root, and returns its output."""
+        env = {"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive", "http_proxy": self.proxy, "no_proxy": "127.0.0.1"}
+        return self.host.run("bash", "-euo", "pipefail", "-c", f"cd; {script}", env=env | variables, timeout=timeout,
+                             stdin=subprocess.DEVNULL)
+
+    def apt_install(self, packages):
+        self.sh(f"apt-get update -qq && apt-get install -y -qq --no-install-recommends {packages}")
+
+    def follow_stream_tutorial(self):
+        """A node must be starting, with the default ports."""
+        self.sh("until curl -fs http://127.0.0.1:9090/ready; do sleep 0.2; done", timeout=90)
+        steps = readme_test.blocks()
+        assert len(steps) > 3
+        for commands, expected in steps:
+            printed = self.sh(commands)
+            assert expected is None or readme_test.matches(printed, expected), f"{commands}\nprinted\n{printed}"
+
+    def follow_container_tutorial(self, steps=slice(None)):
+        self.host.docker("tag", IMAGE, "busybox")  # There is no registry.
+        blocks = re.findall(r"<!-- containers -->\n```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+        printed = self.sh("mkdir -p demo; cd demo\n" + "".join(blocks[steps]))
+        assert "hello is up" in printed
+        assert self.host.docker("ps", "--format", "{{.ID}}") in printed, "the container answered with its host name"
+
+
+@contextlib.contextmanager
+def fresh_system(name):
+    root = ROOTS / name
+    assert root.is_dir(), "./dev test long install makes the roots"
+    with contextlib.ExitStack() as stack:
+        network = stack.enter_context(contextlib.closing(Network()))
+        proxy = stack.enter_context(http.server.ThreadingHTTPServer((f"{network.prefix}.1", 0), MirrorProxy))
+        proxy.mirror = re.findall(r"https?://\S+", (root / "etc/apt/sources.list").read_text())[0].rstrip("/") + "/"
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        stack.callback(proxy.shutdown)
+        yield FreshSystem(network.host("a", root=root), "http://{}:{}".format(*proxy.server_address))
