@@ -36,8 +36,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 if(CLOUDULER_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
     AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  # -O2 sets this, and g++ rejects a precompiled header that was built with another value.
-  list(APPEND CLOUDULER_COLD_FLAGS -munroll-only-small-loops)
+  # -O2 sets these, and g++ rejects a precompiled header that was built with other values.
+  list(APPEND CLOUDULER_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Otherwise the time stamp inside a precompiled header defeats ccache.

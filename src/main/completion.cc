@@ -42,7 +42,7 @@ std::string words_of(const std::vector<Choice>& list) {
 }
 
 /// Inside single quotes of a shell.
-std::string quoted(const std::string& text) {
+std::string shell_escaped(const std::string& text) {
   std::string out;
   for (const char c : text) {
     if (c == '\'') {
@@ -109,7 +109,7 @@ std::string fish_script(const Choices& choices) {
       const bool flag = choice.word.starts_with("--");
       script +=
           fmt::format("complete -c clouduler -n '{}' {} {} -d '{}'\n", when, flag ? "-l" : "-a",
-                      flag ? choice.word.substr(2) : choice.word, quoted(choice.help));
+                      flag ? choice.word.substr(2) : choice.word, shell_escaped(choice.help));
     }
   }
   return script;

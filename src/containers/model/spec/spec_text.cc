@@ -9,7 +9,7 @@
 namespace container {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string whole = "\"";
   for (const char c : text) {
     if (c == '\n') {
@@ -24,9 +24,9 @@ std::string quoted(std::string_view text) {
   return whole + "\"";
 }
 
-std::string quoted(const Words& words) {
+std::string in_quotes(const Words& words) {
   std::string whole;
-  for (const std::string& word : words) whole += (whole.empty() ? "" : ", ") + quoted(word);
+  for (const std::string& word : words) whole += (whole.empty() ? "" : ", ") + in_quotes(word);
   return "[" + whole + "]";
 }
 
@@ -39,13 +39,13 @@ class Lines {
     text_ += fmt::format("  {}: {}\n", name, value);
   }
   void add_text(std::string_view name, const std::string& value) {
-    if (!value.empty()) add(name, quoted(value));
+    if (!value.empty()) add(name, in_quotes(value));
   }
   void add_words(std::string_view name, const Words& words) {
-    if (!words.empty()) add(name, quoted(words));
+    if (!words.empty()) add(name, in_quotes(words));
   }
   void add_texts(std::string_view name, const Texts& texts) {
-    for (const auto& [key, value] : texts) add(name, fmt::format("{}={}", key, quoted(value)));
+    for (const auto& [key, value] : texts) add(name, fmt::format("{}={}", key, in_quotes(value)));
   }
   void add_number(std::string_view name, std::uint64_t value) {
     if (value != 0) add(name, fmt::format("{}", value));
@@ -111,7 +111,7 @@ void add_restart(Lines& lines, const RestartPolicy& restart) {
 }
 
 void add_health(Lines& lines, const HealthCheck& health) {
-  std::string text = quoted(health.test);
+  std::string text = in_quotes(health.test);
   if (health.interval_ms != 0) text += " every " + core::duration_text(health.interval_ms);
   if (health.timeout_ms != 0) text += ", at most " + core::duration_text(health.timeout_ms);
   if (health.retries != 0) text += fmt::format(", {} retries", health.retries);
@@ -156,7 +156,8 @@ void add_surroundings(Lines& lines, const ServiceSpec& service) {
   for (const PublishedPort& port : service.ports) lines.add("port", text_of(port));
   lines.add_text("network mode", service.network_mode);
   for (const NetworkUse& use : service.networks) {
-    lines.add("network", use.network + (use.aliases.empty() ? "" : " as " + quoted(use.aliases)));
+    lines.add("network",
+              use.network + (use.aliases.empty() ? "" : " as " + in_quotes(use.aliases)));
   }
   lines.add_words("host", service.extra_hosts);
   for (const Dependency& one : service.depends_on) lines.add("awaits", text_of(one));
@@ -200,8 +201,8 @@ std::string text_of(const ServiceSpec& service) {
   Lines lines("service " + service.name);
   lines.add_text("image", service.image);
   lines.add_text("pull", service.pull_policy);
-  if (service.entrypoint) lines.add("entrypoint", quoted(*service.entrypoint));
-  if (service.command) lines.add("command", quoted(*service.command));
+  if (service.entrypoint) lines.add("entrypoint", in_quotes(*service.entrypoint));
+  if (service.command) lines.add("command", in_quotes(*service.command));
   lines.add_texts("environment", service.environment);
   add_surroundings(lines, service);
   add_restart(lines, service.restart);
