@@ -1,8 +1,10 @@
 #include "containers/adapters/raft/raft_directory.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -100,6 +102,20 @@ TEST(RaftDirectoryTest, ADamagedSnapshotIsNeverSkipped) {
   ASSERT_NE(name, names->end());
   tests::flip_byte(directory + "/" + *name, 40);
   EXPECT_EQ(open_error(group.options(1)), Errc::corrupt);
+}
+
+// The library would retry the write for ever. The file size limit makes it fail with EFBIG.
+TEST(RaftDirectoryTest, AFailedWriteEndsTheMember) {
+  const auto run = [] {
+    RaftGroup group;
+    group.append(std::string(100'000, 'x'));
+    std::signal(SIGXFSZ, SIG_IGN);
+    const rlimit limit{50'000, 50'000};
+    CHECK(::setrlimit(RLIMIT_FSIZE, &limit) == 0);
+    (void)group.append_at(1, "b");
+  };
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_DEATH(run(), "cannot write to the log in .*I/O error");
 }
 
 /// What a crash leaves: the entries in an open segment, and zeros after them.

@@ -1,5 +1,6 @@
 """What `stack deploy`, `node drain` and `stack rm` report on real Docker, and what they leave running when they cannot succeed."""
 import json
+import shutil
 import subprocess
 import time
 
@@ -27,7 +28,7 @@ class Cluster(ContainerCluster):
             self.start_registry(node)
 
     def start_registry(self, node):
-        self.registries[node.name] = node.host.popen("python3", ROOT / "tests/containers/support/registry.py", "5000")
+        self.registries[node.name] = node.host.popen("python3", shutil.copy(ROOT / "tests/containers/support/registry.py", node.dir), "5000")
         wait_for("the registry", lambda: node.host.run("sh", "-c", f"curl -s {REGISTRY}/v2/ || true"), PATIENCE_SEC)
 
     def stop_registry(self, node):

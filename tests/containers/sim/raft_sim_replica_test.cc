@@ -94,6 +94,17 @@ TEST(RaftSimTest, ARollbackReturnsToThePreviousConfiguration) {
   EXPECT_TRUE(sim.standing(1).is_leader);
 }
 
+// Earlier releases add a member in two steps, and their leader may stop after the first.
+TEST(RaftSimTest, ALeaderGivesTheLogToASpare) {
+  RaftSim sim(1, 0, 2);
+  sim.crash(1);
+  sim.disk(1).bootstrap({{1, "1", kRaftVoter}, {2, "2", kRaftSpare}});
+  sim.start(1);
+  sim.propose(sim.elect());
+  sim.propose(1);
+  EXPECT_TRUE(sim.run_until([&] { return sim.committed(2) == 4; })) << sim.describe();
+}
+
 TEST(RaftSimTest, AFollowerReceivesALargeBacklogInParts) {
   RaftSim sim(1, 3, 3);
   const int leader = sim.elect();
