@@ -112,7 +112,6 @@ void ContainerRun::tune_log(ContainerHost& host) {
   host.raft().longest_write = options_.longest_write;
   host.on_log_fatal = [this, &host](const std::string& why) {
     if (why.find("I/O error") != std::string::npos) return count("write failed");
-    if (why.find("was taken back") != std::string::npos) return count("change taken back");
     broken_ = fmt::format("the log of {} cannot go on: {}", name_of(host), why);
   };
 }

@@ -85,7 +85,7 @@ void MemoryDisk::finish_one() {
   requests_.pop_front();
   if (fails && request.done) {
     fails = false;
-    return request.done(core::fail(core::Errc::unavailable, "cannot write to the simulated disk"));
+    return request.done(core::fail(core::Errc::unavailable, "cannot write to the log (I/O error)"));
   }
   request.write();
   if (request.done) request.done({});

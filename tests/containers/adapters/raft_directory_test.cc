@@ -107,7 +107,7 @@ TEST(RaftDirectoryTest, ADamagedSnapshotIsNeverSkipped) {
 // The library would retry the write for ever. The file size limit makes it fail with EFBIG.
 TEST(RaftDirectoryTest, AFailedWriteEndsTheMember) {
   const auto run = [] {
-    RaftGroup group;
+    RaftGroup group([](RaftOptions& options) { options.on_fatal = nullptr; });
     group.append(std::string(100'000, 'x'));
     std::signal(SIGXFSZ, SIG_IGN);
     const rlimit limit{50'000, 50'000};

@@ -22,9 +22,17 @@
 namespace tests {
 namespace {
 
-constexpr const char* kPrograms = "/usr/lib/postgresql/15/bin/";
 constexpr const char* kUser = "postgres";
 constexpr auto kPatience = std::chrono::seconds(60);
+
+/// Of the newest version that is installed.
+std::string postgres_programs() {
+  std::filesystem::path newest;
+  for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql")) {
+    if (exists(version.path() / "bin/initdb")) newest = std::max(newest, version.path());
+  }
+  return newest / "bin/";
+}
 
 bool is_root() {
   return ::geteuid() == 0;
@@ -76,7 +84,7 @@ void make_data(const std::string& data) {
     CHECK(copy(kept, data));
     return;
   }
-  const std::vector<std::string> words{std::string(kPrograms) + "initdb",
+  const std::vector<std::string> words{postgres_programs() + "initdb",
                                        "-D",
                                        data,
                                        "-U",
@@ -143,7 +151,7 @@ int PostgresServer::run_to_end(const std::vector<std::string>& words) {
 }
 
 void PostgresServer::start() {
-  std::vector<std::string> words{std::string(kPrograms) + "postgres",
+  std::vector<std::string> words{postgres_programs() + "postgres",
                                  "-D",
                                  path("data"),
                                  "-p",
@@ -162,7 +170,7 @@ void PostgresServer::start() {
   }
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   const std::vector<std::string> ready{
-      std::string(kPrograms) + "pg_isready", "-q", "-h", "127.0.0.1", "-p", std::to_string(port_)};
+      postgres_programs() + "pg_isready", "-q", "-h", "127.0.0.1", "-p", std::to_string(port_)};
   while (std::chrono::steady_clock::now() < deadline) {
     // After a kill, what is left of the old server may keep the new one from starting at first.
     if (pid_ < 0) pid_ = spawn(words, path("log"));

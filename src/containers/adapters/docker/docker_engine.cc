@@ -248,6 +248,13 @@ Task<Result<void>> DockerEngine::start(std::string id) {
 /// Docker knows graces of whole seconds only, so that the time is kept here (rule Q25): its own
 /// kill comes later, in case that nobody is here any more.
 Task<Result<void>> DockerEngine::stop(std::string id, std::string signal, core::Time grace) {
+  CO_TRY_VOID(co_await terminate(id, std::move(signal), grace));
+  (void)co_await await_exit_listed(
+      std::move(id));  // Docker 26 responds before it updates its list.
+  co_return Result<void>();
+}
+
+Task<Result<void>> DockerEngine::terminate(std::string id, std::string signal, core::Time grace) {
   constexpr unsigned kGone = 404;
   const std::string container = "/containers/" + encoded(id);
   std::string ask_it =

@@ -61,6 +61,8 @@ class DockerEngine final : public ports::ContainerEngine {
   /// `/v1.41`, say: the newest version that both sides know.
   ports::Task<core::Result<std::string>> version();
   ports::Task<core::Result<void>> fetch(std::string image);
+  /// Sends the stop signal, and SIGKILL after `grace`. Returns once the process has exited.
+  ports::Task<core::Result<void>> terminate(std::string id, std::string signal, core::Time grace);
   /// Waits until the container list shows that the container has exited. False: it timed out.
   ports::Task<bool> await_exit_listed(std::string id);
   /// All that its present process remembers, one a line.

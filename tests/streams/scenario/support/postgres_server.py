@@ -8,7 +8,7 @@ import subprocess
 
 from conftest import free_port, wait_for
 
-PROGRAMS = pathlib.Path("/usr/lib/postgresql/15/bin")
+PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
 
 
 def as_its_user(words):
