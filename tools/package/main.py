@@ -12,7 +12,7 @@ import string
 import subprocess
 import sys
 import tempfile
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 from libraries import Libraries, libraries_of
@@ -29,8 +29,8 @@ def output(*command: str | Path) -> str:
 def commit_time() -> datetime:
     """The time of all files in the packages. Outside a git clone, now."""
     if not (SOURCE / ".git").exists():
-        return datetime.now(timezone.utc)
-    return datetime.fromtimestamp(int(output("git", "log", "-1", "--format=%ct")), timezone.utc)
+        return datetime.now(UTC)
+    return datetime.fromtimestamp(int(output("git", "log", "-1", "--format=%ct")), UTC)
 
 
 def build_for(arch: str) -> Build:
@@ -71,7 +71,8 @@ def make_deb(tree: Path, fields: dict[str, str], folder: Path, time: datetime) -
     size = str(sum(file.stat().st_size for file in files) // 1024)
     for script in ("postinst", "prerm", "postrm"):
         copy(SOURCE / "packaging/debian" / script, root / "DEBIAN" / script)
-    write(root / "DEBIAN/control", string.Template((SOURCE / "packaging/debian/control").read_text()).substitute(fields, installed_kib=size))
+    control = string.Template((SOURCE / "packaging/debian/control").read_text())
+    write(root / "DEBIAN/control", control.substitute(fields, installed_kib=size))
     write(root / "DEBIAN/conffiles", "".join(f"/{file.relative_to(root)}\n" for file in files if file.is_relative_to(root / "etc")))
     output("env", f"SOURCE_DATE_EPOCH={time.timestamp():.0f}", "dpkg-deb", "--root-owner-group", "-Zxz", "--build", root, folder)
 
@@ -88,7 +89,8 @@ def package(arch: str, work: Path) -> None:
     tree = work / f"clouduler-{version}-linux-{arch}"
     libraries = libraries_of(build.program, build.root, TRIPLETS[arch])
     lay_out(build, tree, time)
-    bundle(libraries, tree, [SOURCE / f"build/deps/raft-{arch}", build.root], TRIPLETS[arch], platform.freedesktop_os_release()["PRETTY_NAME"])
+    system = platform.freedesktop_os_release()["PRETTY_NAME"]
+    bundle(libraries, tree, [SOURCE / f"build/deps/raft-{arch}", build.root], TRIPLETS[arch], system)
     archive(tree, folder / f"{tree.name}.tar.gz", time)
     make_deb(tree, {"version": version, "architecture": arch, "depends": dependencies(libraries)}, folder, time)
     symbols = work / f"debug-{tree.name}"

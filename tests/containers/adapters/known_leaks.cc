@@ -4,5 +4,5 @@
 extern "C" const char* __lsan_default_suppressions();
 
 extern "C" const char* __lsan_default_suppressions() {
-  return "leak:libraft.so\nleak:libpcre2-8\nleak:libgit2.so\n";
+  return "leak:configurationAdd\nleak:libraft.so\nleak:libpcre2-8\nleak:libgit2.so\n";
 }

@@ -28,7 +28,8 @@ class Cluster(ContainerCluster):
             self.start_registry(node)
 
     def start_registry(self, node):
-        self.registries[node.name] = node.host.popen("python3", shutil.copy(ROOT / "tests/containers/support/registry.py", node.dir), "5000")
+        script = shutil.copy(ROOT / "tests/containers/support/registry.py", node.dir)  # The host may not see the checkout.
+        self.registries[node.name] = node.host.popen("python3", script, "5000")
         wait_for("the registry", lambda: node.host.run("sh", "-c", f"curl -s {REGISTRY}/v2/ || true"), PATIENCE_SEC)
 
     def stop_registry(self, node):

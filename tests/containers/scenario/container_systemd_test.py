@@ -48,7 +48,7 @@ def test_the_slice_of_a_container_goes_with_it(cluster):
     host, seen = cluster.first.host, set()
     for number in range(3):
         cluster.deploy("one", f"services:\n  a:\n    image: {IMAGE}\n    command: [sleep, '1000{number}']\n{NO_PULL}")
-        seen |= wait_for("a new slice", lambda: run_slices(host) - seen, PATIENCE_SEC)
+        seen |= wait_for("a new slice", lambda seen=seen: run_slices(host) - seen, PATIENCE_SEC)
         cluster.wait_running("one.a.1")
     cluster.remove("one")
     wait_for("no slice to be left", lambda: not run_slices(host), PATIENCE_SEC)

@@ -76,7 +76,7 @@ def replace_programs(cluster, writer, binary):
 
 @pytest.mark.long
 @pytest.mark.skipif(not EARLIER, reason="set CLOUDULER_EARLIER_BINARY to the program of an earlier release")
-def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_network, tmp_path, request):  # noqa: F811; Q18
+def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_network, tmp_path, request):  # Q18
     cluster = ContainerCluster(docker_network, tmp_path / "shared", settings=PATIENT, binary=pathlib.Path(EARLIER))
     request.node.nodes = nodes = list(cluster.nodes.values())
     cluster.deploy_writer("steady")

@@ -21,7 +21,8 @@ def by_check(output):
 
 def check_streams(folder, *flags, **settings):
     """Returns the exit status and the findings. The settings go into an environment file."""
-    ports = {"CLOUDULER_LISTEN": f"127.0.0.1:{free_port()}", "CLOUDULER_ADMIN_LISTEN": f"127.0.0.1:{free_port()}", "CLOUDULER_NO_KAFKA": "true"}
+    ports = {"CLOUDULER_LISTEN": f"127.0.0.1:{free_port()}", "CLOUDULER_ADMIN_LISTEN": f"127.0.0.1:{free_port()}",
+             "CLOUDULER_NO_KAFKA": "true"}
     (folder / "env").write_text("".join(f'{name}="{value}"\r\n' for name, value in (ports | settings).items()))
     done = subprocess.run([BINARY, "doctor", "streams", "--json", "--env-file", "env", *flags], cwd=folder, env=CLEAN,
                           capture_output=True, text=True, timeout=120, check=False)
@@ -68,7 +69,7 @@ def test_doctor_judges_postgres_and_the_bucket(tmp_path):
         assert "geheim" not in str(found)
 
 
-def test_doctor_checks_docker_and_the_drives_of_the_example_configuration(docker_network):  # noqa: F811
+def test_doctor_checks_docker_and_the_drives_of_the_example_configuration(docker_network):
     host = docker_network.host("a")
     config = host.dir / "clouduler.yaml"
     example = (ROOT / "packaging/etc/clouduler.yaml.example").read_text()
@@ -89,7 +90,7 @@ def test_doctor_checks_docker_and_the_drives_of_the_example_configuration(docker
     assert (found["docker"][0], found["drive fast"][0], found["drive shared"][0]) == ("fail", "ok", "ok")
 
 
-def test_init_and_join_write_a_configuration(docker_network):  # noqa: F811
+def test_init_and_join_write_a_configuration(docker_network):
     a, b = docker_network.host("a"), docker_network.host("b")
     a.run(BINARY, "init", "--config", a.dir / "new/node.yaml")
     a.popen(BINARY, "daemon", "--config", a.dir / "new/node.yaml", stdin=subprocess.DEVNULL)
