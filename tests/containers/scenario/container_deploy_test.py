@@ -118,7 +118,8 @@ def test_an_image_that_does_not_exist_fails_the_deploy_and_stops_nothing(cluster
     cluster.up(web("1", **ON_B))
     before = cluster.running()
     output = cluster.fails(web("typo", **ON_B))
-    assert "node b cannot get image" in output and "manifest unknown" in output
+    assert "node b cannot get image" in output
+    assert "manifest unknown" in output or "web:typo: not found" in output, "the reason, as Docker's or containerd's image store gives it"
     assert "pull_policy is never" in cluster.fails({"app": LOCAL | {"image": "clouduler/typo:1"}})
     assert cluster.running() == before
     cluster.up(web("1", **ON_B))
