@@ -24,7 +24,7 @@ GTEST_PACKAGES=(libgtest-dev libgmock-dev libbenchmark-dev)
 # Tests start their own servers from these packages; the services that Debian starts are not used.
 SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" iproute2 iptables busybox-static git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
-  openssh-server openssh-client)
+  openssh-client)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
 CLANG_PACKAGES=(clang-14 libclang-rt-14-dev llvm-14)
 KAFKA_PACKAGES=(maven default-jdk-headless)

@@ -51,9 +51,13 @@ unpack_packages() {
 # need_raft [ARCH]: Debian 12 has libraft 0.22 only in its backports. cmake/Packages.cmake looks here.
 need_raft() {
   if [ "$(system_name)" != debian-12 ]; then return; fi
+  if [ $# = 0 ] && pkg-config --atleast-version=0.22 raft; then return; fi  # The user has installed it.
   local arch=${1:-$(dpkg --print-architecture)}
   unpack_packages "build/deps/raft-$arch" bookworm-backports "$arch" only libraft-dev
 }
+
+# Installing the package would start a server that other machines can reach.
+need_sshd() { unpack_packages build/tools/sshd bookworm "$(dpkg --print-architecture)" only openssh-server libwrap0; }
 
 # The libraries that cmake/arm64.cmake cross-compiles against.
 need_arm64_sysroot() {

@@ -58,6 +58,7 @@ scenarios() {
   need_go
   need_versitygw
   need_kafka_java
+  need_sshd
   need_npm tests/streams/conformance
   need_npm tests/streams/clients
   out=$(mktemp)

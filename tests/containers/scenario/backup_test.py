@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from container_cluster import PATIENCE_SEC, ContainerCluster
-from conftest import BINARY, wait_for
+from conftest import BINARY, ROOT, wait_for
 from docker_host import IMAGE, Network
 
 SECRETS = {"file": "correct-horse", "variable": "battery-staple", "kept": "hunter2-hunter2", "env": "in-an-env-file"}
@@ -128,7 +128,12 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         network.close()
 
 
-SSHD = "/usr/sbin/sshd"  # It listens only inside the test's host.
+# Starts the sshd that ./dev has unpacked. The user that it needs exists only in the mount namespace of the test's host.
+START_SSHD = f"""
+{{ cat /etc/passwd; echo sshd:x:65534:65534::/run/sshd:/bin/false; }} >/run/passwd && mount --bind /run/passwd /etc/passwd
+mkdir -p /run/sshd
+LD_LIBRARY_PATH=$(echo {ROOT}/build/tools/sshd/usr/lib/*-linux-gnu) exec {ROOT}/build/tools/sshd/usr/sbin/sshd "$@"
+"""
 
 
 def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, request):  # Q51
@@ -143,7 +148,7 @@ def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, 
             subprocess.run(["ssh-keygen", "-q", "-t", kind, "-N", "", "-f", str(tmp_path / name)], check=True)
         subprocess.run(["git", "init", "-q", "--bare", str(tmp_path / "backup.git")], check=True)
         options = [f"AuthorizedKeysFile={tmp_path}/deploy.pub", "StrictModes=no", "PermitRootLogin=yes", "PidFile=none"]
-        node.host.popen("sh", "-c", 'mkdir -p /run/sshd; exec "$@"', "sh", SSHD, "-D", "-f", "/dev/null", "-p", "2222", "-h", tmp_path / "host",
+        node.host.popen("sh", "-c", START_SSHD, "sh", "-D", "-f", "/dev/null", "-p", "2222", "-h", tmp_path / "host",
                         *(word for option in options for word in ("-o", option)), stderr=subprocess.DEVNULL)
         fingerprint = subprocess.run(["ssh-keygen", "-lf", str(tmp_path / "host.pub")], capture_output=True, text=True, check=True).stdout.split()[1]
         node.run("recovery-key", "create", "--api", node.url)

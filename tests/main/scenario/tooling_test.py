@@ -1,4 +1,5 @@
 """The checks on the repository itself notice what they are meant to: tiers, quarantine, layout rules and linters."""
+import subprocess
 import sys
 from pathlib import Path
 
@@ -112,3 +113,12 @@ def test_each_linter_reports_a_fault_in_a_new_file(request, check, name, text, f
     (ROOT / file).parent.mkdir(parents=True, exist_ok=True)
     (ROOT / file).write_text(text)
     assert finding in lint.checks([file])[check]()
+
+
+def test_on_another_distribution_dev_lists_what_to_install(tmp_path):
+    (tmp_path / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
+    script = f'mount --bind {tmp_path}/os-release /etc/os-release && mount --bind /bin/false "$(command -v dpkg-query)" && ./dev build'
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", script], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
+    assert done.returncode == 1
+    for part in "fedora-43", "libboost-dev", "libraft-dev", "CLOUDULER_NO_INSTALL=1":
+        assert part in done.stderr
