@@ -35,7 +35,10 @@ void RaftSender::send(core::NodeId to, const CoreMessage& message) {
 void RaftSender::send_entries(core::NodeId to, SendEntries request) {
   // After an emergency, the snapshot at entry 1 holds state that no entry has. The library would
   // replicate the log from entry 1 without it.
-  if (request.previous_index == 0 && from_.entries.snapshot_index() != 0) {
+  const bool skips_snapshot = request.previous_index == 0 && from_.entries.snapshot_index() != 0;
+  // Version 0.22.0 assumes that 2,048 entries are kept behind a snapshot.
+  const bool is_compacted = request.previous_index + 1 < from_.entries.first_index();
+  if (skips_snapshot || is_compacted) {
     send_snapshot(to);
     request.count = 0;
   }
