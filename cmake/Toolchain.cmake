@@ -10,7 +10,9 @@ endif()
 
 find_program(MOLD mold)
 find_program(LLD NAMES ld.lld ld.lld-14)
-if(MOLD)
+if(MOLD AND CMAKE_CROSSCOMPILING)
+  add_link_options(-B/usr/libexec/mold)  # A cross compiler would look for TRIPLET-ld.mold.
+elseif(MOLD)
   add_link_options(-fuse-ld=mold)
 elseif(LLD)
   add_link_options(-fuse-ld=lld)

@@ -27,6 +27,7 @@ CgroupFacts inspect_cgroups();
 Finding unless_hung(const std::string& check, const std::string& path,
                     std::function<Finding()> run);
 
+/// `loop` has not run before.
 template <class T>
 T run_to_end(boost::asio::io_context& loop, ports::Task<T> task) {
   std::optional<T> result;
@@ -34,7 +35,6 @@ T run_to_end(boost::asio::io_context& loop, ports::Task<T> task) {
     if (error) std::rethrow_exception(error);
     result = std::move(value);
   });
-  loop.restart();
   while (!result) loop.run_one();
   return std::move(*result);
 }

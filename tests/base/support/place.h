@@ -55,13 +55,19 @@ class RealPlace final : public Place {
   bool run_until(const std::function<bool()>& done) override {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (!done()) {
-      io_.restart();
-      if (io_.run_one_until(deadline) == 0) return done();
+      // A worker thread that ended the previous task's work may stop the context only now. That
+      // cannot happen twice, because the count of work stays above zero while a task is pending.
+      if (!run_one(deadline) && !run_one(deadline)) return done();
     }
     return true;
   }
 
  private:
+  bool run_one(std::chrono::steady_clock::time_point deadline) {
+    io_.restart();
+    return io_.run_one_until(deadline) != 0;
+  }
+
   asio::io_context io_{1};
 };
 
