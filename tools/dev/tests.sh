@@ -159,7 +159,8 @@ test_docker() {
 # Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.
 # qemu-user lacks Linux AIO, so the raft library's own storage cannot run there.
 test_arm64() {
-  local formats='Golden|Format|ReadForEver|Codec|Crc|Wal|Object|Snapshot[A-Za-z]*Test|Batch|RaftMessage|DockerJson'
+  local formats='Golden|Format|Codec|Crc|Wal|Object|Snapshot[A-Za-z]*Test|Batch|Record|Marker|History|StoredLog'
+  formats+='|ContainerLog|ProducerTable|Identity[A-Za-z]*Test|NodeFile|PeerFrame|RaftMessage|DockerJson'
   UNIT_TESTS=$formats unit_tests arm64 'model|system' base streams containers
   make_packages arm64
   scenarios release tests/main/scenario/arm64_test.py -m long
