@@ -317,7 +317,9 @@ TEST_P(ContainerEngineContract, AHungEngineIsGivenUpAndMayStillDoWhatItWasAsked)
     EXPECT_TRUE(done);
     has_started = true;
   });
-  EXPECT_EQ(run(engine().list("contract", name_)).error().code, Errc::unknown);
+  const auto listed = run(engine().list("contract", name_));
+  EXPECT_TRUE(!listed && listed.error().code == Errc::unknown)
+      << (listed ? "the hung engine responded" : listed.error().context);
   EXPECT_FALSE(has_started);
   twin_->resume();
   EXPECT_TRUE(twin_->place().run_until([&] { return has_started; }));

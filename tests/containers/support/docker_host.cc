@@ -131,7 +131,8 @@ void DockerHost::hang() {
   signal_dockerd(SIGSTOP);
   // Its threads stop one after the other, and one that still runs may answer.
   const std::string all_stand =
-      "! grep -L '^State:.T' /proc/$(cat /run/docker.pid)/task/*/status | grep -q .";
+      "[ \"$(awk '/^State:/ {print $2}' /proc/$(cat /run/docker.pid)/task/*/status | sort -u)\" "
+      "= T ]";
   wait_for([&] { return run({"sh", "-c", all_stand}) == 0; });
 }
 
