@@ -1,9 +1,9 @@
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <filesystem>
 
+#include "base/cli/client/client_loop.h"
+#include "base/cli/command.h"
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/drives/drive_marker.h"
 #include "containers/adapters/raft/raft_directory.h"
@@ -15,12 +15,13 @@
 namespace app::doctor {
 namespace {
 
-void check_docker(const std::string& socket, bool is_needed, Findings& findings) {
-  boost::asio::io_context loop;
-  adapters::DockerEngine docker(loop.get_executor(), socket);
-  const auto engine = run_to_end(loop, docker.facts());
+ports::Task<int> check_docker(ports::asio::any_io_executor executor, std::string socket,
+                              bool is_needed, Findings& findings) {
+  adapters::DockerEngine docker(std::move(executor), std::move(socket));
+  const auto engine = co_await docker.facts();
   findings.push_back(judge_docker(engine, is_needed));
   if (engine) findings.push_back(judge_cgroups(*engine, inspect_cgroups()));
+  co_return kDone;
 }
 
 void check_node_ports(const NodeConfig& config, bool is_needed, Findings& findings) {
@@ -74,7 +75,9 @@ Findings check_container_node(const std::string& config_file, bool is_wanted) {
   for (const std::string& mistake : config->mistakes) {
     findings.push_back({check, Status::warn, mistake, "correct " + config_file});
   }
-  check_docker(config->docker_socket, is_wanted || is_configured, findings);
+  run_client([&](const ports::asio::any_io_executor& executor) {
+    return check_docker(executor, config->docker_socket, is_wanted || is_configured, findings);
+  });
   check_node_ports(*config, is_wanted || is_configured, findings);
   if (!is_configured) return findings;
   findings.push_back(unless_hung("node data", config->data_dir,

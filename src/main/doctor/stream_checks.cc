@@ -4,6 +4,8 @@
 #include <set>
 
 #include "base/adapters/clock/asio_timers.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/command.h"
 #include "main/doctor/checks.h"
 #include "main/doctor/machine.h"
 #include "streams/adapters/postgres/replica_check.h"
@@ -49,21 +51,21 @@ ports::Task<core::Result<std::vector<std::string>>> probe(std::string url, ports
   co_return warnings;
 }
 
-void check_bucket(const std::string& url, Findings& findings) {
-  boost::asio::io_context loop;
+ports::Task<int> check_bucket(std::string url, Findings& findings) {
   adapters::AsioTimers timers;
-  const auto warnings = run_to_end(loop, probe(url, timers));
+  const auto warnings = co_await probe(url, timers);
   if (!warnings) {
     findings.push_back({"bucket", Status::fail, url + ": " + warnings.error().context,
                         "check the URL, the AWS_* credentials and the bucket's permissions; "
                         "docs/s3.md lists what the store must support"});
-    return;
+    co_return kDone;
   }
   findings.push_back({"bucket", Status::ok, url + " passes the probe of conditional writes"});
   for (const std::string& warning : *warnings) {
     findings.push_back({"bucket", Status::warn, warning,
                         "change the bucket's versioning, lifecycle rules or permissions"});
   }
+  co_return kDone;
 }
 
 class StoreChecks {
@@ -84,7 +86,7 @@ class StoreChecks {
       findings_.push_back(unless_hung(
           check, place, [=] { return judge_directory(check, inspect_directory(place), flag); }));
     } else if (checked_.insert(place).second) {
-      check_bucket(place, findings_);
+      run_client([&](const auto&) { return check_bucket(place, findings_); });
     }
   }
 

@@ -7,8 +7,12 @@ from conftest import BINARY, ROOT
 from docker_host import IMAGE, docker_network  # noqa: F401 (a fixture)
 
 
+def blocks():
+    return re.findall(r"<!-- containers -->\n```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+
+
 def test_the_container_commands_of_the_readme_work_as_written(docker_network):  # noqa: F811
-    steps = re.findall(r"<!-- containers -->\n```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+    steps = blocks()
     assert len(steps) == 3
     host = docker_network.host("a")
     host.docker("tag", IMAGE, "busybox")  # There is no registry.

@@ -33,7 +33,8 @@ std::vector<char*> pointers_to(const Words& words) {
   return pointers;
 }
 
-/// In a process group of its own, which hears all signals. Both outputs go to `output`.
+/// Starts the program in its own process group with no signal blocked. stdout and stderr go to
+/// `output`.
 int spawn(const Words& command, const Words& environment, int output, pid_t& process) {
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);

@@ -112,10 +112,13 @@ std::string find_config(const Flags& flags) {
   return uses_system ? kSystemConfig : kLocalConfig;
 }
 
-MachineDefaults read_machine_defaults() {
+std::string host_name() {
   std::array<char, 256> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return {name.data(), ipv4_address_of(default_route_interface())};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+MachineDefaults read_machine_defaults() {
+  return {host_name(), ipv4_address_of(default_route_interface())};
 }
 
 core::Result<std::string> new_config_text(const Flags& flags, const MachineDefaults& machine,

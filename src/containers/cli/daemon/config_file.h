@@ -22,7 +22,10 @@ std::vector<FlagSpec> new_config_flags();
 /// neither does, root gets kSystemConfig and other users ./clouduler.yaml.
 std::string find_config(const Flags& flags);
 
-/// What a new configuration takes from the machine where no flag says otherwise.
+/// Empty if it cannot be read.
+std::string host_name();
+
+/// The values that a new configuration uses for flags that are not set.
 struct MachineDefaults {
   std::string host_name;
   std::string address;  // Of the interface with the default route; empty: there is none.

@@ -162,7 +162,7 @@ void ContainerDaemon::make_node() {
   node.cluster = identity_.cluster;
   node.generation = identity_.generation;
   node.facts.address = config.address.text();
-  node.facts.hostname = read_machine_defaults().host_name;
+  node.facts.hostname = host_name();
   node.facts.labels = config.labels;
   node.facts.build = kVersion;
   node.facts.api = door_->url();

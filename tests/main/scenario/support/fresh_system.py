@@ -8,6 +8,7 @@ import threading
 import urllib.error
 import urllib.request
 
+import containers_readme_test
 import readme_test
 from conftest import ROOT
 from docker_host import IMAGE, Network
@@ -61,8 +62,7 @@ class FreshSystem:
 
     def follow_container_tutorial(self, steps=slice(None)):
         self.host.docker("tag", IMAGE, "busybox")  # There is no registry.
-        blocks = re.findall(r"<!-- containers -->\n```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
-        printed = self.sh("mkdir -p demo; cd demo\n" + "".join(blocks[steps]))
+        printed = self.sh("mkdir -p demo; cd demo\n" + "".join(containers_readme_test.blocks()[steps]))
         assert "hello is up" in printed
         assert self.host.docker("ps", "--format", "{{.ID}}") in printed, "the container answered with its host name"
 

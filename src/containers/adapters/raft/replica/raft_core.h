@@ -33,7 +33,7 @@ struct SendSnapshot {};
 
 using CoreMessage = std::variant<SendEntries, SendSnapshot, AppendResult, VoteRequest, VoteResult>;
 
-/// What the caller must do after an event, in this order, once it has stored `RaftCore::vote`.
+/// The result of an event. The caller stores `RaftCore::vote`, then handles the fields in order.
 struct CoreUpdate {
   std::string failure;  // Not empty: the member must stop.
   std::uint64_t first_index = 0;

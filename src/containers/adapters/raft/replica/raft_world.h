@@ -19,7 +19,7 @@ struct MemberSettings {
   std::uint64_t seed = 1;
 };
 
-/// What a member needs besides its storage. Called on the member's thread.
+/// Callbacks for networking and for fatal errors. Called on the member's thread.
 struct RaftWorld {
   /// Sends without waiting. The message may be lost.
   std::function<void(core::NodeId to, std::string message)> post;
