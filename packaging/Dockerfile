@@ -1,4 +1,5 @@
-# The image `node` has the tarball of `./dev package`. `postgres` and `s3` are for packaging/compose.yaml.
+# The target `node` is a stream node, built from the tarball of `./dev package`. The targets `postgres` and `s3` are for
+# the trial cluster in packaging/compose.yaml.
 #
 #     ./dev package
 #     docker build -f packaging/Dockerfile --target node -t clouduler .
@@ -24,9 +25,10 @@ COPY --from=unpacked /clouduler/lib/clouduler /usr/local/lib/clouduler
 COPY --from=unpacked /clouduler/bin /usr/local/bin
 USER clouduler
 WORKDIR /var/lib/clouduler
-# A node listens on loopback alone unless it is told otherwise. To be reached from outside of its container it needs CLOUDULER_LISTEN,
-# CLOUDULER_ADMIN_LISTEN, and a certificate (CLOUDULER_TLS_CERT, CLOUDULER_TLS_KEY): then it asks for tokens (docs/operations.md). Without
-# one CLOUDULER_INSECURE_ALLOW_REMOTE=true lets everybody in: do that only where nobody but you can connect.
+# By default a node listens only on loopback. To reach it from outside its container, set CLOUDULER_LISTEN,
+# CLOUDULER_ADMIN_LISTEN and a certificate (CLOUDULER_TLS_CERT, CLOUDULER_TLS_KEY). Clients then need an access token:
+# see docs/how-to/tls-and-tokens.md. Without a certificate, CLOUDULER_INSECURE_ALLOW_REMOTE=true accepts every client
+# without authentication. Use that setting only on a network that no one else can reach.
 ENTRYPOINT ["clouduler"]
 CMD ["serve"]
 
@@ -36,13 +38,13 @@ ENV PGDATA=/var/lib/postgresql/clouduler
 RUN install -d -o postgres -g postgres -m 700 /var/lib/postgresql/clouduler
 COPY packaging/postgres-in-container.sh /usr/local/bin/
 USER postgres
-# As an operator stops it: sessions end, nothing is waited for.
+# SIGINT is PostgreSQL's fast shutdown, which closes open sessions instead of waiting for them.
 STOPSIGNAL SIGINT
 CMD ["postgres-in-container.sh"]
 
 FROM debian AS s3
 COPY build/tools/versitygw-* /usr/local/bin/versitygw
-# A folder is a bucket.
+# versitygw serves each directory as a bucket.
 RUN useradd --system s3 && install -d -o s3 -g s3 /srv/s3 /srv/s3/clouduler
 USER s3
 CMD ["versitygw", "--port", "0.0.0.0:7070", "--keep-alive", "--quiet", "posix", "/srv/s3"]

@@ -1,4 +1,4 @@
-# A cluster of three nodes with a PostgreSQL and an S3 server, in containers of one machine, to try things on.
+# A trial cluster in containers on one machine: three stream nodes, PostgreSQL and an S3 server.
 #
 #     ./dev package && ./dev tools
 #     docker compose -f packaging/compose.yaml up --build
@@ -6,16 +6,16 @@
 #
 # This trial turns authentication off (CLOUDULER_INSECURE_ALLOW_REMOTE), so its ports are published on 127.0.0.1 only.
 # Its passwords are public, and its nodes fail together with the machine. For TLS, tokens and a real cluster, see
-# docs/operations.md.
+# docs/how-to/tls-and-tokens.md and docs/how-to/streams-deploy.md.
 
 name: clouduler-trial
 
 x-node: &node
-  # No `image`: Compose refuses to build one tag for several services. The build cache makes the three builds one.
+  # No `image`: Compose refuses to build one tag for several services. The three builds share the build cache.
   build: {context: .., dockerfile: packaging/Dockerfile, target: node}
-  # A node that was fenced ends with 1, and begins anew with its next start.
+  # A fenced node exits with status 1, and rejoins the cluster when it is restarted.
   restart: always
-  # Longer than drain, timeout of a stop and five seconds together: see docs/http.md, Stopping.
+  # Must exceed --shutdown-drain-sec plus --shutdown-timeout-sec plus 5 s, after which a node exits by itself.
   stop_grace_period: 45s
   depends_on:
     postgres: {condition: service_healthy}
@@ -26,7 +26,7 @@ x-environment: &environment
   CLOUDULER_LISTEN: 0.0.0.0:4437
   CLOUDULER_ADMIN_LISTEN: 0.0.0.0:9090
   CLOUDULER_INSECURE_ALLOW_REMOTE: "true"
-  # The names of nodes mean nothing outside of the containers, so no client is sent there: any node answers for all.
+  # The nodes' host names do not resolve outside the containers, so nodes proxy requests instead of redirecting clients.
   CLOUDULER_ROUTING: proxy
   CLOUDULER_META_URL: postgres://postgres@postgres/postgres?sslmode=disable
   CLOUDULER_STORAGE: s3://clouduler?region=us-east-1&endpoint=http://s3:7070&path-style=true

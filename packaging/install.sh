@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs the files beside this script. Run it again with a newer release to upgrade.
+# Installs the files in this script's directory. Run it again with a newer release to upgrade.
 set -eu
 usage() { echo "usage: install.sh [--prefix DIR]    the default is /usr/local"; }
 die() { echo "install.sh: $*" >&2; exit 1; }
@@ -27,7 +27,7 @@ On Debian and Ubuntu, install these packages: $(xargs <share/doc/clouduler/syste
 fi
 { mkdir -p "$prefix" && [ -w "$prefix" ]; } || die "cannot write to $prefix; run this as root, or give --prefix"
 
-# Each file is renamed into place, so running nodes keep the one that they have open. The program is last.
+# Each file is renamed into place, so running nodes keep the old files that they have open. The program is last.
 find lib share bin -type f | while read -r file; do
   mode=644
   if [ -x "$file" ]; then mode=755; fi

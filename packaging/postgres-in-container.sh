@@ -1,6 +1,6 @@
 #!/bin/bash
-# A PostgreSQL below $PGDATA for packaging/compose.yaml: made at the first start, then served to the containers beside it.
-# The superuser's password is $PGPASSWORD, and nobody gets in without it.
+# Runs PostgreSQL for packaging/compose.yaml. The first start creates the database in $PGDATA.
+# Every connection needs the superuser's password, $PGPASSWORD.
 set -euo pipefail
 PATH=$PATH:/usr/lib/postgresql/15/bin
 if [ ! -e "$PGDATA"/is-made ]; then

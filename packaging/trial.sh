@@ -1,23 +1,24 @@
 #!/usr/bin/env bash
-# A cluster to try things on: three nodes, a PostgreSQL and an S3 server, all on this machine, on loopback alone.
-# Nothing of it is for production: three nodes that share one machine share its end.
+# Runs a trial cluster on this machine: three stream nodes, PostgreSQL and an S3 server, all listening on loopback only.
+# Do not use it in production: if the machine fails, all three nodes fail with it.
 set -euo pipefail
 
 usage() {
   cat <<'TEXT'
 packaging/trial.sh [COMMAND] [--dir DIR] [--first-port N]
 
-  start      start all, print what can be done next, and stop all on Ctrl-C (the default)
-  stop       stop a trial from another terminal, or what is left of one
-  kill N     end node N as a crash does (kill -9)
-  node N     start node N again
-  env        print where the nodes are, for `eval "$(packaging/trial.sh env)"`
+  start      Start the cluster, print commands to try, and run until Ctrl-C (the default)
+  stop       Stop the cluster from another terminal, or stop the processes that a killed trial left behind
+  kill N     Simulate a crash of node N (kill -9)
+  node N     Restart node N after it has exited
+  env        Print the cluster's endpoints as shell variables, for `eval "$(packaging/trial.sh env)"`
 
-  --dir DIR        where everything is kept [./trial]; the next start goes on with what is there
-  --first-port N   eight ports from there on [4437]: three for streams, three for administration, PostgreSQL, S3
+  --dir DIR        Directory for data and logs, which the next start reuses [./trial]
+  --first-port N   First of eight consecutive ports: three for streams, three for the admin API, PostgreSQL, S3 [4437]
 
-Taken from this machine: PostgreSQL of Debian (apt-get install postgresql), versitygw (./dev tools), clouduler (./dev build).
-CLOUDULER_BINARY and CLOUDULER_VERSITYGW name others. PostgreSQL refuses to be root; then it runs as the user postgres.
+The trial needs Debian's PostgreSQL (apt-get install postgresql), versitygw (./dev tools) and clouduler (./dev build).
+Set CLOUDULER_BINARY or CLOUDULER_VERSITYGW to use another executable. If you run the trial as root, PostgreSQL runs as
+the user postgres.
 TEXT
 }
 
@@ -30,7 +31,7 @@ case "${1:-}" in
   start | stop | env) command=$1; shift ;;
   kill | node)
     command=$1 number=${2:-}
-    [[ $number =~ ^[123]$ ]] || die "$command which node? 1, 2 or 3"
+    [[ $number =~ ^[123]$ ]] || die "$command needs a node number: 1, 2 or 3"
     shift 2 ;;
   -h | --help | help) usage; exit ;;
 esac
@@ -39,11 +40,11 @@ while [ $# -gt 0 ]; do
     --dir) dir=${2:?--dir needs a directory}; shift 2 ;;
     --first-port) first_port=${2:?--first-port needs a number}; shift 2 ;;
     -h | --help) usage; exit ;;
-    *) usage >&2; die "what is '$1'?" ;;
+    *) usage >&2; die "unknown argument '$1'" ;;
   esac
 done
 
-# ---- what is needed --------------------------------------------------------------------------------------------------
+# ---- prerequisites ---------------------------------------------------------------------------------------------------
 
 newest_postgres() { ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -n 1; }
 
@@ -53,18 +54,18 @@ find_programs() {
   for one in "$root"/build/release/clouduler "$root"/build/dev/clouduler "$(command -v clouduler || true)"; do
     if [ -z "$clouduler" ] && [ -x "$one" ]; then clouduler=$one; fi
   done
-  [ -n "$clouduler" ] || die "clouduler is not built: run ./dev build, or name one by CLOUDULER_BINARY"
-  [ -x "$clouduler" ] || die "CLOUDULER_BINARY is $clouduler, which cannot be run"
+  [ -n "$clouduler" ] || die "cannot find clouduler: run ./dev build, or set CLOUDULER_BINARY to its path"
+  [ -x "$clouduler" ] || die "CLOUDULER_BINARY is $clouduler, which is not an executable file"
   versitygw=${CLOUDULER_VERSITYGW:-$(ls -d "$root"/build/tools/versitygw-* 2>/dev/null | sort -V | tail -n 1 || true)}
-  [ -n "$versitygw" ] || die "there is no S3 server: run ./dev tools, or name a versitygw by CLOUDULER_VERSITYGW"
-  [ -x "$versitygw" ] || die "the S3 server $versitygw cannot be run"
+  [ -n "$versitygw" ] || die "cannot find the S3 server versitygw: run ./dev tools, or set CLOUDULER_VERSITYGW"
+  [ -x "$versitygw" ] || die "the S3 server $versitygw is not an executable file"
   postgres=$(newest_postgres || true)
-  [ -n "$postgres" ] || die "there is no PostgreSQL in /usr/lib/postgresql: apt-get install postgresql"
+  [ -n "$postgres" ] || die "cannot find PostgreSQL in /usr/lib/postgresql: run apt-get install postgresql"
   for one in setsid curl; do command -v $one >/dev/null || die "$one is missing: install it from Debian's packages"; done
   as_its_user=()
   if [ "$(id -u)" = 0 ]; then
-    command -v setpriv >/dev/null || die "setpriv is missing: apt-get install util-linux"
-    id postgres >/dev/null 2>&1 || die "PostgreSQL refuses to run as root, and there is no user postgres to run it as"
+    command -v setpriv >/dev/null || die "setpriv is missing: run apt-get install util-linux"
+    id postgres >/dev/null 2>&1 || die "PostgreSQL cannot run as root, and the user postgres does not exist"
     as_its_user=(setpriv --reuid=postgres --regid=postgres --init-groups --)
   fi
 }
@@ -84,7 +85,7 @@ is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 # ---- processes: each has a file DIR/NAME.pid, and DIR in its command line --------------------------------------------
 
-# pid_of NAME: of a process of this trial that runs. A number that was given to somebody else does not count.
+# pid_of NAME: prints the PID of a running process of this trial. Fails if another process has reused the PID.
 pid_of() {
   local pid
   pid=$(cat "$dir/$1.pid" 2>/dev/null) || return 1
@@ -92,17 +93,17 @@ pid_of() {
   echo "$pid"
 }
 
-# launch NAME WORD...: in a session of its own, so that Ctrl-C reaches this script alone.
+# launch NAME WORD...: runs a command in its own session, so that Ctrl-C reaches only this script.
 launch() {
   local name=$1
   shift
-  # setsid forks only if it leads a group, which no child of a script does: the number stays the same.
+  # setsid forks only if it is a process group leader. A child of a script is not, so the PID stays the same.
   (cd "$dir" && exec setsid "$@") </dev/null >>"$dir/$name.log" 2>&1 &
   echo $! >"$dir/$name.pid"
-  disown  # watch_parts() says what ends, in better words.
+  disown  # Suppresses bash's job messages. watch_parts() reports exits.
 }
 
-# wait_until NAME WHAT COMMAND...: half a minute at most, and not once the process has ended.
+# wait_until NAME WHAT COMMAND...: retries COMMAND until it succeeds. Fails after 30 s, or if process NAME exits.
 wait_until() {
   local name=$1 what=$2 tries=0
   shift 2
@@ -110,14 +111,14 @@ wait_until() {
     tries=$((tries + 1))
     if ! pid_of "$name" >/dev/null && [ $tries -gt 5 ]; then
       tail -n 5 "$dir/$name.log" >&2
-      die "$what ended; the lines above are the end of $dir/$name.log"
+      die "$what exited; the lines above are the last lines of $dir/$name.log"
     fi
-    [ $tries -lt 300 ] || die "$what did not get ready in 30 s; look into $dir/$name.log"
+    [ $tries -lt 300 ] || die "$what did not become ready within 30 s; see $dir/$name.log"
     sleep 0.1
   done
 }
 
-# end NAME SIGNAL: and waits for it, a minute at most.
+# end NAME SIGNAL: signals the process and waits for it to exit. Sends SIGKILL after a minute.
 end() {
   local pid tries=0
   pid=$(pid_of "$1") || { rm -f "$dir/$1.pid"; return 0; }
@@ -125,7 +126,7 @@ end() {
   while pid_of "$1" >/dev/null; do
     tries=$((tries + 1))
     if [ $tries -gt 600 ]; then
-      say "$1 (process $pid) does not end; it is killed"
+      say "$1 (process $pid) did not exit within a minute; killing it"
       kill -KILL "$pid" 2>/dev/null || true
     fi
     sleep 0.1
@@ -133,7 +134,7 @@ end() {
   rm -f "$dir/$1.pid"
 }
 
-# Nodes first, all at once: they put away what they have while the others still serve.
+# Stops all nodes first, in parallel, because they need PostgreSQL and S3 to upload their records.
 stop_all() {
   local name pid
   for name in node1 node2 node3; do
@@ -150,7 +151,7 @@ end_quietly() {
   end "$1" KILL
 }
 
-# ---- the parts -------------------------------------------------------------------------------------------------------
+# ---- servers ---------------------------------------------------------------------------------------------------------
 
 make_secrets() {
   [ -f "$dir/secrets" ] && return
@@ -164,13 +165,13 @@ make_secrets() {
 start_postgres() {
   local data=$dir/postgres/data
   if [ ! -f "$data/PG_VERSION" ]; then
-    say "making a PostgreSQL in $data"
+    say "creating a PostgreSQL database in $data"
     mkdir -p "$dir/postgres"
     (umask 077; printf '%s\n' "$PGPASSWORD" >"$dir/postgres/password")
     if [ "$(id -u)" = 0 ]; then
       chown postgres:postgres "$dir/postgres" "$dir/postgres/password"
       "${as_its_user[@]}" test -x "$dir/postgres" -a -r "$dir/postgres/password" ||
-        die "the user postgres cannot reach $dir/postgres: choose a directory below which others may look, by --dir"
+        die "the user postgres cannot access $dir/postgres: use --dir with a path that other users can enter"
     fi
     "${as_its_user[@]}" "$postgres"/initdb -D "$data" -U postgres -A scram-sha-256 --pwfile="$dir/postgres/password" \
       --no-locale -E UTF8 >"$dir/initdb.log" 2>&1 || { tail -n 5 "$dir/initdb.log" >&2; die "initdb failed"; }
@@ -182,13 +183,13 @@ start_postgres() {
 }
 
 start_s3() {
-  mkdir -p "$dir/s3/trial"  # A folder is a bucket.
+  mkdir -p "$dir/s3/trial"  # versitygw serves each directory as a bucket.
   ROOT_ACCESS_KEY=$AWS_ACCESS_KEY_ID ROOT_SECRET_KEY=$AWS_SECRET_ACCESS_KEY \
     launch s3 "$versitygw" --port "127.0.0.1:$s3_port" --keep-alive --quiet posix "$dir/s3"
   wait_until s3 "the S3 server" is_taken "$s3_port"
 }
 
-# Times for a trial: a dead node is noticed after 5 s, not after 30 s.
+# The trial uses short timeouts: a dead node is detected after 5 s instead of the default 30 s.
 start_node() {
   AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null launch "node$1" "$clouduler" serve --node-id "$1" \
     --data-dir "$dir/node$1" --cluster-id trial --no-kafka \
@@ -213,10 +214,10 @@ print_next_steps() {
   local id here="--dir $dir" me=$0
   [ "$dir" != "$PWD/trial" ] || here=
   echo
-  echo "Three nodes are ready. What they keep, and their logs, are below $dir."
+  echo "Three nodes are ready. Their data and logs are in $dir."
   echo
   for id in 1 2 3; do
-    echo "  node $id   streams http://127.0.0.1:$(stream_port $id)   administration http://127.0.0.1:$(admin_port $id)"
+    echo "  node $id   streams http://127.0.0.1:$(stream_port $id)   admin http://127.0.0.1:$(admin_port $id)"
   done
   cat <<TEXT
 
@@ -225,15 +226,15 @@ In another terminal:
   eval "\$($me env $here)"
   clouduler stream create hello
   echo 'good morning' | clouduler stream append hello
-  clouduler admin stream hello                 # which node owns it
+  clouduler admin stream hello                 # shows which node owns the stream
   clouduler admin nodes
   clouduler admin transfer hello --to-node 2 --wait
   $me kill 2 $here
-  clouduler stream read hello                  # once the five seconds of its silence are over
-  clouduler admin failovers                    # told by the node that took over: --admin-endpoint asks another one
+  clouduler stream read hello                  # works again after the node timeout of 5 s
+  clouduler admin failovers                    # lists node 1's failovers; use --admin-endpoint for another node
   $me node 2 $here
 
-Ctrl-C here, or $me stop $here, stops everything. The next start goes on with what is there.
+Ctrl-C here, or $me stop $here, stops everything. The next start reuses the data.
 TEXT
 }
 
@@ -245,15 +246,15 @@ start() {
   mkdir -p "$dir"
   dir=$(readlink -f "$dir")
   find_ports
-  if pid=$(pid_of_script); then die "there is a trial in $dir already (process $pid): $0 stop --dir $dir"; fi
+  if pid=$(pid_of_script); then die "a trial is already running in $dir (process $pid): run $0 stop --dir $dir"; fi
   for name in node1 node2 node3 postgres s3; do
     if pid=$(pid_of $name); then
-      die "something is left of a trial in $dir ($name, process $pid): $0 stop --dir $dir"
+      die "$name of an earlier trial is still running in $dir (process $pid): run $0 stop --dir $dir"
     fi
   done
   for port in $(seq "$first_port" $((first_port + 7))); do
     if is_taken "$port"; then
-      die "port $port is taken: end what has it, or choose eight others by --first-port"
+      die "port $port is in use: stop the program that uses it, or choose other ports with --first-port"
     fi
   done
   echo "$first_port" >"$dir/first-port"
@@ -262,11 +263,11 @@ start() {
   trap 'exit 0' INT TERM
   make_secrets
   . "$dir/secrets"
-  say "PostgreSQL on port $postgres_port"
+  say "starting PostgreSQL on port $postgres_port"
   start_postgres
-  say "an S3 server on port $s3_port"
+  say "starting an S3 server on port $s3_port"
   start_s3
-  say "three nodes"
+  say "starting three nodes"
   for id in 1 2 3; do start_node $id; done
   for id in 1 2 3; do wait_node $id; done
   print_next_steps
@@ -278,20 +279,20 @@ finish() {
   say "stopping"
   stop_all
   rm -f "$dir/trial.pid"
-  say "stopped; what was kept is in $dir"
+  say "stopped; the data and logs remain in $dir"
   exit $status
 }
 
-# Tells of what ends, and starts nothing again: that is what is tried here.
+# Reports each process that exits. Restarts nothing, so that the user can watch a failover.
 watch_parts() {
   local name seen=" node1 node2 node3 postgres s3 "
-  # A Ctrl-C that comes as a foreground command ends is lost to bash; one that comes while it waits is not.
+  # bash can lose a Ctrl-C that arrives just as a foreground command exits, but not one that arrives during `wait`.
   while sleep 1 & wait $!; do
     for name in node1 node2 node3 postgres s3; do
       if pid_of $name >/dev/null; then
-        [[ $seen == *" $name "* ]] || { say "$name runs again"; seen+="$name "; }
+        [[ $seen == *" $name "* ]] || { say "$name is running again"; seen+="$name "; }
       elif [[ $seen == *" $name "* ]]; then
-        say "$name has ended; the end of $dir/$name.log:"
+        say "$name has exited; the last lines of $dir/$name.log:"
         tail -n 2 "$dir/$name.log" || true
         seen=${seen/ $name / }
       fi
@@ -299,7 +300,7 @@ watch_parts() {
   done
 }
 
-# What another call of this script is needed for exists.
+# Finds the directory and ports of an existing trial.
 enter() {
   [ -d "$dir" ] || die "there is no trial in $dir"
   dir=$(readlink -f "$dir")
@@ -317,7 +318,7 @@ stop() {
   rm -f "$dir/trial.pid"
 }
 
-# The script's own command line need not name the directory.
+# Like pid_of, but for this script, whose command line may not contain the directory.
 pid_of_script() {
   local pid
   pid=$(cat "$dir/trial.pid" 2>/dev/null) || return 1
@@ -330,13 +331,13 @@ case $command in
   stop) stop ;;
   kill)
     enter
-    pid=$(pid_of "node$number") || die "node $number does not run"
+    pid=$(pid_of "node$number") || die "node $number is not running"
     kill -KILL "$pid"
     while pid_of "node$number" >/dev/null; do sleep 0.1; done ;;
   node)
     enter
     find_programs
-    if pid=$(pid_of "node$number"); then die "node $number runs already: process $pid"; fi
+    if pid=$(pid_of "node$number"); then die "node $number is already running (process $pid)"; fi
     . "$dir/secrets"
     start_node "$number"
     wait_node "$number" ;;

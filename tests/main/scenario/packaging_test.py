@@ -100,7 +100,7 @@ def test_a_trial_outlives_a_node_and_its_own_end(trial):
     again = trial.call("node", "2")
     assert again.returncode == 0, again.stderr
     assert trial.rows(2)[2]["epoch"] == 2
-    wait_for("the script to tell of it", lambda: "node2 runs again" in trial.output.read_text())
+    wait_for("the script to tell of it", lambda: "node2 is running again" in trial.output.read_text())
     stopped = trial.call("stop")
     assert stopped.returncode == 0, stopped.stderr
     assert trial.process.wait(timeout=60) == 0
@@ -131,7 +131,7 @@ def test_what_a_trial_says_can_be_done_next_works(trial):
 def test_a_trial_says_what_is_missing_or_taken(trial):
     trial.env["CLOUDULER_VERSITYGW"] = "/nowhere"
     refused = trial.call("start")
-    assert refused.returncode == 1 and "the S3 server /nowhere cannot be run" in refused.stderr
+    assert refused.returncode == 1 and "the S3 server /nowhere is not an executable file" in refused.stderr
     trial.env["CLOUDULER_VERSITYGW"] = str(PROGRAM)
     trial.env["CLOUDULER_BINARY"] = "/nowhere"
     refused = trial.call("start")
@@ -141,11 +141,11 @@ def test_a_trial_says_what_is_missing_or_taken(trial):
     assert refused.returncode == 1 and "there is no trial" in refused.stderr
     trial.start()
     refused = trial.call("start")
-    assert refused.returncode == 1 and "there is a trial in" in refused.stderr
+    assert refused.returncode == 1 and "a trial is already running in" in refused.stderr
     other = trial.dir.parent / "other"
     refused = subprocess.run([str(TRIAL), "--dir", other, "--first-port", str(trial.first_port - 7)], env=trial.env,
                              capture_output=True, text=True, timeout=60)
-    assert refused.returncode == 1 and f"port {trial.first_port} is taken" in refused.stderr
+    assert refused.returncode == 1 and f"port {trial.first_port} is in use" in refused.stderr
     assert not (other / "trial.pid").exists()
 
 
@@ -155,7 +155,7 @@ def test_what_a_killed_trial_left_behind_is_stopped(trial):
     trial.process.wait()
     assert trial.left() != ""
     refused = trial.call("start")
-    assert refused.returncode == 1 and "something is left" in refused.stderr
+    assert refused.returncode == 1 and "of an earlier trial is still running" in refused.stderr
     stopped = trial.call("stop")
     assert stopped.returncode == 0, stopped.stderr
     assert trial.left() == ""
