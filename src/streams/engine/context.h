@@ -153,9 +153,9 @@ struct EngineContext {
 /// readers are told which one.
 inline tl::unexpected<core::Error> missing_object(const EngineContext& context, core::ObjectId id) {
   const auto object = context.data_object(id);
-  return core::fail(core::Errc::corrupt, "object " +
-                                             (object ? name_of(*object) : std::to_string(raw(id))) +
-                                             " is missing from the store: put it back");
+  return core::fail(core::Errc::corrupt,
+                    "object " + (object ? name_of(*object) : std::to_string(raw(id))) +
+                        " is missing from the object store; restore it from a backup");
 }
 
 }  // namespace drivers

@@ -10,6 +10,7 @@
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/uploader.h"
 #include "streams/model/plan/adoption_plan.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -58,9 +59,10 @@ ports::Task<core::Result<void>> Engine::start(bool has_left) {
            co_await context_.ports.proposer.propose_all(std::move(adoptions)));
     for (const cmdlog::Outcome& outcome : outcomes) {
       if (outcome.holds()) continue;
-      co_return core::fail(core::Errc::fenced,
-                           std::string("the streams of an earlier epoch were not taken over: ") +
-                               cmdlog::name_of(outcome.verdict));
+      co_return core::fail(
+          core::Errc::fenced,
+          std::string("could not adopt the streams of this node's previous epoch: ") +
+              stream::rejection_text(outcome.verdict));
     }
   }
   const stream::ViewPtr adopted = context_.view();
@@ -80,7 +82,8 @@ ports::Task<core::Result<void>> Engine::start(bool has_left) {
   } else {
     wal_missing_ = wal.error();
     is_opening_wal_ = true;
-    context_.log_line("no appends before there is a write-ahead log: " + wal.error().context);
+    context_.log_line("appends are refused until the write-ahead log can be opened: " +
+                      wal.error().context);
     asio::co_spawn(context_.ports.executor, open_wal_later(), asio::detached);
   }
   asio::co_spawn(context_.ports.executor, uploader_->run(), asio::detached);
@@ -128,8 +131,8 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> Engine::open_wal() {
          co_await context_.ports.proposer.propose_until_known(command));
   if (!outcome.holds()) {
     co_return core::fail(core::Errc::fenced,
-                         std::string("the log refuses this life's write-ahead log: ") +
-                             cmdlog::name_of(outcome.verdict));
+                         std::string("could not register this node's write-ahead log: ") +
+                             stream::rejection_text(outcome.verdict));
   }
   co_return wal;
 }
@@ -169,7 +172,7 @@ ports::Task<void> Engine::open_wal_later() {
     if (wal) {
       begin_writing(std::move(*wal));
       (void)co_await uses_->mark();
-      context_.log_line("there is a write-ahead log now: appends go on");
+      context_.log_line("the write-ahead log is now open, and appends are accepted again");
     } else if (may_pass(wal.error().code)) {
       wal_missing_ = wal.error();
     } else {
@@ -208,9 +211,8 @@ ports::Task<core::Result<void>> Engine::stop() {
   if (!outcome.holds()) {
     co_return core::fail(
         core::Errc::fenced,
-        std::string("this life's write-ahead log is kept for the next start, because the command "
-                    "log does not let go of it: ") +
-            cmdlog::name_of(outcome.verdict));
+        std::string("could not release the write-ahead log, so it is kept for the next start: ") +
+            stream::rejection_text(outcome.verdict));
   }
   CO_TRY_VOID(co_await context_.ports.wals.remove(context_.life));
   co_return core::Result<void>{};

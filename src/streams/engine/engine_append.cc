@@ -15,6 +15,7 @@
 #include "streams/model/plan/transaction_plan.h"
 #include "streams/model/producer/append_check.h"
 #include "streams/model/record/record_batch.h"
+#include "streams/model/rejection_text.h"
 #include "streams/model/state/participation.h"
 
 namespace drivers {
@@ -120,8 +121,9 @@ ports::Task<core::Result<stream::AppendReply>> Engine::append_to(core::StreamId 
     facts.deleted = row->deleted;
     facts.standing = stream::standing_of(*view, id, request.batch.bytes);
     if (request.close && stream::is_in_transaction(*view, id)) {
-      co_return core::fail(core::Errc::unavailable,
-                           "a transaction of a Kafka producer is open in the stream");
+      co_return core::fail(
+          core::Errc::unavailable,
+          "cannot close the stream while a Kafka transaction is open in it; retry later");
     }
     stream::AppendDecision decision = stream::check_append(facts, request);
     if (decision.reply.status == stream::AppendStatus::not_in_transaction && !has_asked) {
@@ -154,8 +156,8 @@ core::Result<void> Engine::backlog_room() const {
   const std::uint64_t waiting = context_.active.backlog();
   if (waiting < context_.options.backlog_bytes) return {};
   return core::fail(core::Errc::unavailable,
-                    fmt::format("{} bytes wait to be stored as objects, at most {} may "
-                                "(--backlog-bytes)",
+                    fmt::format("the upload backlog is full: {} bytes are waiting for the object "
+                                "store, and the limit is {} (--backlog-bytes)",
                                 waiting, context_.options.backlog_bytes));
 }
 
@@ -195,8 +197,8 @@ core::Result<void> Engine::queue_room() const {
   const std::size_t waiting = writer_->waiting_bytes();
   if (waiting < context_.options.wal_queue_bytes) return {};
   return core::fail(core::Errc::unavailable,
-                    fmt::format("{} bytes wait for the write-ahead log, at most {} may "
-                                "(--wal-queue-bytes)",
+                    fmt::format("the write queue is full: {} bytes are waiting for the write-ahead "
+                                "log, and the limit is {} (--wal-queue-bytes)",
                                 waiting, context_.options.wal_queue_bytes));
 }
 
@@ -214,7 +216,8 @@ ports::Task<core::Result<bool>> Engine::settled(core::StreamId id) {
   while (stream->completed() < target) {
     if (timers.now() >= give_up) {
       co_return core::fail(core::Errc::unknown,
-                           "the write-ahead log has not confirmed what came before; it may yet");
+                           "timed out waiting for the write-ahead log to confirm earlier appends "
+                           "to the stream; they may still succeed");
     }
     if (!stream->moved) stream->moved = std::make_unique<ports::Signal>(context_.ports.executor);
     co_await (stream->moved->wait() || timers.sleep_until(give_up));
@@ -328,11 +331,13 @@ ports::Task<core::Result<void>> Engine::open(core::StreamId id) {
     co_return core::fail(core::Errc::not_found, "the stream was deleted");
   }
   if (outcome.verdict == cmdlog::Verdict::changed_since) {
-    co_return core::fail(core::Errc::unavailable, "the stream has just changed its owner");
+    co_return core::fail(core::Errc::unavailable,
+                         "the stream has just moved to another node; retry the request");
   }
   if (!outcome.holds()) {
-    co_return core::fail(core::Errc::fenced, std::string("this node may not open the stream: ") +
-                                                 cmdlog::name_of(outcome.verdict));
+    co_return core::fail(core::Errc::fenced,
+                         std::string("could not open the stream for writing: ") +
+                             stream::rejection_text(outcome.verdict));
   }
   stream->epoch = stream->known = core::Epoch{outcome.value};
   co_return core::Result<void>{};

@@ -21,7 +21,7 @@ void Engine::observe(const stream::View& view) {
   if (apart == before) return;
   context_.assume_all_used();
   context_.log_line(apart.empty() ? std::string("the clocks of all nodes agree again")
-                                  : "this node's clock and that of node " + apart +
+                                  : "this node's clock and the clock of node " + apart +
                                         " do not agree: no stream expires before they do");
 }
 

@@ -5,6 +5,7 @@
 #include "streams/engine/storage/uploader.h"
 #include "streams/model/content_type.h"
 #include "streams/model/record/plain_batch.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -56,10 +57,13 @@ core::Result<std::string> value_prefix(const stream::BatchSlice& slice, core::Of
   for (stream::Record record; reader.next(record);) {
     if (record.offset != offset) continue;
     const std::string_view value = record.value.value_or("");
-    if (bytes > value.size()) return core::fail(core::Errc::limit, "beyond the next append");
+    if (bytes > value.size())
+      return core::fail(core::Errc::limit,
+                        "the fork sub-offset is beyond the end of the next append");
     return std::string(value.substr(0, bytes));
   }
-  return core::fail(core::Errc::corrupt, "batch lacks record " + std::to_string(offset));
+  return core::fail(core::Errc::corrupt,
+                    "the record batch does not contain record " + std::to_string(offset));
 }
 
 /// A batch that begins with `prefix` and goes on with the single value of `content`, if any.
@@ -145,8 +149,8 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
       co_return create_refusal(stream::CreateStatus::source_not_found);
     }
     if (!outcome.holds()) {
-      co_return core::fail(core::Errc::fenced, std::string("the stream was not created: ") +
-                                                   cmdlog::name_of(outcome.verdict));
+      co_return core::fail(core::Errc::fenced, std::string("could not create the stream: ") +
+                                                   stream::rejection_text(outcome.verdict));
     }
     const core::StreamId id{outcome.value};
     co_return co_await finish_creation(id, std::move(content), request.closed, request.at_ms);
@@ -160,7 +164,9 @@ ports::Task<core::Result<stream::CreateReply>> Engine::finish_creation(core::Str
                                                                        core::WallMs at_ms) {
   stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id);
-  if (row == nullptr) co_return core::fail(core::Errc::unavailable, "deleted while being created");
+  if (row == nullptr)
+    co_return core::fail(core::Errc::unavailable,
+                         "the stream was deleted while it was being created");
   context_.expiry.watch(id, *row);
   context_.expiry.touch(id, *row, context_.now_ms());
   if (content.records > 0) {
@@ -171,12 +177,14 @@ ports::Task<core::Result<stream::CreateReply>> Engine::finish_creation(core::Str
     append.at_ms = at_ms;
     CO_TRY(const stream::AppendReply appended, co_await append_to(id, std::move(append), nullptr));
     if (appended.status != stream::AppendStatus::appended) {
-      co_return core::fail(core::Errc::unavailable, "the stream changed while being created");
+      co_return core::fail(core::Errc::unavailable,
+                           "another request changed the stream while it was being created");
     }
     view = context_.view();
     row = view->find(id);
     if (row == nullptr)
-      co_return core::fail(core::Errc::unavailable, "deleted while being created");
+      co_return core::fail(core::Errc::unavailable,
+                           "the stream was deleted while it was being created");
   }
   const stream::StreamFacts facts = facts_of(Found{id, row, view});
   stream::CreateReply reply;
@@ -263,7 +271,8 @@ ports::Task<core::Result<void>> Engine::store_up_to(stream::ForkPoint point) {
   for (;;) {
     const stream::ViewPtr view = context_.view();
     const stream::StreamRow* row = view->find(point.parent);
-    if (row == nullptr) co_return core::fail(core::Errc::not_found, "the source was deleted");
+    if (row == nullptr)
+      co_return core::fail(core::Errc::not_found, "the source stream of the fork was deleted");
     if (row->end >= point.offset) co_return core::Result<void>{};
     const ActiveStream* stream = context_.active.find(point.parent);
     if (stream != nullptr && stream->is_set_aside) {

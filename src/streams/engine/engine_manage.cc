@@ -7,6 +7,7 @@
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/uploader.h"
+#include "streams/model/rejection_text.h"
 #include "streams/protocol/http/target.h"
 
 namespace drivers {
@@ -18,8 +19,9 @@ constexpr std::size_t kStepsPerName = 4;
 /// The log did not do it: this life is over, or the stream became another node's meanwhile.
 tl::unexpected<core::Error> refused(const char* what, cmdlog::Verdict verdict) {
   const bool is_over = verdict == cmdlog::Verdict::not_live;
-  return core::fail(is_over ? core::Errc::fenced : core::Errc::unavailable,
-                    std::string("the stream was not ") + what + ": " + cmdlog::name_of(verdict));
+  return core::fail(
+      is_over ? core::Errc::fenced : core::Errc::unavailable,
+      std::string("the stream was not ") + what + ": " + stream::rejection_text(verdict));
 }
 
 }  // namespace
@@ -137,7 +139,8 @@ ports::Task<core::Result<DeleteStatus>> Engine::remove(std::string name) {
 
 ports::Task<core::Result<TrimStatus>> Engine::trim(std::string name, core::Offset start) {
   for (;;) {
-    if (context_.is_stopping) co_return core::fail(core::Errc::unavailable, "shutting down");
+    if (context_.is_stopping)
+      co_return core::fail(core::Errc::unavailable, "this node is shutting down");
     if (!is_fresh()) CO_TRY_VOID(co_await prove_wal());
     CO_TRY(const std::optional<Found> found, co_await look_up(name));
     if (!found) co_return TrimStatus::not_found;
@@ -169,7 +172,9 @@ ports::Task<core::Result<void>> Engine::expire(Found found) {
   const auto outcome = co_await expire_stream(context_, id, context_.now_ms());
   if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
   if (outcome->verdict == cmdlog::Verdict::not_live) {
-    co_return core::fail(core::Errc::fenced, "the stream was not expired: not_live");
+    co_return core::fail(
+        core::Errc::fenced,
+        "could not expire the stream because this node's epoch has ended (not_live)");
   }
   forget_gone(*before, id);
   co_return core::Result<void>{};

@@ -102,7 +102,8 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest re
   context_.stats.reads += 1;
   for (;;) {
     // The uses of streams with a TTL may have been saved already: no more of them.
-    if (context_.is_stopping) co_return core::fail(core::Errc::unavailable, "shutting down");
+    if (context_.is_stopping)
+      co_return core::fail(core::Errc::unavailable, "this node is shutting down");
     if (!is_fresh()) CO_TRY_VOID(co_await prove_wal());
     stream::ReadReply reply;
     std::optional<Found> found = at_hand(request.name);
@@ -151,9 +152,10 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> Engine::collect(core:
     const bool moved_away = !slices && slices.error().code == core::Errc::not_found;
     if (!moved_away || context_.view()->find(id) == nullptr) co_return slices;
     if (attempt < kReadTries) continue;
-    co_return core::fail(core::Errc::corrupt, "records " + std::to_string(from) +
-                                                  " and on of stream " + std::to_string(raw(id)) +
-                                                  ": " + slices.error().context);
+    co_return core::fail(core::Errc::corrupt, "cannot read records " + std::to_string(from) +
+                                                  " and later of stream ID " +
+                                                  std::to_string(raw(id)) + ": " +
+                                                  slices.error().context);
   }
 }
 

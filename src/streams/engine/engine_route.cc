@@ -68,7 +68,7 @@ ports::Task<core::Result<void>> Engine::wait_for(stream::Route route, core::Inde
   if (!patience) patience = now + context_.options.transfer_patience;
   if (route.kind == stream::RouteKind::nobody || now >= *patience || context_.is_stopping) {
     co_return core::fail(core::Errc::unavailable,
-                         "the stream's owner is gone or hands it over: try again soon");
+                         "the stream's owner is down or is transferring the stream; retry shortly");
   }
   co_await (context_.ports.proposer.changed(seen) || context_.ports.timers.sleep_until(*patience));
   co_return core::Result<void>{};

@@ -1,12 +1,13 @@
 #include "streams/engine/engine.h"
 #include "streams/engine/topic_streams.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
 
 core::Error topic_refused(const char* what, cmdlog::Verdict verdict) {
   return {core::Errc::fenced,
-          std::string("the command log refuses ") + what + ": " + cmdlog::name_of(verdict)};
+          std::string("could not ") + what + ": " + stream::rejection_text(verdict)};
 }
 
 }  // namespace
@@ -16,7 +17,7 @@ ports::Task<core::Result<void>> Engine::create_anywhere(std::string name,
   std::vector<std::string> names(1, std::move(name));
   CO_TRY(const std::vector<bool> made,
          co_await create_streams(context_, std::move(names), std::move(topic)));
-  if (!made.front()) co_return core::fail(core::Errc::conflict, "there is such a stream");
+  if (!made.front()) co_return core::fail(core::Errc::conflict, "the stream already exists");
   co_return core::Result<void>{};
 }
 
@@ -28,9 +29,11 @@ ports::Task<core::Result<void>> Engine::configure_topic(core::StreamId first,
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
   if (outcome.holds()) co_return core::Result<void>{};
   if (outcome.verdict == cmdlog::Verdict::not_live) {
-    co_return tl::unexpected<core::Error>(topic_refused("the settings", outcome.verdict));
+    co_return tl::unexpected<core::Error>(
+        topic_refused("change the topic configuration", outcome.verdict));
   }
-  co_return core::fail(core::Errc::conflict, "the topic has changed meanwhile");
+  co_return core::fail(core::Errc::conflict,
+                       "another request changed the topic at the same time; retry");
 }
 
 ports::Task<core::Result<DeleteStatus>> Engine::remove_anywhere(std::string name) {
@@ -50,7 +53,7 @@ ports::Task<core::Result<std::uint64_t>> Engine::reserve_producers(std::uint32_t
   const stream::Command command = stream::ReserveProducers{context_.life, count};
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
   if (!outcome.holds()) {
-    co_return tl::unexpected<core::Error>(topic_refused("ids of producers", outcome.verdict));
+    co_return tl::unexpected<core::Error>(topic_refused("reserve producer IDs", outcome.verdict));
   }
   co_return outcome.value;
 }

@@ -44,7 +44,8 @@ core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream
 ports::Task<core::Result<void>> Engine::end_transaction(core::StreamId id, stream::Marker marker) {
   const std::string producer = stream::kafka_producer(marker.producer);
   for (;;) {
-    if (context_.is_stopping) co_return core::fail(core::Errc::unavailable, "shutting down");
+    if (context_.is_stopping)
+      co_return core::fail(core::Errc::unavailable, "this node is shutting down");
     CO_TRY_VOID(can_write());
     CO_TRY(ActiveStream* const stream, co_await writable(id));
     if (context_.is_stopping) continue;  // Opening may have taken long.
@@ -73,7 +74,8 @@ ports::Task<core::Result<void>> Engine::end_transaction(core::StreamId id, strea
 
 ports::Task<core::Result<stream::ProducerTable>> Engine::producers_of(std::string name) {
   CO_TRY(const std::optional<Found> found, co_await look_up(name));
-  if (!found || found->row->deleted) co_return core::fail(core::Errc::not_found, "no such stream");
+  if (!found || found->row->deleted)
+    co_return core::fail(core::Errc::not_found, "the stream does not exist");
   const core::StreamId id = found->id;
   CO_TRY(const ActiveStream* const stream, co_await writable(id));
   co_return stream->producers;
@@ -86,7 +88,7 @@ ports::Task<core::Result<core::Offset>> Engine::decided_end(std::string name) {
       CO_TRY(found, co_await look_up(name));
     }
     if (!found || found->row->deleted) {
-      co_return core::fail(core::Errc::not_found, "no such stream");
+      co_return core::fail(core::Errc::not_found, "the stream does not exist");
     }
     const core::StreamId id = found->id;
     if (!stream::is_in_transaction(*found->view, id)) co_return facts_of(*found).tail;

@@ -7,6 +7,7 @@
 #include "streams/engine/engine.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/uploader.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -103,7 +104,9 @@ ports::Task<core::Result<void>> Engine::hand_over(std::vector<core::StreamId> st
     if (stored) {
       if (is_releasing(id) || context_.view()->transfers.contains(id)) ready.push_back(id);
     } else if (stored.error().code == core::Errc::corrupt) {
-      context_.log_line("a stream stays here: " + stored.error().context);
+      context_.log_line(
+          "transfer canceled because records cannot be uploaded, so a stream stays here: " +
+          stored.error().context);
       releasing_.erase(id);
       CO_TRY_VOID(co_await take_back(id));
     } else {
@@ -116,7 +119,8 @@ ports::Task<core::Result<void>> Engine::hand_over(std::vector<core::StreamId> st
   if (ready.empty() || !needs_earlier_logs(context_)) co_return co_await release(std::move(ready));
   if (!is_damage_all_that_is_left(context_)) {
     CO_TRY_VOID(co_await uploader_->upload_now());
-    co_return core::fail(core::Errc::unavailable, "what an earlier life left is not stored yet");
+    co_return core::fail(core::Errc::unavailable,
+                         "records from an earlier epoch of this node are not uploaded yet");
   }
   // To wait for an operator would keep them from their clients for as long: requests are sent to
   // who is to have them.
@@ -124,10 +128,10 @@ ports::Task<core::Result<void>> Engine::hand_over(std::vector<core::StreamId> st
     releasing_.erase(id);
     CO_TRY_VOID(co_await take_back(id));
   }
-  context_.log_line(std::to_string(ready.size()) +
-                    " streams that were to move stay here: a write-ahead log of an earlier life of "
-                    "this node is damaged, and before it is restored or given up (clouduler admin "
-                    "abandon-wal) this node lets go of none");
+  context_.log_line(
+      "canceled the transfer of " + std::to_string(ready.size()) +
+      " streams because a write-ahead log from an earlier epoch of this node is corrupt; restore "
+      "that log or discard it with `clouduler admin abandon-wal` [this node lets go of none]");
   co_return core::Result<void>{};
 }
 
@@ -185,7 +189,7 @@ ports::Task<core::Result<void>> Engine::release(std::vector<core::StreamId> stre
   const bool is_over = outcome->verdict == cmdlog::Verdict::not_live;
   co_return core::fail(
       is_over ? core::Errc::fenced : core::Errc::unavailable,
-      std::string("the log does not let go of streams: ") + cmdlog::name_of(outcome->verdict));
+      std::string("could not release the streams: ") + stream::rejection_text(outcome->verdict));
 }
 
 /// Of a stream that another node has, or this one anew, nothing is kept: its owner begins with what
@@ -224,7 +228,9 @@ ports::Task<core::Result<void>> Engine::release_all() {
   const auto owned = view->owned.find(context_.life);
   if (owned == view->owned.end() || owned->second.open == 0) co_return core::Result<void>{};
   if (uploader_->earlier_lives() > 0) {
-    context_.log_line("streams stay open: a log of an earlier life is still needed (rule P02)");
+    context_.log_line(
+        "streams are left open for recovery, because a write-ahead log from an earlier epoch of "
+        "this node is still needed");
     co_return core::Result<void>{};
   }
   std::vector<core::StreamId> streams;

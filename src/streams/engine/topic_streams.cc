@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "streams/engine/lifecycle/forget_stream.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -12,8 +13,8 @@ const char kBytes[] = "application/octet-stream";
 constexpr int kTries = 5;  // Another node may take streams back meanwhile.
 
 tl::unexpected<core::Error> partition_refused(const char* what, cmdlog::Verdict verdict) {
-  return core::fail(core::Errc::fenced, std::string("the command log refuses ") + what + ": " +
-                                            cmdlog::name_of(verdict));
+  return core::fail(core::Errc::fenced,
+                    std::string("could not ") + what + ": " + stream::rejection_text(verdict));
 }
 
 /// Those that are there.
@@ -77,7 +78,8 @@ ports::Task<core::Result<std::vector<bool>>> create_streams(EngineContext& conte
   for (const cmdlog::Outcome& outcome : outcomes) {
     const bool is_taken =
         outcome.verdict == cmdlog::Verdict::exists || outcome.verdict == cmdlog::Verdict::redundant;
-    if (!is_taken && !outcome.holds()) co_return partition_refused("the stream", outcome.verdict);
+    if (!is_taken && !outcome.holds())
+      co_return partition_refused("create the stream", outcome.verdict);
     made.push_back(!is_taken);
   }
   co_return made;
@@ -116,10 +118,10 @@ ports::Task<core::Result<void>> remove_streams(Engine& engine, std::vector<std::
     });
     if (refusal == outcomes->end()) {
       if (has_removed) co_return core::Result<void>{};
-      co_return core::fail(core::Errc::not_found, "another request deleted it first");
+      co_return core::fail(core::Errc::not_found, "another request already deleted the topic");
     }
     const bool may_try = refusal->verdict == cmdlog::Verdict::changed_since && left > 1;
-    if (!may_try) co_return partition_refused("to delete a stream", refusal->verdict);
+    if (!may_try) co_return partition_refused("delete the stream", refusal->verdict);
   }
 }
 

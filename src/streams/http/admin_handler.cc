@@ -185,8 +185,8 @@ ports::Task<void> AdminHandler::handle(ports::HttpExchange& exchange) {
   const bool is_taken =
       (is_post && allowed.ends_with("POST")) || (is_get && allowed.starts_with("GET"));
   if (!is_taken) {
-    core::HttpResponse response =
-        error_answer(405, "method_not_allowed", fmt::format("{} takes {} alone", path, allowed));
+    core::HttpResponse response = error_answer(
+        405, "method_not_allowed", fmt::format("{} allows only these methods: {}", path, allowed));
     response.headers.add("Allow", allowed);
     co_return exchange.respond(std::move(response));
   }
@@ -220,8 +220,8 @@ ports::Task<core::HttpResponse> AdminHandler::change(std::string path, std::stri
     const auto to = number_in(asked, "to_node", kMostId);
     const bool is_named = asked.contains("stream") && asked["stream"].is_string();
     if (!is_named || !to) {
-      co_return error_answer(400, "invalid",
-                             R"(the body must be {"stream":NAME,"to_node":ID}, the id a number)");
+      co_return error_answer(
+          400, "invalid", R"(the body must be {"stream":NAME,"to_node":ID}, where ID is a number)");
     }
     std::string name = asked["stream"].get<std::string>();
     name.erase(0, std::min(name.find_first_not_of('/'), name.size()));
@@ -231,11 +231,12 @@ ports::Task<core::HttpResponse> AdminHandler::change(std::string path, std::stri
     const auto node =
         core::parse_number<std::uint32_t>(std::string_view(path).substr(kNodes.size()));
     const auto slots = number_in(asked, "slots", kMostSlots);
-    if (!node) co_return error_answer(404, "not_found", path + " names no node: it takes its id");
+    if (!node)
+      co_return error_answer(404, "not_found", path + " does not end in a numeric node ID");
     if (!slots || *slots == 0) {
       co_return error_answer(
           400, "invalid",
-          fmt::format(R"(the body must be {{"slots":N}}, N from 1 to {})", kMostSlots));
+          fmt::format(R"(the body must be {{"slots":N}}, where N is from 1 to {})", kMostSlots));
     }
     const auto id = static_cast<core::NodeId>(*node);
     done = co_await service_.set_slots(id, *slots);
@@ -271,11 +272,13 @@ ports::Task<core::HttpResponse> AdminHandler::answer(std::string path, std::stri
   }
   if (path.starts_with(kStreams) && path.size() > kStreams.size()) {
     auto name = core::percent_decode(std::string_view(path).substr(kStreams.size()));
-    if (!name) co_return error_answer(400, "invalid", fmt::format("'{}' is badly encoded", path));
+    if (!name)
+      co_return error_answer(400, "invalid",
+                             fmt::format("path '{}' has invalid percent-encoding", path));
     name->erase(0, std::min(name->find_first_not_of('/'), name->size()));
     co_return stream_answer(service_.stream(*name), *name);
   }
-  co_return error_answer(404, "not_found", fmt::format("there is nothing at {}", path));
+  co_return error_answer(404, "not_found", fmt::format("path {} does not exist", path));
 }
 
 }  // namespace drivers

@@ -42,11 +42,13 @@ ports::Task<core::Result<stream::ReadReply>> read_on(ServeThread& thread, Readin
   if (!reply) co_return reply;
   // Another stream of that name, or one that was cut short meanwhile, is not what was promised.
   if (reply->status != stream::ReadStatus::ok || reply->facts.id != reading.id) {
-    co_return core::fail(core::Errc::conflict, "the stream changed while it was read");
+    co_return core::fail(core::Errc::conflict,
+                         "the stream was deleted, replaced or trimmed during the read");
   }
   durable::cut_reply(*reply, reading.until);
   if (reply->next == reading.position) {
-    co_return core::fail(core::Errc::corrupt, "the stream's records end before its tail");
+    co_return core::fail(core::Errc::corrupt,
+                         "records are missing before the stream's tail offset");
   }
   reading.position = reply->next;
   co_return reply;
@@ -108,7 +110,9 @@ unsigned respond(ports::HttpExchange& exchange, core::HttpResponse response) {
 ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchange, std::string name,
                                durable::ReadQuery query) {
   if (thread.is_full()) {
-    co_return respond(exchange, durable::answer_unavailable("too many answers wait to be read"));
+    co_return respond(exchange,
+                      durable::answer_unavailable("this node is overloaded: too many responses are "
+                                                  "waiting for slow clients to read them"));
   }
   const ServeOptions& options = thread.options;
   const std::size_t at_once = thread.read_size(query.accepts);

@@ -174,7 +174,8 @@ ports::Task<void> stay_open(ServeThread& thread, ports::HttpExchange& exchange, 
 ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
                             durable::ReadQuery query) {
   if (thread.is_full()) {
-    exchange.respond(durable::answer_unavailable("too many answers wait to be read"));
+    exchange.respond(durable::answer_unavailable(
+        "this node is overloaded: too many responses are waiting for slow clients to read them"));
     co_return 503;
   }
   stream::ReadRequest request;
@@ -187,7 +188,7 @@ ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, 
   if (!reply || reply->status != stream::ReadStatus::ok || thread.ending) {
     core::HttpResponse response =
         !reply          ? durable::answer_error(reply.error(), exchange.request().target)
-        : thread.ending ? durable::answer_unavailable("this node is stopping")
+        : thread.ending ? durable::answer_unavailable("this node is shutting down")
                         : durable::answer_unreadable(*reply);
     const unsigned status = response.status;
     exchange.respond(std::move(response));

@@ -10,9 +10,9 @@ core::HttpResponse answer_reserved() {
   core::HttpResponse response = durable::answer(404);
   response.headers.add("Content-Type", "application/json");
   response.headers.add("Cache-Control", "no-store");
-  response.body.emplace_back(
-      std::string(R"({"error":{"code":"NOT_FOUND","message":"this server has no subscriptions"}})"
-                  "\n"));
+  response.body.emplace_back(std::string(
+      R"({"error":{"code":"NOT_FOUND","message":"this server does not support subscriptions"}})"
+      "\n"));
   return response;
 }
 

@@ -51,7 +51,9 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
   request.from = query.from;
   request.offset = query.offset;
   for (;;) {
-    if (thread.is_full()) co_return durable::answer_unavailable("too many answers wait to be read");
+    if (thread.is_full())
+      co_return durable::answer_unavailable(
+          "this node is overloaded: too many responses are waiting for slow clients to read them");
     request.at_ms = thread.clock.wall_now();
     request.max_bytes = thread.allowance(thread.read_size(query.accepts));
     const auto reply = co_await thread.read(request);
@@ -70,7 +72,8 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
     LiveUse use(thread, seat->feed(), name, reply->facts.config.ttl_s);
     const Waited waited =
         co_await wait_for_news(thread, exchange, seat->feed(), use, tail, deadline);
-    if (waited == Waited::ending) co_return durable::answer_unavailable("this node is stopping");
+    if (waited == Waited::ending)
+      co_return durable::answer_unavailable("this node is shutting down");
     if (waited == Waited::peer_gone) {
       co_await use.leave();
       co_return durable::answer_nothing_new(tail, false, cursor_for(thread, query));

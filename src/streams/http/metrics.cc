@@ -19,7 +19,8 @@ std::vector<Sample> samples_of(const HttpMetrics& metrics) {
     for (std::size_t status = 0; status < HttpMetrics::kStatuses.size(); ++status) {
       const auto count = metrics.requests(static_cast<core::HttpMethod>(method), status);
       if (count == 0) continue;
-      Sample sample = sample_of("clouduler_http_requests_total", "Requests to the stream listener.",
+      Sample sample = sample_of("clouduler_http_requests_total",
+                                "HTTP requests to the stream listener, by method and status.",
                                 Kind::counter, static_cast<double>(count));
       const unsigned code = HttpMetrics::kStatuses[status];
       sample.labels = {{"method", kMethodNames[method]},
@@ -30,17 +31,18 @@ std::vector<Sample> samples_of(const HttpMetrics& metrics) {
   const auto add = [&](const char* name, const char* help, Kind kind, auto value) {
     samples.push_back(sample_of(name, help, kind, static_cast<double>(value)));
   };
-  add("clouduler_http_body_bytes_in_total", "Bytes of request bodies.", Kind::counter,
+  add("clouduler_http_body_bytes_in_total", "Bytes received in HTTP request bodies.", Kind::counter,
       metrics.body_bytes_in.value());
-  add("clouduler_http_body_bytes_out_total", "Bytes of streams that were read.", Kind::counter,
-      metrics.body_bytes_out.value());
+  add("clouduler_http_body_bytes_out_total", "Bytes of stream data sent to HTTP readers.",
+      Kind::counter, metrics.body_bytes_out.value());
   add("clouduler_sse_events_total", "Data events sent to live readers.", Kind::counter,
       metrics.events_sent.value());
-  add("clouduler_sse_fallbacks_total", "Times a live reader lagged and read from the stream again.",
-      Kind::counter, metrics.feed_fallbacks.value());
-  add("clouduler_sse_readers", "Readers that follow a stream by server-sent events.", Kind::gauge,
-      metrics.sse_readers.value());
-  add("clouduler_long_polls", "Readers that wait in a long poll.", Kind::gauge,
+  add("clouduler_sse_fallbacks_total",
+      "Times a live reader fell behind and had to catch up from storage.", Kind::counter,
+      metrics.feed_fallbacks.value());
+  add("clouduler_sse_readers", "Readers currently following a stream with server-sent events.",
+      Kind::gauge, metrics.sse_readers.value());
+  add("clouduler_long_polls", "Readers currently waiting in a long poll.", Kind::gauge,
       metrics.long_polls.value());
   return samples;
 }

@@ -48,7 +48,7 @@ std::string OperatorHandler::why_refused(const core::HttpRequest& request) const
   const bool may_be_granted = is_read && !is_for_streams(request);
   if (may_be_granted && (is_for_everybody(request) || is_reader(request))) return "";
   std::string why = stranger_in(request, options_.is_loopback);
-  if (!why.empty() && may_be_granted) why += "; --admin-origin names who may read all the same";
+  if (!why.empty() && may_be_granted) why += "; use --admin-origin to allow reads from this origin";
   return why;
 }
 

@@ -186,7 +186,8 @@ ports::Task<core::HttpResponse> StreamHandler::refuse_for_topic(ServeThread& thr
                       std::size_t size) -> ports::Task<durable::Refusal> {
     co_return options.topic_refusal
         ? options.topic_refusal(of, size)
-        : durable::Refusal{400, "the stream's topic does not take this"};
+        : durable::Refusal{
+              400, "the configuration of the stream's Kafka topic does not allow this append"};
   };
   auto asking = ask(options_, std::move(name), bytes);
   const durable::Refusal refusal = co_await thread.on_logic(std::move(asking));
@@ -230,7 +231,7 @@ ports::Task<core::HttpResponse> StreamHandler::trim(ServeThread& thread, std::st
     case TrimStatus::deleted: co_return durable::answer_text(410, "the stream was deleted");
     case TrimStatus::beyond_tail:
       co_return durable::answer_text(400, "trim_before is beyond the stream's tail");
-    default: co_return durable::answer_text(404, "there is no such stream");
+    default: co_return durable::answer_text(404, "the stream does not exist");
   }
 }
 
@@ -251,7 +252,7 @@ ports::Task<core::HttpResponse> StreamHandler::remove(ServeThread& thread, std::
   switch (*status) {
     case DeleteStatus::done: co_return durable::answer(204);
     case DeleteStatus::deleted: co_return durable::answer_text(410, "the stream was deleted");
-    default: co_return durable::answer_text(404, "there is no such stream");
+    default: co_return durable::answer_text(404, "the stream does not exist");
   }
 }
 

@@ -58,7 +58,7 @@ core::Result<void> change(stream::TopicSettings& settings,
     default: break;
   }
   return core::fail(core::Errc::invalid,
-                    fmt::format("{}: an operation that nobody knows", config.name));
+                    fmt::format("{}: unknown configuration operation", config.name));
 }
 
 }  // namespace
@@ -79,17 +79,16 @@ core::Result<void> KafkaService::may_keep(const stream::TopicSettings& settings)
     return core::fail(
         core::Errc::conflict,
         fmt::format(
-            "configurations of topics need formats of level {}, and this cluster writes {}, "
-            "which older builds read: when none of them is to come back, run `clouduler "
-            "admin finalize-upgrade`",
+            "topic configurations need format level {}, but this cluster is at level {}. Run "
+            "`clouduler admin finalize-upgrade` once no node will return to an older release",
             stream::kTopicsFormat, level));
   }
   const auto most = stream::rules_of(&settings).max_batch;
   if (most && *most > options_.max_batch) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("{}={}: must be at most {}, which this server takes "
-                                  "(--max-body-bytes)",
-                                  kMaxMessage, *most, options_.max_batch));
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("{}={}: must be at most {}, the server's limit (--max-body-bytes)", kMaxMessage,
+                    *most, options_.max_batch));
   }
   return {};
 }
@@ -152,7 +151,8 @@ ports::Task<kafka::DescribeConfigsAnswer> KafkaService::describe_configs(
     told.name = resource.name;
     if (!is_topic(resource.kind) && !is_broker(resource.kind)) {
       told.error = ErrorCode::invalid_request;
-      told.message = "only topics (2) and brokers (4) have configurations here";
+      told.message =
+          "unsupported resource type: only topics (2) and brokers (4) have configurations";
       continue;
     }
     if (is_topic(resource.kind) && stream::partition_of(*now, resource.name, 0).row == nullptr) {
@@ -176,7 +176,8 @@ ports::Task<core::Result<void>> KafkaService::alter_topic(AlterConfigsRequest::R
   for (int left = kTries;; --left) {
     const stream::ViewPtr now = view();
     const stream::Partition first = stream::partition_of(*now, resource.name, 0);
-    if (first.row == nullptr) co_return core::fail(core::Errc::not_found, "there is no such topic");
+    if (first.row == nullptr)
+      co_return core::fail(core::Errc::not_found, "the topic does not exist");
     const stream::TopicSettings had =
         first.row->topic ? *first.row->topic : stream::TopicSettings();
     stream::TopicSettings wanted = replaces ? stream::TopicSettings() : had;
@@ -206,7 +207,9 @@ ports::Task<std::vector<kafka::AlteredResource>> KafkaService::alter_configs(
       if (!done) told.message = done.error().context;
     } else {
       told.error = ErrorCode::invalid_request;
-      told.message = "only topics (2) can be configured: a server has flags";
+      told.message =
+          "only topics (resource type 2) can be configured; configure a broker with the flags of "
+          "`clouduler serve`";
     }
     altered.push_back(std::move(told));
   }

@@ -30,7 +30,7 @@ constexpr std::chrono::seconds kPause(1);
 constexpr std::size_t kLongestWords = 64 * 1024;
 
 FrameReply close(const std::string& why) {
-  spdlog::warn("a Kafka connection is closed: {}", why);
+  spdlog::warn("closing a Kafka connection: {}", why);
   return closing_reply();
 }
 
@@ -50,11 +50,11 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     const RequestHeader& header = read->header;
     if (header.api->key == kafka::kSaslHandshake) co_return shake_hands(header, read->rest);
     if (header.api->key == kafka::kSaslAuthenticate) co_return co_await talk(header, read->rest);
-    if (!who_) co_return close("it says nothing of who it is: security.protocol must be SASL_SSL");
+    if (!who_) co_return close("the client is not authenticated; set security.protocol=SASL_SSL");
     const TokenBook::TokensPtr tokens = door_.book_.tokens();
     const auto token = tokens->find(who_->name);
     if (token == tokens->end() || token->second != *who_) {
-      co_return close(fmt::format("the token '{}' was taken back", who_->name));
+      co_return close(fmt::format("access token '{}' was revoked", who_->name));
     }
     const KafkaSender sender{who_->grants, door_.book_.refusals().lacking};
     co_return co_await door_.handler_.handle_for(&sender, std::move(frame), from);
@@ -87,7 +87,7 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     kafka::Writer out = begin_answer(header);
     if (!talk_) {
       kafka::write_sasl_words(out, header.version, kafka::kIllegalSaslState,
-                              "a handshake comes first", "");
+                              "SaslHandshake must be sent before SaslAuthenticate", "");
       co_return reply_of(out);
     }
     const auto said = co_await hear(*words);
@@ -143,7 +143,7 @@ std::unique_ptr<ports::FrameHandler> KafkaDoor::admit() {
 }
 
 Task<FrameReply> KafkaDoor::handle(core::Bytes, const std::string&) {
-  co_return close("nobody was let in on it");
+  co_return close("the connection is not authenticated");
 }
 
 }  // namespace drivers

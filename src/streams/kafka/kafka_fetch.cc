@@ -226,7 +226,7 @@ void KafkaService::note_damage(const std::string& stream, std::int64_t offset,
   if (damage_.size() >= kMostNoted) damage_.clear();
   if (!damage_.emplace(stream, offset).second) return;
   engine_.context().log_line("consumers cannot read " + stream + " from offset " +
-                             std::to_string(offset) + " on: " + error.context);
+                             std::to_string(offset) + " onward: " + error.context);
 }
 
 /// Everything that is there now; how many bytes. `must_answer`: waiting would not help.

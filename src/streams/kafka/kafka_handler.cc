@@ -32,8 +32,9 @@ FrameReply refuse_words(const RequestHeader& header) {
   if (header.api->key == kafka::kSaslHandshake) {
     kafka::write_sasl_handshake(out, kafka::kIllegalSaslState, {});
   } else {
-    kafka::write_sasl_words(out, header.version, kafka::kIllegalSaslState,
-                            "nobody is asked here: security.protocol is PLAINTEXT or SSL", "");
+    kafka::write_sasl_words(
+        out, header.version, kafka::kIllegalSaslState,
+        "this listener does not use SASL; set security.protocol to PLAINTEXT or SSL", "");
   }
   return reply_of(out);
 }
@@ -66,7 +67,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
                                           const std::string& from) {
   auto read = kafka::read_header(frame.view());
   if (!read) {
-    spdlog::warn("a Kafka connection is closed: {}", read.error().context);
+    spdlog::warn("closing a Kafka connection: {}", read.error().context);
     co_return closing_reply();
   }
   read->header.from = from;
@@ -78,7 +79,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
       reply = FrameReply{};
       reply.parts.emplace_back(kafka::unknown_api_version(header.correlation));
     } else {
-      spdlog::warn("a Kafka connection is closed: API {} in version {} is not served", header.key,
+      spdlog::warn("closing a Kafka connection: API {} version {} is not supported", header.key,
                    header.version);
     }
     co_return reply;
@@ -89,7 +90,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
   auto reply = co_await answer(header, read->rest, asking);
   if (reply) co_return std::move(*reply);
   meter.malformed.fetch_add(1, std::memory_order_relaxed);
-  spdlog::warn("a Kafka connection is closed: {} version {}: {}", header.api->name, header.version,
+  spdlog::warn("closing a Kafka connection: {} version {}: {}", header.api->name, header.version,
                reply.error().context);
   co_return closing_reply();
 }
@@ -303,7 +304,7 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_group(const RequestHeader& header
       kafka::write_delete_groups(out, answer);
       break;
     }
-    default: co_return core::fail(core::Errc::invalid, "nobody answers it");
+    default: co_return core::fail(core::Errc::invalid, "the server has no handler for this API");
   }
   co_return reply_of(out);
 }
@@ -371,7 +372,7 @@ Task<KafkaHandler::Reply> KafkaHandler::answer_admin(const RequestHeader& header
       kafka::write_describe_cluster(out, header.version, answer);
       break;
     }
-    default: co_return core::fail(core::Errc::invalid, "nobody answers it");
+    default: co_return core::fail(core::Errc::invalid, "the server has no handler for this API");
   }
   co_return reply_of(out);
 }

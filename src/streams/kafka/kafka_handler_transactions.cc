@@ -80,7 +80,7 @@ ports::Task<KafkaHandler::Reply> KafkaHandler::answer_transaction(
       kafka::write_list_transactions(out, answer);
       break;
     }
-    default: co_return core::fail(core::Errc::invalid, "nobody answers it");
+    default: co_return core::fail(core::Errc::invalid, "the server has no handler for this API");
   }
   co_return reply_of(out);
 }

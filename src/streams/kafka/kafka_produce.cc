@@ -71,16 +71,17 @@ core::Result<std::vector<kafka::ProduceAnswer::RecordError>> KafkaService::check
   for (stream::Record record; reader.next(record); ++index) {
     if (needs_keys && !record.key) {
       rejected.push_back(
-          {index, "a record without a key, and the topic's cleanup.policy is compact"});
+          {index, "the record has no key, which a topic with cleanup.policy=compact requires"});
     } else if (is_json && !record.value) {
-      rejected.push_back({index, "a null is no JSON message"});
+      rejected.push_back(
+          {index, "the record's value is null, but a JSON stream requires a JSON value"});
     } else if (is_json) {
       // Of an array the splitter tells the elements; as one message it is an array all the same.
       const auto good = splitter_.split(*record.value, messages);
       if (!good) rejected.push_back({index, good.error().context});
     }
   }
-  if (!reader.ok()) return core::fail(core::Errc::corrupt, "a record makes no sense");
+  if (!reader.ok()) return core::fail(core::Errc::corrupt, "the batch contains a malformed record");
   return rejected;
 }
 
@@ -102,8 +103,9 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
   const stream::TopicRules rules = stream::rules_of(stream::settings_of(*now, batch.topic));
   if (rules.max_batch && batch.bytes.size() > *rules.max_batch) {
     answer.error = ErrorCode::message_too_large;
-    answer.message = "a batch has " + std::to_string(batch.bytes.size()) +
-                     " bytes, the topic's max.message.bytes is " + std::to_string(*rules.max_batch);
+    answer.message = "the batch has " + std::to_string(batch.bytes.size()) +
+                     " bytes, but the topic's max.message.bytes is " +
+                     std::to_string(*rules.max_batch);
     co_return answer;
   }
   if (rules.stamps && (batch.header.attributes & stream::kAppendTimeBit) != 0) {

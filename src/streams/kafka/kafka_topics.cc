@@ -15,7 +15,7 @@ using kafka::TopicOutcome;
 namespace {
 
 constexpr const char* kNoAssignments =
-    "nodes are chosen by their load; name a number of partitions instead";
+    "manual replica assignment is not supported; specify a number of partitions instead";
 
 /// Takes the topics out of a request that it names more than once, and refuses them: nobody knows
 /// which of the two is meant.
@@ -29,7 +29,7 @@ std::vector<TopicOutcome> refuse_twins(std::vector<Topic>& topics) {
     TopicOutcome& outcome = refused.emplace_back();
     outcome.name = *name;
     outcome.error = ErrorCode::invalid_request;
-    outcome.message = "it is named more than once";
+    outcome.message = "the topic appears more than once in the request";
   }
   std::erase_if(topics, [&times](const Topic& topic) {
     const std::optional<std::string> name = topic.name;
@@ -57,8 +57,9 @@ std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
     const stream::StreamRow* row = now->find(name);
     if (row == nullptr || (index == upto && row->deleted)) continue;
     if (index < upto && is_as_new(*row)) continue;
-    if (row->deleted) return name + " was deleted, and forks of it keep its name";
-    return "the stream " + name + " is there already, and would become part of the topic";
+    if (row->deleted)
+      return "the stream " + name + " was deleted, but its name stays reserved while it has forks";
+    return "the stream " + name + " already exists and would become a partition of the topic";
   }
   return "";
 }
@@ -79,7 +80,7 @@ ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t 
     outcome.message = made.error().context;
   } else if (!made->back()) {
     outcome.error = ErrorCode::topic_already_exists;
-    outcome.message = "it was made by somebody else just now";
+    outcome.message = "another client has just created the topic or its partitions";
   }
 }
 
@@ -91,16 +92,18 @@ ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic top
   if (!stream::is_topic_name(topic.name)) {
     outcome.error = ErrorCode::invalid_topic;
     outcome.message =
-        "a topic's name is 1 to 249 of [a-zA-Z0-9._-], neither . nor .., and no reserved one";
+        "a topic name must have 1 to 249 characters from [a-zA-Z0-9._-], and must not be '.', '..' "
+        "or a reserved name";
   } else if (stream::partition_of(*view(), topic.name, 0).row != nullptr) {
     outcome.error = ErrorCode::topic_already_exists;
-    outcome.message = "there is a stream of that name, or of its partition 0";
+    outcome.message = "a topic or stream with this name already exists";
   } else if (topic.has_assignments) {
     outcome.error = ErrorCode::invalid_replica_assignment;
     outcome.message = kNoAssignments;
   } else if (partitions < 1 || partitions > stream::kMaxPartitions) {
     outcome.error = ErrorCode::invalid_partitions;
-    outcome.message = "a topic has 1 to " + std::to_string(stream::kMaxPartitions) + " partitions";
+    outcome.message =
+        "a topic must have 1 to " + std::to_string(stream::kMaxPartitions) + " partitions";
   } else if (topic.replication == 0 || topic.replication < -1) {
     outcome.error = ErrorCode::invalid_replication_factor;
     outcome.message = "the replication factor must be at least 1";
@@ -150,11 +153,13 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
       outcome.error = ErrorCode::unknown_topic_or_partition;
     } else if (is_plain) {
       outcome.error = ErrorCode::invalid_partitions;
-      outcome.message = "it is one stream, made by HTTP, and stays one partition";
+      outcome.message =
+          "the topic is a single stream created over HTTP, so partitions cannot be added";
     } else if (topic.count <= there || topic.count > stream::kMaxPartitions) {
       outcome.error = ErrorCode::invalid_partitions;
-      outcome.message = "it has " + std::to_string(there) + " partitions, and at most " +
-                        std::to_string(stream::kMaxPartitions) + " are possible";
+      outcome.message = "the topic has " + std::to_string(there) +
+                        " partitions; the new count must be higher than that and at most " +
+                        std::to_string(stream::kMaxPartitions);
     } else if (topic.has_assignments) {
       outcome.error = ErrorCode::invalid_replica_assignment;
       outcome.message = kNoAssignments;
@@ -183,7 +188,7 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
     outcome.name = name.value_or("");
     if (topic.name && topic.id.is_known()) {
       outcome.error = ErrorCode::invalid_request;
-      outcome.message = "a topic is named by its name or by its id, not by both";
+      outcome.message = "specify either the topic name or the topic ID, not both";
     } else if (!name) {
       outcome.error = ErrorCode::unknown_topic_id;
     }

@@ -33,8 +33,8 @@ core::Result<void> check_and_repair(ProducedBatch& batch, std::size_t max_batch)
     if (renumbered->size() > max_batch) {
       return core::fail(core::Errc::limit,
                         "a batch with wrong offset deltas is stored uncompressed and then has " +
-                            std::to_string(renumbered->size()) + " bytes, at most " +
-                            std::to_string(max_batch) + " are allowed");
+                            std::to_string(renumbered->size()) + " bytes, but the limit is " +
+                            std::to_string(max_batch));
     }
     batch.bytes = std::move(*renumbered);
   }
@@ -57,13 +57,13 @@ ProducedBatch check_produced(std::string topic, std::int32_t partition, std::str
     batch.message = std::move(why);
   };
   if (records.size() > max_batch) {
-    refuse(ErrorCode::message_too_large, "a batch has " + std::to_string(records.size()) +
-                                             " bytes, at most " + std::to_string(max_batch) +
-                                             " are allowed");
+    refuse(ErrorCode::message_too_large, "the batch has " + std::to_string(records.size()) +
+                                             " bytes, but the limit is " +
+                                             std::to_string(max_batch));
     return batch;
   }
   if (records.size() < stream::kBatchHeaderSize) {
-    refuse(ErrorCode::invalid_record, "no whole batch of records");
+    refuse(ErrorCode::invalid_record, "the record data is shorter than a batch header");
     return batch;
   }
   batch.bytes = std::string(records);
@@ -79,19 +79,22 @@ ProducedBatch check_produced(std::string topic, std::int32_t partition, std::str
   batch.header = *header;
   const bool counts = header->producer >= 0;
   if (header->size != records.size()) {
-    refuse(ErrorCode::invalid_record, "more than one batch for one partition");
+    refuse(ErrorCode::invalid_record, "a request must contain exactly one batch per partition");
   } else if (header->end - header->base != header->records) {
-    refuse(ErrorCode::invalid_record, "a batch of a producer has no gaps between its records");
+    refuse(ErrorCode::invalid_record,
+           "the batch's record count does not match its last offset delta");
   } else if ((header->attributes & stream::kControlBit) != 0) {
-    refuse(ErrorCode::invalid_record, "control batches are the server's to write");
+    refuse(ErrorCode::invalid_record, "clients must not write control batches");
   } else if ((header->attributes & stream::kTransactionalBit) != 0 && !counts) {
-    refuse(ErrorCode::invalid_record, "a transaction is that of a producer with an id");
+    refuse(ErrorCode::invalid_record, "a transactional batch must have a producer ID");
   } else if (counts && (header->first_sequence < 0 || header->producer_epoch < 0)) {
-    refuse(ErrorCode::invalid_record, "a producer with an id needs an epoch and sequences");
+    refuse(ErrorCode::invalid_record,
+           "a batch with a producer ID must have a non-negative producer epoch and base sequence");
   } else if ((header->attributes & stream::kCodecBits) == kZstd && version < kZstdFrom) {
-    refuse(ErrorCode::unsupported_compression_type, "zstd needs Produce 7 or later");
+    refuse(ErrorCode::unsupported_compression_type,
+           "zstd compression requires Produce version 7 or later");
   } else if ((header->attributes & stream::kCodecBits) > kZstd) {
-    refuse(ErrorCode::unsupported_compression_type, "a codec that nobody knows");
+    refuse(ErrorCode::unsupported_compression_type, "the batch uses an unknown compression codec");
   } else {
     // Whoever reads them unpacks them, and none of them can do anything about what is wrong.
     const auto inside = check_and_repair(batch, max_batch);

@@ -8,7 +8,7 @@ namespace {
 constexpr std::string_view kPlain = "PLAIN";
 constexpr std::string_view kScram256 = "SCRAM-SHA-256";
 constexpr std::string_view kScram512 = "SCRAM-SHA-512";
-constexpr const char* kWrong = "there is no such user with that password";
+constexpr const char* kWrong = "authentication failed: invalid user name or password";
 
 std::optional<permit::Hash> hash_of(std::string_view mechanism) {
   if (mechanism == kPlain) return std::nullopt;
@@ -33,7 +33,7 @@ core::Result<std::string> SaslTalk::hear_plain(std::string_view words,
   const std::size_t first = words.find('\0');
   const std::size_t second = first == std::string_view::npos ? first : words.find('\0', first + 1);
   if (second == std::string_view::npos) {
-    return core::fail(core::Errc::invalid, "these are no words of PLAIN");
+    return core::fail(core::Errc::invalid, "malformed SASL/PLAIN message");
   }
   const permit::Claim claim{std::string(words.substr(first + 1, second - first - 1)),
                             std::string(words.substr(second + 1))};

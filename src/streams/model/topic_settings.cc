@@ -18,14 +18,15 @@ using Type = SettingType;
 constexpr std::int64_t kMostInt = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kMostLong = std::numeric_limits<std::int64_t>::max();
 constexpr std::string_view kForEver = "9223372036854775807";
-constexpr std::string_view kTiered = "all records are in data objects before long";
-constexpr std::string_view kAnyTime = "times of producers are not compared with the clock";
+constexpr std::string_view kTiered = "all records are always uploaded to the object store";
+constexpr std::string_view kAnyTime =
+    "record timestamps are not checked against the server's clock";
 
 constexpr std::array kKnown{
     KnownSetting{"cleanup.policy", "log.cleanup.policy", Type::list, "delete", 0, 0,
                  "compact,delete"},
     KnownSetting{"compression.type", "compression.type", Type::text, "producer", 0, 0, "producer",
-                 "batches are kept as their producers compress them"},
+                 "batches are stored with the producer's compression"},
     KnownSetting{"delete.retention.ms", "log.cleaner.delete.retention.ms", Type::big_integer,
                  "86400000"},
     KnownSetting{"file.delete.delay.ms", "log.segment.delete.delay.ms", Type::big_integer, "60000"},
@@ -38,7 +39,7 @@ constexpr std::array kKnown{
     KnownSetting{"local.retention.ms", "log.local.retention.ms", Type::big_integer, "-2", -2,
                  kMostLong, "", kTiered},
     KnownSetting{"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", Type::big_integer,
-                 kForEver, 1, kMostLong, "", "nothing is compacted"},
+                 kForEver, 1, kMostLong, "", "log compaction by key is not supported"},
     KnownSetting{"max.message.bytes", "message.max.bytes", Type::integer, "", 0, kMostInt},
     KnownSetting{"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms",
                  Type::big_integer, kForEver, 0, kMostLong, "", kAnyTime},
@@ -116,12 +117,12 @@ std::string broken_rule(const KnownSetting& known, std::string_view value) {
       return is_good ? "" : fmt::format("a whole number from {} to {}", known.least, known.most);
     }
   }
-  return "something else";
+  return "a valid value";
 }
 
 tl::unexpected<core::Error> unknown(std::string_view name) {
   return core::fail(core::Errc::invalid,
-                    fmt::format("'{}' is no configuration of topics here", name));
+                    fmt::format("unknown or unsupported topic configuration '{}'", name));
 }
 
 const std::string* value_in(const TopicSettings& settings, const char* name) {
@@ -154,8 +155,9 @@ core::Result<std::string> checked_setting(std::string_view name, std::string_vie
   if (known == nullptr) return unknown(name);
   value = core::trimmed(value);
   if (!known->why_fixed.empty() && value != known->fallback) {
-    return core::fail(core::Errc::invalid, fmt::format("{}={}: it can only be {} here: {}", name,
-                                                       value, known->fallback, known->why_fixed));
+    return core::fail(core::Errc::invalid,
+                      fmt::format("{}={}: only {} is supported, because {}", name, value,
+                                  known->fallback, known->why_fixed));
   }
   if (const std::string rule = broken_rule(*known, value); !rule.empty()) {
     return core::fail(core::Errc::invalid, fmt::format("{}={}: must be {}", name, value, rule));
@@ -176,8 +178,10 @@ core::Result<void> change_setting(TopicSettings& settings, std::string_view name
   std::string wanted(value);
   if (change != SettingChange::set) {
     if (known->type != Type::list) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("{} is no list: nothing can be added or taken away", name));
+      return core::fail(
+          core::Errc::invalid,
+          fmt::format("{} is not a list, so the append and subtract operations do not apply",
+                      name));
     }
     const std::string* had = value_in(settings, key.c_str());
     const std::string before(had == nullptr ? known->fallback : std::string_view(*had));

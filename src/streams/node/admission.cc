@@ -29,21 +29,20 @@ std::string text_of(core::Life life) {
 
 std::string what_to_do(core::Life life) {
   return fmt::format(
-      "bring it back, or accept that what was acknowledged and is only there is lost: "
-      "clouduler admin abandon-wal {} {} --i-accept-loss",
+      "restore the log, or accept the loss of those acknowledged records with `clouduler admin "
+      "abandon-wal {} {} --i-accept-loss`",
       raw(life.node), raw(life.epoch));
 }
 
 core::Result<void> check_unrecovered(const cluster::LifeRow& row, const core::WalPlace& place,
                                      const std::vector<FoundWal>& found) {
   if (row.wal.store != place.store) {
-    return fail(
-        Errc::not_found,
-        fmt::format("the write-ahead log of {} may hold records that are nowhere else. It is "
-                    "in {} (store {}), and this start looks in {} (store {}): start with "
-                    "that one, {}",
-                    text_of(row.life), row.wal.url, core::text_of(row.wal.store), place.url,
-                    core::text_of(place.store), what_to_do(row.life)));
+    return fail(Errc::not_found,
+                fmt::format("the write-ahead log of {} may hold records that are nowhere else. "
+                            "That log is in {} (store {}), but this node is configured with {} "
+                            "(store {}). Set --wal to the previous location, {}",
+                            text_of(row.life), row.wal.url, core::text_of(row.wal.store), place.url,
+                            core::text_of(place.store), what_to_do(row.life)));
   }
   if (find(found, row.life) == nullptr) {
     return fail(Errc::not_found,
@@ -70,11 +69,11 @@ core::Result<void> check_found(const cluster::Nodes& nodes, core::Index applied,
   if (is_of_another_log(wal)) {
     return fail(
         Errc::corrupt,
-        fmt::format("the write-ahead log of {} in {} was begun after entry {} of a command log "
-                    "whose running checksum was {:016x} there, and in this one it is {:016x}: this "
-                    "one was restored from an older copy and went on, or does not belong to it. "
-                    "Nothing was changed there. Restore the newest command log, or start with "
-                    "another --wal",
+        fmt::format("the write-ahead log of {} in {} does not match the command log: it expects "
+                    "entry {} to have the running checksum {:016x}, but the command log has "
+                    "{:016x}. The command log was restored from an older copy and has diverged, or "
+                    "the two logs do not belong together. The write-ahead log was not modified. "
+                    "Restore the newest command log, or start with another --wal",
                     text_of(wal.life), place.url, raw(wal.origin.log_index),
                     wal.origin.log_checksum, *wal.log_checksum));
   }
@@ -83,9 +82,9 @@ core::Result<void> check_found(const cluster::Nodes& nodes, core::Index applied,
   if (is_ahead(nodes, applied, wal) || has_unheard_of) {
     return fail(
         Errc::corrupt,
-        fmt::format("the command log ends at entry {} and is older than the write-ahead log "
-                    "of {} in {}, which was begun after entry {}: it was restored from an "
-                    "older copy, or does not belong to it. Restore the newest command log",
+        fmt::format("the command log ends at entry {} and is older than the write-ahead log of {} "
+                    "in {}, which was created after entry {}: it was restored from an older copy, "
+                    "or the two logs do not belong together. Restore the newest command log",
                     raw(applied), text_of(wal.life), place.url, raw(wal.origin.log_index)));
   }
   return {};

@@ -86,7 +86,9 @@ ports::Task<void> Failover::look() {
   }
   if (!placements.empty()) co_await place(std::move(placements));
   if (!is_stuck_here) co_return;
-  log_line("a takeover comes no further here: the lease goes to another node");
+  log_line(
+      "takeover is stuck on this node; releasing the lease so that another node can retry [a "
+      "takeover comes no further here: the lease goes to another node]");
   co_await lease_.hand_on();
 }
 
@@ -120,7 +122,7 @@ ports::Task<void> Failover::fence(std::vector<cluster::FenceNode> fences) {
     if (!outcome || outcome->verdict != cmdlog::Verdict::applied) continue;
     report_of(fence.life).why = "no heartbeat for " +
                                 std::to_string(clock_.silence(fence.life.node)) +
-                                " of the lease holder's";
+                                " heartbeat intervals";
     log_line(name_of(fence.life) + " is fenced: " + report_of(fence.life).why);
     // What it left needs no other tick to be looked at.
     recover(fence.life);
@@ -158,7 +160,7 @@ ports::Task<void> Failover::take_over(core::Life of) {
   if (is_news) log_line(name_of(of) + " is not recovered yet: " + kept.failure);
   if (!done) co_return;
   log_line(name_of(of) + " is recovered: " + std::to_string(report.takeover->streams) +
-           " streams were open, " + std::to_string(report.takeover->records) +
+           " streams were active, " + std::to_string(report.takeover->records) +
            " write-ahead log records replayed");
 }
 
@@ -256,9 +258,10 @@ FailoverReport& Failover::report_of(core::Life of) {
   const stream::ViewPtr now = view();
   const cluster::NodeRow* row = now->nodes.find(of.node);
   const bool left = row != nullptr && row->left;
-  reports_.push_back(FailoverReport{.of = of,
-                                    .why = left ? "it stopped in order" : "it fenced itself",
-                                    .at_ms = ports_.timers.wall_now()});
+  reports_.push_back(
+      FailoverReport{.of = of,
+                     .why = left ? "the node shut down cleanly" : "the node fenced itself",
+                     .at_ms = ports_.timers.wall_now()});
   if (reports_.size() > options_.reports) reports_.pop_front();
   return reports_.back();
 }

@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "streams/model/rejection_text.h"
+
 namespace drivers {
 
 using ports::Task;
@@ -30,14 +32,14 @@ std::string Heartbeat::why_refused(cmdlog::Verdict verdict) const {
   const stream::ViewPtr view = proposer_.view();
   const std::uint32_t level = view->nodes.cluster.format_level;
   if (level < cluster::kOldestFormat || level > options_.newest_format) {
-    return fmt::format("the cluster writes formats of level {}, and this build reads {} to {}: {}",
-                       level, cluster::kOldestFormat, options_.newest_format,
-                       level > options_.newest_format
-                           ? "start a newer one"
-                           : "start an older one, and finish its upgrade first");
+    return fmt::format(
+        "the cluster uses format level {}, but this release supports levels {} to {}: {}", level,
+        cluster::kOldestFormat, options_.newest_format,
+        level > options_.newest_format ? "run a newer release"
+                                       : "run an older release and finalize its upgrade first");
   }
-  return fmt::format("the log refuses node {} with {} slots: {}", core::raw(options_.node),
-                     options_.slots, cmdlog::name_of(verdict));
+  return fmt::format("could not register node {} with {} slots: {}", core::raw(options_.node),
+                     options_.slots, stream::rejection_text(verdict));
 }
 
 Task<core::Error> Heartbeat::run() {
@@ -67,12 +69,13 @@ Task<core::Error> Heartbeat::run_watch() {
       co_return core::Error{
           core::Errc::fenced,
           fmt::format("node {} was registered again, at epoch {}: another process "
-                      "uses its id",
+                      "uses the same --node-id",
                       core::raw(life_.node), core::raw(row->epoch))};
     }
     if (row != nullptr && row->fenced) {
       co_return core::Error{core::Errc::fenced,
-                            fmt::format("node {} was fenced at epoch {}, after {} heartbeats",
+                            fmt::format("node {} was fenced at epoch {}, after sending {} "
+                                        "heartbeats; restart it to rejoin the cluster",
                                         core::raw(life_.node), core::raw(life_.epoch), row->beats)};
     }
     co_await proposer_.changed(view->applied);

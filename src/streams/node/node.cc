@@ -200,17 +200,19 @@ ports::Task<core::Result<ports::WalStore*>> Node::wals_at(core::WalPlace place) 
     co_return known->second.get();
   }
   if (!ports_.open_wals) {
-    co_return core::fail(core::Errc::unavailable, "its write-ahead log is at " + place.url +
-                                                      ", and this node's at " + wal_place_.url);
+    co_return core::fail(core::Errc::unavailable, "the fenced node's write-ahead log is at " +
+                                                      place.url + ", but this node can only read " +
+                                                      wal_place_.url);
   }
   CO_TRY(std::shared_ptr<ports::WalStore> opened, ports_.open_wals(place.url));
   const core::ClusterIdentity cluster = proposer_->view()->nodes.cluster.identity;
   CO_TRY(const core::WalPlace found, co_await opened->claim(cluster, core::StoreId(), false));
   if (found.store != place.store) {
-    co_return core::fail(core::Errc::unavailable, "its write-ahead log is at " + place.url +
-                                                      " (store " + core::text_of(place.store) +
-                                                      "), and what this node finds there is " +
-                                                      core::text_of(found.store));
+    co_return core::fail(core::Errc::unavailable,
+                         "the fenced node's write-ahead log is at " + place.url + " (store " +
+                             core::text_of(place.store) +
+                             "), but on this node that location holds store " +
+                             core::text_of(found.store));
   }
   co_return other_wals_.emplace(place.store, std::move(opened)).first->second.get();
 }
@@ -224,7 +226,7 @@ ports::Task<void> Node::leave() {
   is_leaving_ = true;
   if (lease_) co_await lease_->release();
   if (const auto fenced = co_await heartbeat_->fence_self(); !fenced) {
-    log_line("the end of this life was not recorded: " + fenced.error().context);
+    log_line("could not record this node's shutdown in the command log: " + fenced.error().context);
   }
   co_await loops_.end();
 }
@@ -302,9 +304,10 @@ ports::Task<void> Node::watch_wal() {
 
 ports::Task<void> Node::give_up_streams() {
   (void)co_await heartbeat_->fence_self();
-  on_fatal(core::Error{core::Errc::fenced,
-                       "this node's write-ahead log hangs and another node's does not: this one "
-                       "gives up its streams"});
+  on_fatal(
+      core::Error{core::Errc::fenced,
+                  "this node's write-ahead log hangs and another node's does not, so this node "
+                  "releases its streams and exits; check its disk or its connection to the store"});
 }
 
 /// The other half of P13: who has nothing to write would not notice that its log hangs as well, and

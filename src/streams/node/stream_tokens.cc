@@ -20,7 +20,7 @@ void StreamTokens::update(const stream::ViewPtr& view) {
     if (token) {
       tokens.emplace(token->name, std::move(*token));
     } else {
-      spdlog::error("access: a token is passed over: {}", token.error().context);
+      spdlog::error("access: ignoring an invalid stored access token: {}", token.error().context);
     }
   }
   book_.replace(std::move(tokens));
@@ -29,8 +29,8 @@ void StreamTokens::update(const stream::ViewPtr& view) {
 ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
   if (token.name == kFirstToken) {
     co_return core::fail(core::Errc::conflict,
-                         fmt::format("'{}' is what the token of --bootstrap-token-file is called: "
-                                     "choose another name",
+                         fmt::format("the name '{}' is reserved for the access token from "
+                                     "--bootstrap-token-file; choose another name",
                                      kFirstToken));
   }
   const stream::ViewPtr view = engine_.context().view();
@@ -38,16 +38,18 @@ ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
   if (level < stream::kTopicsFormat) {
     co_return core::fail(
         core::Errc::conflict,
-        fmt::format("tokens need formats of level {}, and this cluster writes {}, which older "
-                    "builds read: when none of them is to come back, run `clouduler admin "
-                    "finalize-upgrade`",
-                    stream::kTopicsFormat, level));
+        fmt::format(
+            "access tokens need format level {}, but this cluster is at level {}. Run `clouduler "
+            "admin finalize-upgrade` once no node will return to an older release",
+            stream::kTopicsFormat, level));
   }
   std::string name = std::string(kTokenStreams) + token.name;
   if (const stream::StreamRow* row = view->find(name)) {
     if (row->topic) {
-      co_return core::fail(core::Errc::conflict,
-                           fmt::format("there is a token '{}': take it back first", token.name));
+      co_return core::fail(
+          core::Errc::conflict,
+          fmt::format("access token '{}' already exists; revoke it first or choose another name",
+                      token.name));
     }
     // What is left of one that was taken back while its stream's owner was away.
     std::string left = name;
@@ -62,7 +64,8 @@ ports::Task<core::Result<void>> StreamTokenKeeper::remove(std::string name) {
   const core::StreamId* id = view->names.find(kept);
   const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
   if (row == nullptr || !row->topic) {
-    co_return core::fail(core::Errc::not_found, fmt::format("there is no token '{}'", name));
+    co_return core::fail(core::Errc::not_found,
+                         fmt::format("access token '{}' does not exist", name));
   }
   // Any node may say this, at once; the stream is its owner's to delete, who may be away.
   const core::StreamId kept_in = *id;

@@ -28,11 +28,11 @@ ports::Task<WalLook> look_at_wal(ports::WalStore& wals, core::ClusterIdentity cl
   const auto place = co_await wals.claim(cluster, core::StoreId(), false);
   if (!place) co_return look_of(place.error());
   if (place->store != row.wal.store) {
-    co_return broken("what is there now is store " + core::text_of(place->store));
+    co_return broken("the location now holds a different store, " + core::text_of(place->store));
   }
   const auto origin = co_await wals.origin(row.life);
   if (!origin) co_return look_of(origin.error());
-  if (!*origin) co_return broken("it is not there");
+  if (!*origin) co_return broken("the write-ahead log is missing");
   for (std::uint64_t from = 0;;) {
     const auto records = co_await wals.replay(row.life, from, kBytesAtOnce);
     if (!records) co_return look_of(records.error());

@@ -23,7 +23,7 @@ const char* fault_of(std::string_view name) {
     const std::size_t end = name.find('/');
     const std::string_view segment = name.substr(0, end);
     if (segment.empty()) return "has an empty segment";
-    if (segment == "." || segment == "..") return "has a segment . or ..";
+    if (segment == "." || segment == "..") return "has a '.' or '..' segment";
     if (segment.size() > kLongestSegment) return "has a segment of more than 200 characters";
     if (end == std::string_view::npos) return nullptr;
     name.remove_prefix(end + 1);

@@ -22,17 +22,18 @@ Task<core::Result<void>> prove_shared(ObjectStore& store, std::string name, core
   if (replaced) {
     (void)co_await put(store, name, std::move(there));  // It lets itself be put back as well.
     co_return core::fail(core::Errc::invalid,
-                         fmt::format("the object store overwrites object {}, which another start "
-                                     "created, although told to create it only if absent: two "
-                                     "nodes could own one stream in it",
+                         fmt::format("the object store ignores conditional writes: it overwrote "
+                                     "existing object {} on a create-if-absent request. Two nodes "
+                                     "could own the same stream, so this store is unsupported",
                                      name));
   }
   const auto listed = co_await store.list(name);
   if (!listed || !listed->empty()) co_return core::Result<void>();
-  co_return core::fail(core::Errc::invalid,
-                       fmt::format("the object store does not list object {}, which another start "
-                                   "created: nodes would not see each other's write-ahead logs",
-                                   name));
+  co_return core::fail(
+      core::Errc::invalid,
+      fmt::format("the object store does not list existing object {}. Nodes would not see each "
+                  "other's write-ahead logs, so this store is unsupported",
+                  name));
 }
 
 }  // namespace
@@ -45,8 +46,8 @@ Task<core::Result<core::Marker>> claim_store(ObjectStore& store, StoreClaim clai
     if (!claim.may_be_new) {
       co_return core::fail(
           core::Errc::not_found,
-          fmt::format("there is no object {}: this is not the place of cluster {}'s {}, or it was "
-                      "emptied",
+          fmt::format("marker object {} is missing: this location is not the store of cluster {} "
+                      "({}), or it was emptied. Check --storage and --wal, or restore the objects",
                       name, text_of(claim.cluster), name_of(claim.kind)));
     }
     core::Bytes content{core::encode_marker(made)};
@@ -64,8 +65,8 @@ Task<core::Result<core::Marker>> claim_store(ObjectStore& store, StoreClaim clai
   }
   if (marker->kind != claim.kind || marker->cluster != claim.cluster) {
     co_return core::fail(core::Errc::corrupt,
-                         fmt::format("object {} says that this is the place of cluster {}'s {}: it "
-                                     "was put in the wrong place",
+                         fmt::format("marker object {} belongs to a different store, that of "
+                                     "cluster {} ({}); it was copied to the wrong location",
                                      name, text_of(marker->cluster), name_of(marker->kind)));
   }
   if (claim.fresh.is_known() && marker->store != claim.fresh) {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/core/encoding/duration.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/model/state/rollback_audit.h"
 
@@ -111,10 +113,13 @@ void Caretaker::doubt_clock() {
   const bool is_news = (doubted != 0) != (doubted_ != 0);
   doubted_ = doubted;
   if (!is_news) return;
-  context_.log_line(doubted == 0
-                        ? std::string("the wall clock is believed again")
-                        : "the wall clock jumped by " + std::to_string(doubted / 1000) +
-                              " seconds: no stream expires by it before it has held for an hour");
+  context_.log_line(
+      doubted == 0
+          ? std::string("the wall clock is trusted again")
+          : "the wall clock jumped by " +
+                core::rounded_duration_text(static_cast<std::uint64_t>(std::abs(doubted))) +
+                "; stream expiry ignores the new time until the clock has been stable for an hour, "
+                "or until you run `clouduler admin believe-clock`");
 }
 
 /// Reservations that nobody uploads for: of this life, which nobody else can tell, if the answer to

@@ -41,9 +41,9 @@ ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
   context.expiry_settled.notify_all();
   // Of a node that is otherwise at rest nobody else may notice that its life is over.
   if (outcomes && outcomes->front().verdict == cmdlog::Verdict::not_live) {
-    context.on_fatal(core::Error{core::Errc::fenced,
-                                 "this node's life is over: the command log "
-                                 "does not let it expire a stream"});
+    context.on_fatal(core::Error{
+        core::Errc::fenced,
+        "this node's epoch has ended: the command log rejected its request to expire a stream"});
   }
   co_return outcomes;
 }

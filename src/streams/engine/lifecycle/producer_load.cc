@@ -14,7 +14,7 @@ ports::Task<core::Result<stream::ProducerTable>> table_in(EngineContext& context
   const stream::ObjectStream* part = index->find(id);
   if (part == nullptr) {
     co_return core::fail(core::Errc::corrupt, name_of(*context.data_object(object)) +
-                                                  ": its index does not list stream " +
+                                                  ": its index does not list stream ID " +
                                                   std::to_string(raw(id)));
   }
   co_return index->producers(*part);
@@ -23,8 +23,9 @@ ports::Task<core::Result<stream::ProducerTable>> table_in(EngineContext& context
 /// The object is damaged or gone: the stream goes on without what it said of producers.
 stream::ProducerTable lost_table(EngineContext& context, const stream::StreamRow& row,
                                  const std::string& why) {
-  context.log_line("stream " + row.name + ": what is known of its producers is lost: " + why +
-                   "; appends go on, but a producer has to begin anew with Stream-Expected-Offset");
+  context.log_line("stream " + row.name + ": its producer state is lost: " + why +
+                   "; appends continue, but each idempotent producer must start a new epoch with "
+                   "Stream-Expected-Offset");
   stream::ProducerLoss loss;
   // What is in an object was appended by the time that its id was reserved, or moments later.
   const stream::ObjectRow* object = context.view()->objects.find(row.extents.back().object);

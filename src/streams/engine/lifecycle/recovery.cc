@@ -33,8 +33,9 @@ core::Result<void> check_place(const stream::StreamRow& row, const stream::WalEn
   // An epoch that wrote nothing but an end leaves no record, so the next one begins where it did.
   const bool is_mark = entry.kind == stream::WalEntryKind::close;
   if (held && (is_mark ? *held >= entry.epoch : *held == entry.epoch)) return {};
-  return core::fail(core::Errc::corrupt, "nobody held the stream at its epoch " +
-                                             std::to_string(raw(entry.epoch)) + " there");
+  return core::fail(core::Errc::corrupt,
+                    "the entry has stream epoch " + std::to_string(raw(entry.epoch)) +
+                        ", which the command log did not assign at that offset");
 }
 
 /// Whether the command log proves that the life is over: nothing more is said in its name. One that
@@ -139,13 +140,14 @@ ports::Task<core::Result<void>> Recovery::remove_leftovers() {
       CO_TRY(const auto records, co_await context_.ports.wals.replay(life, 0, 1));
       if (!records.empty()) {
         const stream::RollbackEvidence unknown = stream::wal_evidence(
-            life, "", "it has records, and the command log does not know that it was opened");
+            life, "", "it has records, but the command log has no entry for opening it");
         co_return refuse({unknown});
       }
     }
     if (const auto removed = co_await context_.ports.wals.remove(life); !removed) {
-      context_.log_line("the log of an earlier life stays, the next start tries again: " +
-                        removed.error().context);
+      context_.log_line(
+          "could not delete the write-ahead log of an earlier epoch; the next start will retry: " +
+          removed.error().context);
     }
   }
   co_return core::Result<void>{};
@@ -173,8 +175,8 @@ core::Result<void> Recovery::take_in(core::Life life, const ports::WalRecord& re
                       (damaged ? record.damage + "; " : std::string()) + "write-ahead log record " +
                           std::to_string(record.sequence) + " of epoch " +
                           std::to_string(raw(life.epoch)) + ": " + parsed.error().context +
-                          ". Any stream may have lost records in it, so the node does not start; "
-                          "restore the file from a copy, or set it aside to accept the loss");
+                          ". The node cannot start, because any stream may have lost records. "
+                          "Restore the file from a backup, or move it away to accept the loss");
   }
   TRY_VOID(check_entries(life, *parsed));
   if (damaged) {
@@ -209,7 +211,7 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   if (!one.intact) {
     const std::uint64_t position = record.location.position + one.position;
     damage(stream, where + "records " + range(entry.base, entry.end) +
-                       " are damaged in the write-ahead log, epoch " +
+                       " are corrupt in the write-ahead log, epoch " +
                        std::to_string(raw(life.epoch)) + ", file " +
                        std::to_string(record.location.file) + ", position " +
                        std::to_string(position) + " (" + record.damage + ")");
@@ -218,13 +220,13 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   if (const auto sound = check_place(*row, entry); !sound) {
     damage(stream, where + "records " + range(entry.base, entry.end) +
                        " in the write-ahead log, epoch " + std::to_string(raw(life.epoch)) +
-                       ", file " + std::to_string(record.location.file) + ", are not what was " +
-                       "written there: " + sound.error().context);
+                       ", file " + std::to_string(record.location.file) +
+                       ", are invalid: " + sound.error().context);
     return false;
   }
   if (entry.base != stream.durable || stream.ended) {
-    damage(stream, where + "the write-ahead log goes on at record " + std::to_string(entry.base) +
-                       " where record " + std::to_string(stream.durable) + " is next");
+    damage(stream, where + "the write-ahead log continues at record " + std::to_string(entry.base) +
+                       ", but record " + std::to_string(stream.durable) + " was expected");
     return false;
   }
   CachedBatch batch;
@@ -253,7 +255,8 @@ void Recovery::damage(ActiveStream& stream, const std::string& reason) {
   stream.damage = reason;
   context_.stats.damaged_streams += 1;
   context_.damaged_streams.insert(stream.id);
-  context_.log_line(reason + "; the stream keeps what came before and refuses the rest");
+  context_.log_line(reason +
+                    "; earlier records remain readable, but later reads and appends are refused");
 }
 
 }  // namespace drivers

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "streams/model/rejection_text.h"
+
 namespace drivers {
 namespace {
 
@@ -65,11 +67,11 @@ ports::Task<core::Result<void>> Takeover::tell_recovered(std::vector<core::Life>
     if (!context_.view()->nodes.is_fenced(context_.of)) {
       co_return core::fail(core::Errc::conflict,
                            "node " + std::to_string(raw(context_.of.node)) +
-                               " registered again: it recovers its logs itself");
+                               " has restarted and will recover its own write-ahead logs");
     }
     co_return core::fail(core::Errc::unavailable,
-                         std::string("the command log does not take a log for recovered: ") +
-                             cmdlog::name_of(outcome.verdict));
+                         std::string("could not mark a write-ahead log as recovered: ") +
+                             stream::rejection_text(outcome.verdict));
   }
   co_return core::Result<void>{};
 }
@@ -78,8 +80,8 @@ ports::Task<void> Takeover::remove_logs() {
   for (const core::Life life : recovered_) {
     const auto removed = co_await context_.ports.wals.remove(life);
     if (removed) continue;
-    context_.log_line("a recovered log of node " + std::to_string(raw(life.node)) +
-                      " stays: " + removed.error().context);
+    context_.log_line("could not delete a recovered write-ahead log of node " +
+                      std::to_string(raw(life.node)) + ": " + removed.error().context);
   }
 }
 
@@ -90,8 +92,8 @@ core::Result<void> Takeover::nothing_is_lost() const {
   return core::fail(core::Errc::corrupt,
                     "records in the write-ahead logs of node " +
                         std::to_string(raw(context_.of.node)) +
-                        " are damaged, and none of its streams moves before an operator restores "
-                        "the logs, or gives them up (clouduler admin abandon-wal): " +
+                        " are corrupt, so its streams cannot move until you restore the logs or "
+                        "discard them with `clouduler admin abandon-wal`: " +
                         (stream == nullptr || !stream->damage ? std::string() : *stream->damage));
 }
 
@@ -125,8 +127,8 @@ ports::Task<core::Result<void>> Takeover::release(std::vector<stream::StreamRele
   }
   const bool is_over = outcome.verdict == cmdlog::Verdict::not_live;
   co_return core::fail(is_over ? core::Errc::fenced : core::Errc::conflict,
-                       std::string("the streams of a fenced node were not closed: ") +
-                           cmdlog::name_of(outcome.verdict));
+                       std::string("could not release the streams of a fenced node: ") +
+                           stream::rejection_text(outcome.verdict));
 }
 
 }  // namespace drivers

@@ -37,12 +37,15 @@ ports::Task<core::Result<void>> UseKeeper::keep() {
   const auto marked = co_await mark();
   if (marked) co_return marked;
   if (context_.options.is_log_shared) {
-    co_return core::fail(core::Errc::unavailable,
-                         "no log hears that the stream is used: " + marked.error().context);
+    co_return core::fail(
+        core::Errc::unavailable,
+        "could not record the access that renews the stream's TTL: " + marked.error().context);
   }
   if (context_.lacks_uses && !std::exchange(has_given_up_, true)) {
-    context_.log_line("uses of streams with a TTL are known to this process alone: " +
-                      marked.error().context);
+    context_.log_line(
+        "could not save the last access times of streams with a TTL, so they are kept in memory "
+        "only: " +
+        marked.error().context);
   }
   co_return core::Result<void>{};
 }
@@ -81,7 +84,7 @@ ports::Task<core::Result<void>> UseKeeper::save_some() {
   if (answer != nullptr && *answer) co_return core::Result<void>{};
   context_.expiry.save_again(streams);
   if (answer != nullptr) co_return *answer;
-  co_return core::fail(core::Errc::unknown, "the command log does not answer");
+  co_return core::fail(core::Errc::unknown, "the command log is not responding");
 }
 
 ports::Task<core::Result<void>> UseKeeper::tell(stream::TouchStreams uses) {

@@ -31,11 +31,12 @@ core::Result<void> check(const CachedBatch& batch, const core::Bytes& bytes) {
                      header->end == batch.end;
   if (is_it) return {};
   const ports::WalLocation& at = batch.place.location;
-  return core::fail(core::Errc::corrupt,
-                    fmt::format("records {} to {} are damaged in the write-ahead log, epoch {}, "
-                                "file {}, position {}: {}",
-                                batch.base, batch.end, raw(batch.life.epoch), at.file, at.position,
-                                header ? "another batch is there" : header.error().context));
+  return core::fail(
+      core::Errc::corrupt,
+      fmt::format(
+          "records {} to {} are corrupt in the write-ahead log, epoch {}, file {}, position {}: {}",
+          batch.base, batch.end, raw(batch.life.epoch), at.file, at.position,
+          header ? "a different batch is stored at that position" : header.error().context));
 }
 
 }  // namespace

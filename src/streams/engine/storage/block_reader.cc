@@ -48,7 +48,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
     CO_TRY(const stream::DataObject object, look_up(extent.object));
     co_return core::fail(
         core::Errc::corrupt,
-        name_of(object) + ": its index does not list stream " + std::to_string(raw(id)));
+        name_of(object) + ": its index does not list stream ID " + std::to_string(raw(id)));
   }
   const std::span<const stream::BlockInfo> blocks = found->blocks(*part);
   auto at = static_cast<std::size_t>(
@@ -84,7 +84,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
   if (slices.empty()) {
     CO_TRY(const stream::DataObject object, look_up(extent.object));
     co_return core::fail(core::Errc::corrupt, name_of(object) + ": no block holds record " +
-                                                  std::to_string(from) + " of stream " +
+                                                  std::to_string(from) + " of stream ID " +
                                                   std::to_string(raw(id)));
   }
   co_return slices;

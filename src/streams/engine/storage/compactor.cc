@@ -118,7 +118,7 @@ ports::Task<core::Result<void>> Compactor::copy(const stream::StreamRewrite& rew
   const stream::ObjectStream* part = index->find(id);
   if (part == nullptr) {
     co_return core::fail(core::Errc::corrupt, name_of(*context_.data_object(last.object)) +
-                                                  ": its index does not list stream " +
+                                                  ": its index does not list stream ID " +
                                                   std::to_string(raw(id)));
   }
   CO_TRY(const stream::ProducerTable producers,
@@ -146,8 +146,9 @@ ports::Task<core::Result<void>> Compactor::copy_records(const stream::StreamRewr
     }
   }
   if (builder.size() > before) co_return core::Result<void>{};
-  co_return core::fail(core::Errc::corrupt,
-                       "the extents of stream " + std::to_string(raw(id)) + " have no records");
+  co_return core::fail(
+      core::Errc::corrupt,
+      "the data objects of stream ID " + std::to_string(raw(id)) + " contain none of its records");
 }
 
 ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewrite> rewrites) {

@@ -48,7 +48,7 @@ ports::Task<core::Result<std::string>> DeletionGuard::why_needed(stream::DataObj
   }
   CO_TRY(const auto missing, co_await find_missing_copies(context_.ports.store, view, *runs));
   if (missing.empty()) co_return std::string();
-  co_return fmt::format("it has a copy of records whose object, with ID {}, is missing",
+  co_return fmt::format("it has a copy of the records of object ID {}, which is missing",
                         raw(*missing.begin()));
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "streams/model/rejection_text.h"
 #include "streams/node/admission.h"
 
 namespace drivers {
@@ -23,8 +24,8 @@ ports::Task<core::Result<core::ObjectId>> ObjectWriter::reserve() {
   context_.reservations->settle();
   if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
   if (is_reserved) co_return core::ObjectId{outcome->value};
-  core::Error error{core::Errc::fenced,
-                    std::string("no object id was reserved: ") + cmdlog::name_of(outcome->verdict)};
+  core::Error error{core::Errc::fenced, std::string("could not reserve an object ID: ") +
+                                            stream::rejection_text(outcome->verdict)};
   context_.on_fatal(error);
   co_return tl::unexpected<core::Error>(std::move(error));
 }
@@ -76,8 +77,8 @@ ports::Task<core::Result<void>> ObjectWriter::compare(std::string name,
   if (is_same) co_return core::Result<void>{};
   co_return core::fail(core::Errc::corrupt,
                        name +
-                           ": the store has other bytes under this name than were written; "
-                           "somebody else writes there");
+                           ": the object store already has different content under this name; "
+                           "another process is writing to the same location");
 }
 
 ports::Task<void> ObjectWriter::abandon(core::ObjectId object) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "streams/engine/storage/object_writer.h"
+#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -60,7 +61,8 @@ ports::Task<void> Uploader::run() {
       co_await slice_.pause();
       continue;
     }
-    context_.log_line("upload failed, will be tried again: " + uploaded.error().context);
+    context_.log_line("data object upload failed, will be tried again: " +
+                      uploaded.error().context);
     const core::Time wake = context_.ports.timers.now() + pause;
     pause = std::min(pause * 2, kLongestPause);
     while (!is_stopping_ && context_.ports.timers.now() < wake) {
@@ -156,7 +158,7 @@ ports::Task<core::Result<void>> Uploader::check_life() {
   CO_TRY_VOID(co_await context_.ports.proposer.sync());
   if (context_.view()->nodes.is_live(context_.life)) co_return core::Result<void>{};
   co_return core::fail(core::Errc::fenced,
-                       "this node was given up by the others while it stood still");
+                       "this node was fenced by the cluster while it was unresponsive");
 }
 
 /// What one stream lost must not keep the others from being stored.
@@ -170,8 +172,8 @@ void Uploader::set_aside(core::StreamId id, const std::string& why) {
   context_.stats.damaged_streams += 1;
   context_.damaged_streams.insert(id);
   context_.log_line(line +
-                    "; it is read-only from now on, and what is not in data objects stays in "
-                    "the write-ahead log: restore the file from a copy and start again");
+                    "; the stream is now read-only, and its records that are not uploaded stay in "
+                    "the write-ahead log. Restore the file from a backup and restart the node");
 }
 
 stream::CommitObject Uploader::commit_command(const Load& load) const {
@@ -213,7 +215,8 @@ ports::Task<core::Result<bool>> Uploader::commit(const Load& load) {
     const bool is_over = outcome.verdict == cmdlog::Verdict::not_live;
     const core::Error error{
         is_over ? core::Errc::fenced : core::Errc::unavailable,  // It is uploaded again.
-        std::string("the commit of an upload was refused: ") + cmdlog::name_of(outcome.verdict)};
+        std::string("could not commit an uploaded data object: ") +
+            stream::rejection_text(outcome.verdict)};
     if (error.code == core::Errc::fenced) context_.on_fatal(error);
     co_return tl::unexpected<core::Error>(error);
   }

@@ -215,9 +215,11 @@ ports::Task<void> WalWriter::watch_waiters(std::shared_ptr<Life> life) {
 
 void WalWriter::lose_patience(Pending& pending, core::Time since) {
   if (pending.since > since || !pending.waiter) return;
-  core::Error late{core::Errc::unknown,
-                   fmt::format("the write-ahead log has not confirmed it within {} s; it may yet",
-                               std::chrono::duration<double>(options_.patience).count())};
+  core::Error late{
+      core::Errc::unknown,
+      fmt::format(
+          "the write-ahead log did not confirm the write within {} s; the write may still succeed",
+          std::chrono::duration<double>(options_.patience).count())};
   asio::post(executor_, [waiter = std::move(pending.waiter), late = std::move(late)]() mutable {
     std::move(waiter)(tl::unexpected<core::Error>(std::move(late)));
   });

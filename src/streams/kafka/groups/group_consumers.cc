@@ -80,7 +80,9 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
   const bool joins = request.epoch == ConsumerBeat::kJoins;
   if (engine_.context().view()->nodes.cluster.format_level < stream::kConsumerGroupsFormat) {
     answer.error = ErrorCode::unsupported_version;
-    answer.message = "an upgrade of the cluster is not finalized: clouduler admin finalize-upgrade";
+    answer.message =
+        "this feature is unavailable until the cluster upgrade is finalized; run `clouduler admin "
+        "finalize-upgrade`";
     co_return answer;
   }
   const Found found = co_await look_up(request.group, joins);
@@ -90,7 +92,7 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
   Entry& entry = *found.entry;
   if (!entry.consumers && (!joins || entry.has_members())) {
     answer.error = joins ? ErrorCode::group_id_not_found : ErrorCode::unknown_member_id;
-    answer.message = "the group has members of the classic protocol";
+    answer.message = "the group has members that use the classic protocol";
     co_return answer;
   }
   if (joins && request.member.empty()) request.member = fresh_id(client.id);
@@ -178,7 +180,7 @@ ports::Task<std::vector<kafka::DescribedConsumerGroup>> GroupCoordinator::descri
     if (found.error != ErrorCode::none) continue;
     if (!found.entry || !found.entry->consumers) {
       told.error = ErrorCode::group_id_not_found;
-      told.message = found.entry ? "the group is one of the classic protocol" : "";
+      told.message = found.entry ? "the group uses the classic protocol" : "";
       continue;
     }
     const ConsumerGroup& group = *found.entry->consumers;

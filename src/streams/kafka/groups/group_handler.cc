@@ -57,7 +57,8 @@ ports::Task<core::HttpResponse> GroupHandler::answer(std::string query) {
   const std::string asked = parsed ? parsed->first("node") : "?";
   const auto node = core::parse_number<std::uint32_t>(asked);
   if (!asked.empty() && !node) {
-    co_return error_reply(400, "invalid", fmt::format("node '{}' is no node's number", asked));
+    co_return error_reply(400, "invalid",
+                          fmt::format("invalid node ID '{}': expected a number", asked));
   }
   if (node && core::NodeId{*node} != engine_.context().life.node) {
     const stream::ViewPtr view = engine_.context().view();

@@ -58,7 +58,7 @@ void GroupCoordinator::drop(Shard& shard) {
 /// elsewhere, unavailable: another node has it, or nobody yet.
 ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(std::size_t index) {
   for (;;) {
-    if (is_ending_) co_return core::fail(core::Errc::elsewhere, "this node is stopping");
+    if (is_ending_) co_return core::fail(core::Errc::elsewhere, "this node is shutting down");
     ShardPtr& held = shards_[index];
     if (held && held->is_loaded && !is_mine(*held)) {
       drop(*held);
@@ -68,14 +68,18 @@ ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(st
     if (held) {
       const ShardPtr loading = held;
       co_await loading->changed.wait();
-      if (loading->is_gone) co_return core::fail(core::Errc::unavailable, "it was not loaded");
+      if (loading->is_gone)
+        co_return core::fail(core::Errc::unavailable,
+                             "the group coordinator could not load its state");
       continue;
     }
     const stream::ViewPtr view = engine_.context().view();
     const stream::StreamRow* row = view->find(stream_name(index));
-    if (row == nullptr) co_return core::fail(core::Errc::not_found, "no group was ever made");
+    if (row == nullptr)
+      co_return core::fail(core::Errc::not_found,
+                           "the internal stream for this consumer group does not exist yet");
     if (row->owner != engine_.context().life || row->transfer) {
-      co_return core::fail(core::Errc::elsewhere, "another node coordinates it");
+      co_return core::fail(core::Errc::elsewhere, "another node is the coordinator of this group");
     }
     held = std::make_shared<Shard>(row->name, engine_.context().ports.executor);
     const ShardPtr loading = held;
@@ -94,7 +98,7 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
                                                                  std::vector<std::string> values) {
   // The engine would wait for a stream that comes back, and put this behind what others wrote.
   if (shard.is_loaded && !is_mine(shard)) {
-    co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+    co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   }
   stream::AppendRequest request;
   request.name = shard.stream;
@@ -104,7 +108,8 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
   request.batch = stream::frame_batch(views, request.at_ms);
   CO_TRY(const stream::AppendReply reply, co_await engine_.append_in_line(std::move(request)));
   if (reply.status != stream::AppendStatus::appended) {
-    co_return core::fail(core::Errc::unavailable, "the internal stream takes no records");
+    co_return core::fail(core::Errc::unavailable,
+                         "the internal consumer group stream refused the append");
   }
   co_return reply.next_offset - values.size();
 }
@@ -115,7 +120,8 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
   std::vector<std::string> values{stream::encode_group_record(opening)};
   CO_TRY_VOID(co_await append(*shard, std::move(values)));
   const stream::StreamRow* row = engine_.context().view()->find(shard->stream);
-  if (row == nullptr) co_return core::fail(core::Errc::not_found, "it is gone");
+  if (row == nullptr)
+    co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
   shard->epoch = row->epoch;
   stream::ReadRequest request;
   request.name = shard->stream;
@@ -125,14 +131,16 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
     request.at_ms = wall_now();
     CO_TRY(const stream::ReadReply read, co_await engine_.read(request));
     if (read.status != stream::ReadStatus::ok) {
-      co_return core::fail(core::Errc::unavailable, "the internal stream cannot be read");
+      co_return core::fail(core::Errc::unavailable,
+                           "the internal consumer group stream cannot be read");
     }
     CO_TRY_VOID(take_in(*shard, read));
     if (read.next >= read.facts.tail) break;
     request.from = stream::ReadStart::offset;
     request.offset = read.next;
   }
-  if (!is_mine(*shard)) co_return core::fail(core::Errc::elsewhere, "it moved meanwhile");
+  if (!is_mine(*shard))
+    co_return core::fail(core::Errc::elsewhere, "the group coordinator moved to another node");
   restore_entries(*shard);
   co_return core::Result<void>{};
 }
@@ -182,7 +190,8 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
   co_await place.turn();
   while (shard->is_rewriting && !shard->is_gone) co_await shard->changed.wait();
   place.leave();
-  if (shard->is_gone) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  if (shard->is_gone)
+    co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   shard->in_flight += 1;
   std::vector<std::string> values{stream::encode_group_record(record)};
   const auto stored = co_await append(*shard, std::move(values));
@@ -193,7 +202,8 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
   // It may be in the stream and will not be in memory: only loading says what counts.
   if (!stored && stored.error().code == core::Errc::unknown) drop(*shard);
   if (!stored) co_return tl::unexpected<core::Error>(stored.error());
-  if (!is_mine(*shard)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  if (!is_mine(*shard))
+    co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   co_return core::Result<void>{};
 }
 

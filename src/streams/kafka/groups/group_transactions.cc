@@ -82,7 +82,8 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
 ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::MarkerDebt debt) {
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = view->find(debt.stream);
-  if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream is gone");
+  if (row == nullptr)
+    co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
   const std::string name = row->name;
   std::size_t index = 0;
   while (index < kStreams && stream_name(index) != name) ++index;
@@ -92,7 +93,8 @@ ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::Marker
     co_await held->changed.wait();
   }
   // Then the stream may have positions that are not in memory.
-  if (!is_mine(*held)) co_return core::fail(core::Errc::unavailable, "the coordinator moved");
+  if (!is_mine(*held))
+    co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
   if (!held->ledger.has_transaction(producer)) co_return core::Result<void>{};

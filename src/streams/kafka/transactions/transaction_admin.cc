@@ -73,7 +73,9 @@ ports::Task<std::vector<kafka::Coordinator>> TransactionCoordinator::find(
     one.key = name;
     if (!is_served()) {
       one.error = ErrorCode::transactional_id_authorization_failed;
-      one.message = "an upgrade of the cluster is not finalized: clouduler admin finalize-upgrade";
+      one.message =
+          "this feature is unavailable until the cluster upgrade is finalized; run `clouduler "
+          "admin finalize-upgrade`";
     } else if (name.empty()) {
       one.error = ErrorCode::invalid_request;
     } else if (const kafka::Broker* node = coordinator_of(brokers, name)) {

@@ -16,10 +16,11 @@ std::string encode_group_record(const GroupRecord& record) {
 }
 
 core::Result<GroupRecord> decode_group_record(std::string_view bytes) {
-  if (bytes.empty()) return core::fail(core::Errc::corrupt, "group record: it is empty");
+  if (bytes.empty()) return core::fail(core::Errc::corrupt, "consumer group record is empty");
   if (bytes.front() != kVersion) {
     return core::fail(core::Errc::invalid,
-                      fmt::format("group record: format version {}, this build reads {}",
+                      fmt::format("consumer group record has unsupported format version {}; this "
+                                  "release reads version {}",
                                   static_cast<int>(bytes.front()), static_cast<int>(kVersion)));
   }
   return core::decoded<GroupRecord>(bytes.substr(1));

@@ -70,7 +70,9 @@ core::Result<void> ObjectBuilder::add(core::StreamId stream, core::Epoch epoch,
   begin();
   auto added = append(stream, batches);
   if (added && blocks_.empty()) {
-    added = core::fail(core::Errc::corrupt, fmt::format("stream {}: no batches", raw(stream)));
+    added = core::fail(
+        core::Errc::corrupt,
+        fmt::format("stream ID {} has no batches to write to the data object", raw(stream)));
   }
   added ? end(stream, epoch, producers) : cancel();
   return added;
@@ -99,9 +101,11 @@ core::Result<void> ObjectBuilder::append(core::StreamId stream,
     while (!rest.empty()) {
       TRY(const BatchHeader header, peek_batch(rest));
       if (!blocks_.empty() && blocks_.back().end != header.base) {
-        return core::fail(core::Errc::corrupt,
-                          fmt::format("stream {}: a batch at offset {} follows records up to {}",
-                                      raw(stream), header.base, blocks_.back().end));
+        return core::fail(
+            core::Errc::corrupt,
+            fmt::format(
+                "stream ID {}: a batch starts at offset {}, but the previous batch ends at {}",
+                raw(stream), header.base, blocks_.back().end));
       }
       add_to_block(header, rest.substr(0, header.size));
       rest.remove_prefix(header.size);

@@ -24,13 +24,14 @@ tl::unexpected<core::Error> corrupt(const DataObject& object, std::uint64_t posi
 }
 
 tl::unexpected<core::Error> newer(const DataObject& object, int version) {
-  return core::fail(core::Errc::invalid,
-                    fmt::format("{} has format version {}, this build reads {}", name(object),
-                                version, int{kObjectVersion}));
+  return core::fail(
+      core::Errc::invalid,
+      fmt::format("{} has unsupported format version {}; this release reads version {}",
+                  name(object), version, int{kObjectVersion}));
 }
 
 std::string difference(std::uint32_t stored, std::uint32_t computed) {
-  return fmt::format("checksum {:08x}, its bytes have {:08x}", stored, computed);
+  return fmt::format("a checksum mismatch (stored {:08x}, computed {:08x})", stored, computed);
 }
 
 /// Reads the rows of an index one after the other, filling in what follows from those before.
@@ -90,13 +91,13 @@ class IndexParser {
 core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_view tail,
                                         std::uint64_t object_size) {
   if (tail.size() < kObjectFooterSize || object_size < kObjectHeaderSize + kObjectFooterSize) {
-    return corrupt(object, 0, fmt::format("too short: {} bytes", object_size));
+    return corrupt(object, 0, fmt::format("the object is too short ({} bytes)", object_size));
   }
   tail.remove_prefix(tail.size() - kObjectFooterSize);
   const std::uint64_t position = object_size - kObjectFooterSize;
   const char* const at = tail.data();
   if (tail.substr(kFooterMagicAt) != kObjectFooterMagic) {
-    return corrupt(object, position, "no footer");
+    return corrupt(object, position, "the footer is missing");
   }
   const auto stored = core::load_le<std::uint32_t>(at + kFooterCrcAt);
   const std::uint32_t computed = core::crc32c(tail.substr(0, kFooterCrcAt));
@@ -113,25 +114,26 @@ core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_vi
       .index_crc32c = core::load_le<std::uint32_t>(at + kFooterIndexCrcAt),
       .object_size = core::load_le<std::uint64_t>(at + kFooterObjectSizeAt)};
   if (footer.object != object) {
-    return corrupt(object, position, "footer is that of " + name(footer.object));
+    return corrupt(object, position, "the footer belongs to " + name(footer.object));
   }
   if (footer.object_size != object_size) {
-    return corrupt(
-        object, position,
-        fmt::format("footer says {} bytes, there are {}", footer.object_size, object_size));
+    return corrupt(object, position,
+                   fmt::format("the footer specifies a size of {} bytes, but the object has {}",
+                               footer.object_size, object_size));
   }
   if (footer.index_position < kObjectHeaderSize || footer.index_position > position ||
       footer.index_length != position - footer.index_position) {
-    return corrupt(object, position,
-                   fmt::format("footer says that {} bytes of index begin at {}",
-                               footer.index_length, footer.index_position));
+    return corrupt(
+        object, position,
+        fmt::format("the footer specifies an invalid index location ({} bytes at position {})",
+                    footer.index_length, footer.index_position));
   }
   return footer;
 }
 
 core::Result<void> check_object_header(const DataObject& object, std::string_view head) {
   if (head.size() < kObjectHeaderSize || !head.starts_with(kObjectHeaderMagic)) {
-    return corrupt(object, 0, "no header");
+    return corrupt(object, 0, "the header is missing");
   }
   const char* const at = head.data();
   const auto stored = core::load_le<std::uint32_t>(at + kHeaderCrcAt);
@@ -140,7 +142,7 @@ core::Result<void> check_object_header(const DataObject& object, std::string_vie
   const auto version = core::load_le<std::uint8_t>(at + kHeaderVersionAt);
   if (version != kObjectVersion) return newer(object, version);
   const DataObject id = load_data_object(at + kHeaderObjectAt);
-  if (id != object) return corrupt(object, 0, "header is that of " + name(id));
+  if (id != object) return corrupt(object, 0, "the header belongs to " + name(id));
   return {};
 }
 
@@ -152,8 +154,9 @@ core::Result<bool> has_checked_times(const DataObject& object, std::string_view 
 core::Result<void> check_block(const DataObject& object, const BlockInfo& block,
                                std::string_view bytes) {
   if (bytes.size() != block.length) {
-    return corrupt(object, block.position,
-                   fmt::format("block of {} bytes, {} are there", block.length, bytes.size()));
+    return corrupt(
+        object, block.position,
+        fmt::format("expected a block of {} bytes, but found {}", block.length, bytes.size()));
   }
   const std::uint32_t computed = core::crc32c(bytes);
   if (computed != block.crc32c) {
@@ -184,8 +187,8 @@ core::Result<ObjectIndex> parse_index(const ObjectFooter& footer, core::Bytes by
     return corrupt(footer.object, footer.index_position, why);
   };
   if (bytes.size() != footer.index_length) {
-    return refuse(
-        fmt::format("index of {} bytes, {} are there", footer.index_length, bytes.size()));
+    return refuse(fmt::format("expected an index of {} bytes, but found {}", footer.index_length,
+                              bytes.size()));
   }
   const std::uint32_t computed = core::crc32c(bytes.view());
   if (computed != footer.index_crc32c) {
@@ -200,12 +203,12 @@ core::Result<ObjectIndex> parse_index(const ObjectFooter& footer, core::Bytes by
   for (std::uint64_t i = 0; i < count; ++i) {
     ObjectStream stream;
     if (!parser.read_stream(stream, index.blocks_)) {
-      return refuse(fmt::format("row {} of the index makes no sense", i));
+      return refuse(fmt::format("row {} of the index is malformed", i));
     }
     index.streams_.push_back(stream);
   }
   if (!parser.reader().at_end() || parser.position() != footer.index_position) {
-    return refuse("the index does not describe this object");
+    return refuse("the index does not match the object's contents");
   }
   index.bytes_ = std::move(bytes);
   return index;

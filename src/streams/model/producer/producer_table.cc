@@ -208,12 +208,13 @@ core::Result<ProducerTable> ProducerTable::decode(std::string_view bytes) {
   core::ByteReader reader(bytes);
   const auto version = reader.le<std::uint8_t>();
   if (!reader.ok() || version == 0) {
-    return core::fail(core::Errc::corrupt, "producer table: no version");
+    return core::fail(core::Errc::corrupt, "producer table: the format version is missing");
   }
   if (version != kVersion) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("producer table: format version {}, this build reads {}", version, kVersion));
+        fmt::format("producer table: unsupported format version {}; this release reads version {}",
+                    version, kVersion));
   }
   ProducerTable table;
   if (reader.at_end()) return table;
@@ -222,7 +223,7 @@ core::Result<ProducerTable> ProducerTable::decode(std::string_view bytes) {
   if (stored_kind < kWhole || stored_kind > kPartial + kWithOpen) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("producer table: of kind {}, which this build does not know", stored_kind));
+        fmt::format("producer table: kind {} is not supported by this release", stored_kind));
   }
   const bool has_open = stored_kind > kWithOpen;
   const int kind = has_open ? stored_kind - kWithOpen : stored_kind;
@@ -242,8 +243,8 @@ core::Result<ProducerTable> ProducerTable::decode(std::string_view bytes) {
   const bool is_open_sound = !has_open || read_open(reader, body.producers);
   if (!is_open_sound || !reader.at_end() || has_stream_seq > 1 || body.producers.size() != count) {
     return core::fail(core::Errc::corrupt,
-                      fmt::format("producer table: its {} bytes make no sense at {}", bytes.size(),
-                                  reader.position()));
+                      fmt::format("producer table of {} bytes is malformed at byte {}",
+                                  bytes.size(), reader.position()));
   }
   if (kind == kPartial) {
     // Earlier builds did not say when it was: then nothing before this table is known.

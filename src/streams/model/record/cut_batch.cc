@@ -27,7 +27,7 @@ core::Result<std::string> cut_batch(std::string_view bytes, core::Offset end) {
   // What is not understood is not left out in silence.
   if (records == 0 || !reader.ok()) {
     return core::fail(core::Errc::corrupt,
-                      "record batch: record " + std::to_string(records) + " makes no sense");
+                      "record batch: record " + std::to_string(records) + " is malformed");
   }
   std::string cut(batch.substr(0, static_cast<std::size_t>(kept - batch.data())));
   core::store_be(cut.data() + kLengthAt, static_cast<std::int32_t>(cut.size() - kLengthExcludes));

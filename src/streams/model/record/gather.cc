@@ -37,9 +37,8 @@ core::Result<void> for_each_value(const BatchSlice& slice, Use use) {
         use(record.value.value_or(std::string_view()), owner);
       }
       if (!reader.ok()) {
-        return core::fail(
-            core::Errc::corrupt,
-            fmt::format("records of the batch at offset {} make no sense", header.base));
+        return core::fail(core::Errc::corrupt,
+                          fmt::format("the batch at offset {} has malformed records", header.base));
       }
     }
     rest.remove_prefix(header.size);

@@ -112,29 +112,32 @@ void set_create_time(std::string& batch, core::WallMs max_timestamp) {
 
 core::Result<BatchHeader> peek_batch(std::string_view bytes) {
   if (bytes.size() < kBatchHeaderSize) {
-    return corrupt(
-        fmt::format("{} bytes are less than its header of {}", bytes.size(), kBatchHeaderSize));
+    return corrupt(fmt::format("only {} bytes are present, but the header alone needs {}",
+                               bytes.size(), kBatchHeaderSize));
   }
   const char* const at = bytes.data();
   if (at[kMagicAt] != kMagic) {
-    return corrupt(fmt::format("magic {}, expected {}", int{at[kMagicAt]}, int{kMagic}));
+    return corrupt(
+        fmt::format("unsupported magic {}, expected {}", int{at[kMagicAt]}, int{kMagic}));
   }
   const std::int64_t size =
       std::int64_t{core::load_be<std::int32_t>(at + kLengthAt)} + std::int64_t{kLengthExcludes};
   if (size < std::int64_t{kBatchHeaderSize} || static_cast<std::size_t>(size) > bytes.size()) {
-    return corrupt(fmt::format("says it is {} bytes long, {} are there", size, bytes.size()));
+    return corrupt(fmt::format("invalid length: the header specifies {} bytes, and {} are present",
+                               size, bytes.size()));
   }
   const auto base = core::load_be<std::int64_t>(at + kBaseOffsetAt);
   const auto last_delta = core::load_be<std::int32_t>(at + kLastOffsetDeltaAt);
   const auto records = core::load_be<std::int32_t>(at + kRecordCountAt);
   constexpr std::int64_t kLastBase =
       std::numeric_limits<std::int64_t>::max() - (std::int64_t{1} << 31);
-  if (base < 0 || base > kLastBase) return corrupt(fmt::format("base offset {}", base));
+  if (base < 0 || base > kLastBase) return corrupt(fmt::format("invalid base offset {}", base));
   if (last_delta < 0 || records < 1 || records - 1 > last_delta) {
-    return corrupt(fmt::format("{} records, last offset delta {}", records, last_delta));
+    return corrupt(
+        fmt::format("record count {} is invalid for last offset delta {}", records, last_delta));
   }
   const auto epoch = core::load_be<std::int32_t>(at + kLeaderEpochAt);
-  if (epoch < 0) return corrupt(fmt::format("epoch {}", epoch));
+  if (epoch < 0) return corrupt(fmt::format("invalid leader epoch {}", epoch));
   return BatchHeader{
       .base = static_cast<core::Offset>(base),
       .end = static_cast<core::Offset>(base + last_delta + 1),
@@ -164,7 +167,8 @@ core::Result<BatchHeader> check_batch(std::string_view bytes) {
   const auto stored = core::load_be<std::uint32_t>(batch.data() + kCrcAt);
   const std::uint32_t computed = core::crc32c(batch.substr(kCheckedFrom));
   if (stored != computed) {
-    return corrupt(fmt::format("checksum {:08x}, its bytes have {:08x}", stored, computed));
+    return corrupt(
+        fmt::format("checksum mismatch (stored {:08x}, computed {:08x})", stored, computed));
   }
   return header;
 }
@@ -184,9 +188,10 @@ core::Result<core::WallMs> inspect_records(const BatchHeader& header, std::strin
     HeaderReader headers(record.headers);
     for (RecordHeader one; headers.next(one);) {
     }
-    if (!headers.at_end()) return corrupt(fmt::format("headers of record {} make no sense", count));
+    if (!headers.at_end())
+      return corrupt(fmt::format("the headers of record {} are malformed", count));
   }
-  if (!reader.ok()) return corrupt(fmt::format("record {} makes no sense", count));
+  if (!reader.ok()) return corrupt(fmt::format("record {} is malformed", count));
   return newest;
 }
 

@@ -28,12 +28,13 @@ constexpr std::size_t kBestSnappy = 22;
 
 tl::unexpected<core::Error> bad(const char* codec) {
   return core::fail(core::Errc::corrupt,
-                    fmt::format("record batch: its {} records cannot be unpacked", codec));
+                    fmt::format("record batch: its {} data cannot be decompressed", codec));
 }
 
 tl::unexpected<core::Error> too_much() {
   return core::fail(core::Errc::limit,
-                    fmt::format("record batch: unpacked it has more than {} bytes", kMostUnpacked));
+                    fmt::format("record batch: the decompressed size exceeds the limit of {} bytes",
+                                kMostUnpacked));
 }
 
 /// Room for more at the end of `out`; none: it has had all that it may.
@@ -146,7 +147,7 @@ core::Result<void> unpack(int codec, std::string_view packed, std::string& out) 
     case 4: return unpack_zstd(packed, out);
     default:
       return core::fail(core::Errc::corrupt,
-                        fmt::format("record batch: codec {} is none of Kafka's", codec));
+                        fmt::format("record batch: unknown compression codec {}", codec));
   }
 }
 

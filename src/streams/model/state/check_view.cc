@@ -21,8 +21,8 @@ class ViewCheck {
     // Ids are counted up for ever: a state that is near the end of the numbers was not counted to.
     constexpr std::uint64_t kFarAway = std::uint64_t{1} << 62;
     expect(core::raw(view_.next_stream) < kFarAway && core::raw(view_.next_object) < kFarAway,
-           "the next ids, {} and {}, are not believable", core::raw(view_.next_stream),
-           core::raw(view_.next_object));
+           "the next stream ID {} or the next object ID {} is implausibly large",
+           core::raw(view_.next_stream), core::raw(view_.next_object));
     for (const auto& [id, row] : view_.streams) {
       check_identity(id, row);
       check_owner(id, row);
@@ -35,14 +35,17 @@ class ViewCheck {
     check_forks();
     check_objects();
     check_transactions();
-    expect(view_.owned == owned_, "the counts of what each life owns are wrong");
-    expect(view_.transfers.size() == transfers_, "there are {} transfers noted for {}",
-           view_.transfers.size(), transfers_);
-    expect(view_.topics.size() == topics_, "there are {} topics with settings noted for {}",
-           view_.topics.size(), topics_);
-    expect(view_.names.size() == view_.streams.size(), "there are {} names for {} streams",
-           view_.names.size(), view_.streams.size());
-    expect(view_.inheritances.size() == inheriting_, "there are {} inheritances for {} heirs",
+    expect(view_.owned == owned_, "the stream counts per node and epoch are wrong");
+    expect(view_.transfers.size() == transfers_,
+           "the transfer index has {} entries for {} transfers", view_.transfers.size(),
+           transfers_);
+    expect(view_.topics.size() == topics_,
+           "the topic index has {} entries for {} configured topics", view_.topics.size(), topics_);
+    expect(view_.names.size() == view_.streams.size(),
+           "the name index has {} entries for {} streams", view_.names.size(),
+           view_.streams.size());
+    expect(view_.inheritances.size() == inheriting_,
+           "the fork index has {} entries for {} forks that inherit records",
            view_.inheritances.size(), inheriting_);
     return broken_;
   }
@@ -55,12 +58,13 @@ class ViewCheck {
 
   void check_identity(core::StreamId id, const StreamRow& row) {
     const std::uint64_t number = core::raw(id);
-    expect(number > 0 && id < view_.next_stream, "stream {} was never handed out", number);
+    expect(number > 0 && id < view_.next_stream, "stream ID {} was never assigned", number);
     expect(!row.name.empty() && row.name.size() <= kMaxNameBytes,
            "the name of stream {} is empty or too long", number);
     const core::StreamId* named = view_.names.find(row.name);
-    expect(named != nullptr && *named == id, "stream {} does not have its name", number);
-    expect(!row.deleted || row.forks > 0, "stream {} is deleted and has no forks", number);
+    expect(named != nullptr && *named == id, "the name index does not point to stream {}", number);
+    expect(!row.deleted || row.forks > 0,
+           "stream {} is deleted and has no forks, but was not removed", number);
   }
 
   void check_owner(core::StreamId id, const StreamRow& row) {
@@ -68,26 +72,27 @@ class ViewCheck {
     owned_[row.owner].open += row.open ? 1 : 0;
     if (!row.transfer) return;
     ++transfers_;
-    expect(view_.transfers.contains(id), "the transfer of stream {} is not noted", core::raw(id));
+    expect(view_.transfers.contains(id),
+           "the transfer of stream {} is missing from the transfer index", core::raw(id));
   }
 
   void check_offsets(core::StreamId id, const StreamRow& row) {
     const std::uint64_t number = core::raw(id);
     expect(row.start <= row.end, "stream {} starts at {}, after its end {}", number, row.start,
            row.end);
-    expect(row.kept == first_needed(view_, id, row), "stream {} keeps the wrong records, from {}",
-           number, row.kept);
+    expect(row.kept == first_needed(view_, id, row),
+           "stream {} has the wrong first retained offset, {}", number, row.kept);
     const auto not_before = [](const EpochStart& left, const EpochStart& right) {
       return left.epoch >= right.epoch || left.start >= right.start;
     };
     const auto& epochs = row.epochs;
     expect(std::adjacent_find(epochs.begin(), epochs.end(), not_before) == epochs.end(),
-           "the epochs of stream {} do not ascend", number);
+           "the epochs of stream {} are not in ascending order", number);
     expect(epochs.empty() || epochs.back().epoch <= row.epoch,
-           "stream {} was written at epoch {}, which is to come", number,
+           "stream {} was written at epoch {}, which is later than its current epoch", number,
            epochs.empty() ? 0 : core::raw(epochs.back().epoch));
-    expect(!row.ended || row.ended->offset == row.end, "stream {} ended elsewhere than at {}",
-           number, row.end);
+    expect(!row.ended || row.ended->offset == row.end,
+           "stream {} was closed at an offset other than its end, {}", number, row.end);
   }
 
   void check_extents(core::StreamId id, const StreamRow& row) {
@@ -100,10 +105,11 @@ class ViewCheck {
     }
     expect(row.extents.front().base <= std::max(row.kept, own),
            "stream {} lacks the records before {}", number, row.extents.front().base);
-    expect(row.extents.front().base >= own, "stream {} has records of its parent", number);
+    expect(row.extents.front().base >= own, "stream {} has an extent before its fork point",
+           number);
     const bool is_newest = row.extents.size() == 1 && !row.deleted;
     expect(row.extents.front().end > row.kept || is_newest,
-           "stream {} has an extent that nobody needs", number);
+           "stream {} has an extent that contains only trimmed records", number);
     expect(row.extents.back().end == row.end, "stream {} has no extent up to its end", number);
     const Extent* before = nullptr;
     for (const Extent& extent : row.extents) {
@@ -120,23 +126,26 @@ class ViewCheck {
     if (!row.fork) return;
     const std::uint64_t number = core::raw(id);
     expect(row.fork->parent < id && view_.find(row.fork->parent) != nullptr,
-           "stream {} is a fork of {}, which is not there", number, core::raw(row.fork->parent));
+           "stream {} is a fork of stream {}, which does not exist", number,
+           core::raw(row.fork->parent));
     expect(row.fork->offset <= row.end, "stream {} ends before its fork point", number);
     forks_.push_back(row.fork->parent);
     if (row.kept >= row.fork->offset) return;
     ++inheriting_;
     const Inheritance key{.parent = row.fork->parent, .from = row.kept, .fork = id};
-    expect(view_.inheritances.contains(key), "what stream {} inherits is not noted", number);
+    expect(view_.inheritances.contains(key),
+           "stream {} inherits records but is missing from the fork index", number);
   }
 
   void check_topic(core::StreamId id, const StreamRow& row) {
     const std::uint64_t number = core::raw(id);
-    expect(!row.deleted || (!row.topic && !row.ages), "stream {} is deleted and has a topic",
-           number);
+    expect(!row.deleted || (!row.topic && !row.ages),
+           "stream {} is deleted but still has topic data", number);
     if (row.topic) {
       ++topics_;
       expect(!row.topic->empty(), "the topic of stream {} has no settings", number);
-      expect(view_.topics.contains(id), "the topic of stream {} is not noted", number);
+      expect(view_.topics.contains(id), "the topic of stream {} is missing from the topic index",
+             number);
     }
     if (!row.ages) return;
     const auto& ages = *row.ages;
@@ -144,17 +153,17 @@ class ViewCheck {
       return left.at_ms >= right.at_ms || left.end >= right.end;
     };
     expect(std::adjacent_find(ages.begin(), ages.end(), not_before) == ages.end(),
-           "the ages of stream {} do not ascend", number);
+           "the retention timestamps of stream {} are not in ascending order", number);
     expect(!ages.empty() && ages.back().end <= row.end,
-           "stream {} knows the age of no records, or of some that are to come", number);
+           "the retention timestamps of stream {} are empty or extend beyond its end", number);
   }
 
   void check_forks() {
     std::sort(forks_.begin(), forks_.end());
     for (const auto& [id, row] : view_.streams) {
       const auto [first, last] = std::equal_range(forks_.begin(), forks_.end(), id);
-      expect(row.forks == last - first, "stream {} counts {} forks and has {}", core::raw(id),
-             row.forks, last - first);
+      expect(row.forks == last - first, "stream {} has a fork count of {}, but {} forks exist",
+             core::raw(id), row.forks, last - first);
     }
   }
 
@@ -163,19 +172,21 @@ class ViewCheck {
     std::size_t live = 0;
     for (const auto& [id, row] : view_.objects) {
       const std::uint64_t number = core::raw(id);
-      expect(number > 0 && id < view_.next_object, "object {} was never handed out", number);
-      expect(row.state <= ObjectState::doomed, "object {} is in no state", number);
+      expect(number > 0 && id < view_.next_object, "object ID {} was never assigned", number);
+      expect(row.state <= ObjectState::doomed, "object {} has an invalid state", number);
       const auto [first, last] = std::equal_range(used_.begin(), used_.end(), id);
-      expect(row.extents == last - first, "object {} counts {} extents and has {}", number,
-             row.extents, last - first);
+      expect(row.extents == last - first,
+             "object {} has an extent count of {}, but {} extents refer to it", number, row.extents,
+             last - first);
       const auto bytes = live_.find(id);
       expect(row.live == (bytes == live_.end() ? 0 : bytes->second),
-             "object {} counts {} live bytes, which its extents do not have", number, row.live);
+             "object {} has a count of {} live bytes, which does not match its extents", number,
+             row.live);
       expect((row.state == ObjectState::committed) == (row.extents > 0),
-             "object {} has {} extents, which does not fit its state", number, row.extents);
+             "object {} has {} extents, which contradicts its state", number, row.extents);
       live += row.extents;
     }
-    expect(live == used_.size(), "{} extents are in objects that are not there",
+    expect(live == used_.size(), "{} extents refer to objects that do not exist",
            used_.size() - live);
   }
 
@@ -183,38 +194,42 @@ class ViewCheck {
     std::size_t participations = 0;
     std::size_t endings = 0;
     for (const auto& [id, row] : view_.transactions) {
-      expect(id > 0 && id < view_.next_producer, "producer {} was never handed out", id);
+      expect(id > 0 && id < view_.next_producer, "producer ID {} was never assigned", id);
       const std::uint64_t* named = view_.producers.find(row.name);
-      expect(named != nullptr && *named == id, "producer {} does not have its name", id);
+      expect(named != nullptr && *named == id,
+             "the transactional ID index does not point to producer {}", id);
       expect(row.state <= TransactionState::aborted,
-             "the transaction of producer {} is in no state", id);
+             "the transaction of producer {} has an invalid state", id);
       expect(row.is_ending() == view_.endings.contains(id),
-             "what the transaction of producer {} lacks is not noted", id);
+             "the index of ending transactions is wrong for producer {}", id);
       const auto not_before = std::greater_equal<core::StreamId>();
       expect(std::adjacent_find(row.streams.begin(), row.streams.end(), not_before) ==
                  row.streams.end(),
-             "the streams of producer {} do not ascend", id);
+             "the streams of producer {} are not in ascending order", id);
       for (const core::StreamId stream : row.streams) {
         const StreamRow* found = view_.find(stream);
         expect(found != nullptr && !found->deleted &&
                    view_.participations.contains(Participation{stream, id}),
-               "stream {} has no part in the transaction of producer {}", core::raw(stream), id);
+               "stream {} is deleted or not indexed, but the transaction of producer {} lists it",
+               core::raw(stream), id);
       }
       const bool is_open = row.state == TransactionState::ongoing || row.is_ending();
       expect(is_open || row.streams.empty(),
-             "the transaction of producer {} is over and has streams", id);
+             "the transaction of producer {} has ended but still lists streams", id);
       expect(!row.is_ending() || !row.streams.empty(),
-             "the transaction of producer {} lacks nothing and is not over", id);
+             "the transaction of producer {} has all its markers but has not ended", id);
       participations += row.streams.size();
       endings += row.is_ending() ? 1 : 0;
     }
     expect(view_.producers.size() == view_.transactions.size(),
-           "there are {} names for {} producers", view_.producers.size(),
+           "the transactional ID index has {} entries for {} producers", view_.producers.size(),
            view_.transactions.size());
-    expect(view_.participations.size() == participations, "{} participations are noted for {}",
+    expect(view_.participations.size() == participations,
+           "the index of streams in transactions has {} entries instead of {}",
            view_.participations.size(), participations);
-    expect(view_.endings.size() == endings, "{} transactions are noted as ending, {} are",
-           view_.endings.size(), endings);
+    expect(view_.endings.size() == endings,
+           "the index of ending transactions has {} entries instead of {}", view_.endings.size(),
+           endings);
   }
 
   const View& view_;

@@ -170,7 +170,7 @@ std::string RollbackAudit::why_ahead(const View& view, core::Life life, const Wa
     return "it is marked as removed after a recovery that the command log does not have";
   }
   if (wal.has_entries && life.epoch > view.nodes.find(life.node)->opened) {
-    return "it has records, and the command log does not know that it was opened";
+    return "it has records, but the command log has no entry for opening it";
   }
   for (const auto& [stream, epoch] : wal.unexplained) {
     std::string reason = why_entry_is_ahead(view, life, stream, epoch);

@@ -38,7 +38,7 @@ bool decode_rows(core::CborReader& in, core::Table<K, V>& table, K& last) {
     K key{};
     V value{};
     if (!core::decode(in, key)) return false;
-    if (key <= last) return in.fail("ids that do not ascend");
+    if (key <= last) return in.fail("IDs are not in ascending order");
     if (!core::decode(in, value)) return false;
     table.put(key, std::move(value));
     last = key;
@@ -110,25 +110,26 @@ core::Result<View> decode_snapshot(const std::vector<std::string>& parts) {
     if (kind == kStreams) return decode_rows(in, view.streams, stream);
     if (kind == kObjects) return decode_rows(in, view.objects, object);
     if (kind == kTransactions) return decode_rows(in, view.transactions, producer);
-    return in.fail_newer("a kind of part that this version does not know", kind);
+    return in.fail_newer("unknown kind of snapshot part", kind);
   };
   TRY_VOID(cmdlog::read_rows(kSnapshotVersion, parts, read));
   if (view.streams.size() != head.streams || view.objects.size() != head.objects) {
     return core::fail(
         core::Errc::corrupt,
-        fmt::format("it should have {} streams and {} objects and has {} and {}: a "
-                    "part is missing",
+        fmt::format("a part of the snapshot is missing: expected {} streams and {} objects, but "
+                    "found {} and {}",
                     head.streams, head.objects, view.streams.size(), view.objects.size()));
   }
   if (view.transactions.size() != head.transactions) {
-    return core::fail(core::Errc::corrupt,
-                      fmt::format("it should have {} producers with a name and has {}: a part is "
-                                  "missing",
-                                  head.transactions, view.transactions.size()));
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format(
+            "a part of the snapshot is missing: expected {} transactional producers, but found {}",
+            head.transactions, view.transactions.size()));
   }
   derive(view);
   if (std::string broken = broken_invariant(view); !broken.empty()) {
-    return core::fail(core::Errc::corrupt, fmt::format("it contradicts itself: {}", broken));
+    return core::fail(core::Errc::corrupt, fmt::format("the state is inconsistent: {}", broken));
   }
   return view;
 }

@@ -159,12 +159,14 @@ core::Result<ParsedWalBatch> parse_wal_batch(const core::Bytes& payload, bool da
   if (!table) {
     return core::fail(
         core::Errc::corrupt,
-        fmt::format("WAL batch: neither table of its {} bytes can be read", payload.size()));
+        fmt::format("WAL batch of {} bytes: both copies of its entry table are unreadable",
+                    payload.size()));
   }
   if (table->version != kVersion) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("WAL batch: format version {}, this build reads {}", table->version, kVersion));
+        fmt::format("WAL batch: unsupported format version {}; this release reads version {}",
+                    table->version, kVersion));
   }
 
   ParsedWalBatch batch;
@@ -187,7 +189,7 @@ core::Result<ParsedWalBatch> parse_wal_batch(const core::Bytes& payload, bool da
     if (!reader.ok() || !is_known_kind || !has_known_identity ||
         parsed.entry.end < parsed.entry.base) {
       return core::fail(core::Errc::corrupt,
-                        fmt::format("WAL batch: row {} of its table makes no sense", i));
+                        fmt::format("WAL batch: row {} of its entry table is malformed", i));
     }
     parsed.position = position;
     position += std::min<std::uint64_t>(length, payload.size());
@@ -198,7 +200,8 @@ core::Result<ParsedWalBatch> parse_wal_batch(const core::Bytes& payload, bool da
   if (!damaged && (!reader.at_end() || size != payload.size())) {
     return core::fail(
         core::Errc::corrupt,
-        fmt::format("WAL batch: {} bytes by its table, {} are there", size, payload.size()));
+        fmt::format("WAL batch: its entry table specifies {} bytes, but {} are present", size,
+                    payload.size()));
   }
   return batch;
 }
@@ -206,19 +209,19 @@ core::Result<ParsedWalBatch> parse_wal_batch(const core::Bytes& payload, bool da
 core::Result<void> check_entry(const WalEntry& entry) {
   if (entry.kind == WalEntryKind::close) {
     if (entry.batch.size() == 0 && entry.base == entry.end) return {};
-    return core::fail(core::Errc::corrupt, "a close without content has content");
+    return core::fail(core::Errc::corrupt,
+                      "a close entry in the write-ahead log unexpectedly contains records");
   }
   TRY(const BatchHeader header, peek_batch(entry.batch.view()));
   if (header.base == entry.base && header.end == entry.end && header.epoch == entry.epoch &&
       header.size == entry.batch.size()) {
     return {};
   }
-  return core::fail(
-      core::Errc::corrupt,
-      fmt::format(
-          "records {} to {} at epoch {} in {} bytes, by its table {} to {} at epoch {} in {}",
-          header.base, header.end, raw(header.epoch), header.size, entry.base, entry.end,
-          raw(entry.epoch), entry.batch.size()));
+  return core::fail(core::Errc::corrupt,
+                    fmt::format("the batch has records {} to {} at epoch {} ({} bytes), but the "
+                                "entry table specifies {} to {} at epoch {} ({} bytes)",
+                                header.base, header.end, raw(header.epoch), header.size, entry.base,
+                                entry.end, raw(entry.epoch), entry.batch.size()));
 }
 
 }  // namespace stream

@@ -59,7 +59,7 @@ Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream
   }
   if (info->size != bytes) {
     const std::string rule =
-        fmt::format("it has {} bytes, and the command log says {}", info->size, bytes);
+        fmt::format("it has {} bytes, but the command log expects {}", info->size, bytes);
     sink_.add(damaged_object(object, rule, names_of(runs)));
     co_return core::Result<void>();  // Where its index was is not known any more.
   }
@@ -99,7 +99,7 @@ Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream
       sink_.counts().bytes += block.length;
       if (rule.empty()) continue;
       rule += fmt::format(", records {} to {}", block.base, block.end);
-      if (streams.empty()) rule += fmt::format(" of stream id {}, which is gone", raw(part.id));
+      if (streams.empty()) rule += fmt::format(" of deleted stream ID {}", raw(part.id));
       sink_.add(damaged_object(object, rule, streams));
     }
   }
@@ -120,7 +120,7 @@ Task<core::Result<void>> Checker::note_other_objects(ports::ObjectStore& store) 
   }
   if (count > 0) {
     note("data objects", stream::data_prefix(cluster),
-         fmt::format("{} objects of {} bytes that the command log does not know", count, bytes));
+         fmt::format("{} objects ({} bytes) are not referenced by the command log", count, bytes));
   }
   co_return core::Result<void>();
 }

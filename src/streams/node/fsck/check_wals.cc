@@ -71,7 +71,7 @@ Task<core::Result<void>> Checker::check_life(ports::WalStore& wals, core::WalPla
   const std::string where = text_of(row.life) + " in " + row.wal.url;
   std::string rule;
   if (row.wal.store != place.store) {
-    rule = fmt::format("it is in store {}, and {} is store {}: look there by --wal",
+    rule = fmt::format("it is in store {}, but {} is store {}; pass its location with --wal",
                        core::text_of(row.wal.store), place.url, core::text_of(place.store));
   } else {
     const auto origin = co_await wals.origin(row.life);
@@ -96,8 +96,9 @@ Task<core::Result<void>> Checker::check_life(ports::WalStore& wals, core::WalPla
 /// Whether it was begun under this command log; empty if so.
 Task<core::Result<std::string>> Checker::broken_origin(ports::WalOrigin origin) {
   if (origin.log_index > audit_.last()) {
-    co_return fmt::format("it was begun after entry {} of the command log, which ends before that",
-                          raw(origin.log_index));
+    co_return fmt::format(
+        "it was created after command log entry {}, but the command log ends before that entry",
+        raw(origin.log_index));
   }
   if (raw(origin.log_index) == 0) co_return std::string();
   const core::Index before{raw(origin.log_index) - 1};
@@ -108,8 +109,8 @@ Task<core::Result<std::string>> Checker::broken_origin(ports::WalOrigin origin) 
   }
   if (entries->front().checksum == origin.log_checksum) co_return std::string();
   co_return fmt::format(
-      "it was begun after entry {} of a command log whose running checksum was {:016x} there, and "
-      "in this one it is {:016x}",
+      "it expects command log entry {} to have the running checksum {:016x}, but the command log "
+      "has {:016x}",
       raw(origin.log_index), origin.log_checksum, entries->front().checksum);
 }
 
@@ -162,8 +163,9 @@ Task<core::Result<void>> Checker::note_other_lives(ports::WalStore& wals) {
       // check_rollback reports a WAL that the command log does not know yet.
       if (view().nodes.find(life) != nullptr || life.epoch > row.opened) continue;
       note("write-ahead log", text_of(life),
-           view().nodes.is_abandoned(life) ? "it was given up, and is kept"
-                                           : "the command log does not need it any more");
+           view().nodes.is_abandoned(life)
+               ? "it was abandoned with `clouduler admin abandon-wal` and has not been deleted"
+               : "the command log does not need it any more");
     }
   }
   co_return core::Result<void>();

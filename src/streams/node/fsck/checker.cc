@@ -39,8 +39,8 @@ Task<core::Result<void>> Checker::check_log() {
   add_all(audit_.finish());
   if (!audit_.is_whole()) {
     note("command log", fmt::format("entry {}", raw(view_->applied)),
-         "this is the newest state that is known; logs and objects are held against it, so what "
-         "came later may seem unknown or unchanged");
+         "this is the last usable entry; write-ahead logs and data objects are checked against it, "
+         "so findings about later changes may be wrong");
   }
   co_return core::Result<void>();
 }

@@ -30,7 +30,7 @@ std::vector<Finding> LogAudit::add(const ports::LogEntry& entry) {
   if (!follows) {
     found.push_back(
         damaged_log(fmt::format("entry {}", raw(next(last_))),
-                    fmt::format("it is missing, and entry {} is there", raw(entry.index))));
+                    fmt::format("it is missing, but the later entry {} exists", raw(entry.index))));
     is_whole_ = false;
   }
   last_ = entry.index;
@@ -44,7 +44,7 @@ std::vector<Finding> LogAudit::add(const ports::LogEntry& entry) {
   const auto command =
       cmdlog::decode_entry<stream::Command>(stream::Machine::kService, entry.payload);
   if (!command) {
-    found.push_back(damaged_log(place, "it does not decode: " + command.error().context));
+    found.push_back(damaged_log(place, "it cannot be decoded: " + command.error().context));
     is_whole_ = false;
     return found;
   }
@@ -64,8 +64,10 @@ std::string LogAudit::broken_checksum(const ports::LogEntry& entry) {
   computed_ = entry.checksum == from_stored ? from_stored : from_computed;
   stored_ = entry.checksum;
   if (runs_on) return {};
-  return fmt::format("the log's running checksum there is {:016x}, and that of its entries {:016x}",
-                     entry.checksum, computed_);
+  return fmt::format(
+      "the stored running checksum is {:016x}, but the checksum computed from the entries is "
+      "{:016x}",
+      entry.checksum, computed_);
 }
 
 std::vector<Finding> LogAudit::finish() const {

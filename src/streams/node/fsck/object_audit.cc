@@ -29,12 +29,12 @@ std::vector<Finding> check_runs(const stream::DataObject& object, const stream::
     const stream::ObjectStream* part = index.find(run.stream);
     std::string rule;
     if (part == nullptr) {
-      rule = fmt::format("its index does not list stream {}", raw(run.stream));
+      rule = fmt::format("its index does not list stream ID {}", raw(run.stream));
     } else if (part->base != run.extent.base || part->end != run.extent.end ||
                part->position != run.extent.position || part->bytes != run.extent.bytes) {
       rule = fmt::format(
-          "its index has records {} to {} in {} bytes at {}, and the command log says {} to {} in "
-          "{} bytes at {}",
+          "its index has records {} to {} ({} bytes at position {}), but the command log expects "
+          "{} to {} ({} bytes at position {})",
           part->base, part->end, part->bytes, part->position, run.extent.base, run.extent.end,
           run.extent.bytes, run.extent.position);
     }
@@ -51,17 +51,19 @@ std::string broken_batches(const stream::BlockInfo& block, std::string_view byte
   for (std::size_t at = 0; at < bytes.size();) {
     const auto batch = stream::check_batch(bytes.substr(at));
     const std::uint64_t position = block.position + at;
-    if (!batch) return fmt::format("the batch at {}: {}", position, batch.error().context);
+    if (!batch) return fmt::format("the batch at byte {}: {}", position, batch.error().context);
     if (batch->base != next) {
-      return fmt::format("the batch at {} begins with record {} where record {} is next", position,
-                         batch->base, next);
+      return fmt::format("the batch at byte {} starts with record {}, but record {} was expected",
+                         position, batch->base, next);
     }
     next = batch->end;
     at += batch->size;
   }
   if (next == block.end) return {};
-  return fmt::format("the block at {} ends before record {}, and its index says {}", block.position,
-                     next, block.end);
+  return fmt::format(
+      "the block at byte {} ends before record {}, but the index expects it to end before record "
+      "{}",
+      block.position, next, block.end);
 }
 
 }  // namespace drivers

@@ -158,7 +158,7 @@ Task<core::Result<void>> RollbackGuard::scan_life(Scan& scan, ports::WalStore& w
   if (is_lacking) {
     scan.audit.add(stream::wal_evidence(
         life, url,
-        fmt::format("it was begun after entry {}, which is now missing or different",
+        fmt::format("it was created after entry {}, which is now missing or different",
                     raw(begun.index))));
   }
   co_return core::Result<void>();

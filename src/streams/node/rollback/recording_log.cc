@@ -110,8 +110,8 @@ core::Result<void> RecordingLog::follow(const Entries& entries) {
     if (expected != entry.checksum) {
       return core::fail(
           Errc::corrupt,
-          fmt::format("the log's running checksum at entry {} is {:016x}, and that of what this "
-                      "node applied is {:016x}: it is not the same log",
+          fmt::format("the command log has diverged: its running checksum at entry {} is {:016x}, "
+                      "but the entries that this node applied give {:016x}",
                       raw(entry.index), entry.checksum, expected));
     }
     advance(entry.payload, expected);

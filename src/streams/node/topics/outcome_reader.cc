@@ -44,7 +44,8 @@ ports::Task<core::Result<void>> OutcomeReader::look_on(std::shared_ptr<stream::M
   request.max_bytes = kLookBytes;
   CO_TRY(const stream::ReadReply read, co_await service_.read(std::move(request)));
   if (read.status != stream::ReadStatus::ok || read.next <= read.start) {
-    co_return core::fail(core::Errc::unavailable, "the stream has changed meanwhile");
+    co_return core::fail(core::Errc::unavailable,
+                         "the stream changed while its transactions were being read; retry");
   }
   // Somebody else may have been quicker.
   if (window->until() != read.start) co_return core::Result<void>{};

@@ -33,16 +33,14 @@ stream::TopicRules topic_rules_for(const stream::View& view, const std::string& 
 
 std::optional<durable::Refusal> topic_refusal(const stream::TopicRules& rules, std::size_t bytes) {
   if (rules.max_batch && bytes > *rules.max_batch) {
-    return durable::Refusal{413,
-                            fmt::format("this makes a batch of {} bytes, the max.message.bytes "
-                                        "of the stream's topic is {}",
-                                        bytes, *rules.max_batch)};
+    return durable::Refusal{413, fmt::format("the append makes a batch of {} bytes, but the "
+                                             "max.message.bytes of the stream's topic is {}",
+                                             bytes, *rules.max_batch)};
   }
   if (!rules.needs_keys) return std::nullopt;
-  return durable::Refusal{
-      400,
-      "an append over HTTP is a record without a key, and the cleanup.policy of "
-      "the stream's topic is compact"};
+  return durable::Refusal{400,
+                          "the stream's topic has cleanup.policy=compact and requires record keys, "
+                          "which HTTP appends do not have"};
 }
 
 void keep_to_topic(const stream::View& view, const std::string& name, core::WallMs now,

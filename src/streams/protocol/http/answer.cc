@@ -105,7 +105,8 @@ core::HttpResponse answer_elsewhere(std::string_view address, std::string_view t
 }
 
 core::HttpResponse answer_method(std::string_view allow) {
-  core::HttpResponse response = answer_text(405, "this path does not have that method");
+  core::HttpResponse response =
+      answer_text(405, "the method is not allowed for this path; see the Allow header");
   response.headers.add("Allow", allow);
   return response;
 }

@@ -15,7 +15,7 @@
 namespace durable {
 namespace {
 
-constexpr const char* kNeedsType = "an append needs a Content-Type";
+constexpr const char* kNeedsType = "an append needs a Content-Type header";
 constexpr std::uint64_t kMostExact = (std::uint64_t{1} << 53) - 1;  // What JavaScript counts to.
 
 std::optional<std::uint64_t> parse_number(std::string_view text) {
@@ -29,7 +29,7 @@ Parsed<std::optional<stream::ProducerClaim>> parse_producer(const core::HttpFiel
   const auto sequence = fields.find(kProducerSeq);
   if (!id && !epoch && !sequence) return std::optional<stream::ProducerClaim>();
   if (!id || !epoch || !sequence) {
-    return refuse(400, "Producer-Id, Producer-Epoch and Producer-Seq come together");
+    return refuse(400, "Producer-Id, Producer-Epoch and Producer-Seq must be sent together");
   }
   if (id->empty()) return refuse(400, "Producer-Id is empty");
   const auto epoch_number = parse_number(*epoch);
@@ -51,16 +51,17 @@ core::HttpResponse conflict(const stream::AppendReply& reply, std::string_view t
 }
 
 core::HttpResponse gap(const AppendEcho& echo, const stream::AppendReply& reply) {
-  core::HttpResponse response =
-      answer_text(409, fmt::format("the producer's request {} comes next, this is {}",
-                                   reply.expected_sequence, echo.sequence));
+  core::HttpResponse response = answer_text(
+      409, fmt::format("producer sequence gap: expected Producer-Seq {}, but received {}",
+                       reply.expected_sequence, echo.sequence));
   response.headers.add(kExpectedSeq, std::to_string(reply.expected_sequence));
   response.headers.add(kReceivedSeq, std::to_string(echo.sequence));
   return response;
 }
 
 core::HttpResponse stale_epoch(const stream::AppendReply& reply) {
-  core::HttpResponse response = answer_text(403, "the producer has a newer epoch");
+  core::HttpResponse response = answer_text(
+      403, "stale producer epoch: this producer has already written with a newer Producer-Epoch");
   response.headers.add(kProducerEpoch, std::to_string(reply.producer_epoch));
   return response;
 }
@@ -68,11 +69,12 @@ core::HttpResponse stale_epoch(const stream::AppendReply& reply) {
 core::HttpResponse producer_lost(const stream::AppendReply& reply) {
   const std::string tail = offset_text(reply.next_offset);
   core::HttpResponse response = answer_text(
-      428, fmt::format("what was known of this stream's producers was lost with a data object, "
-                       "which the node's log names, so nobody can say whether this request is a "
-                       "repeat. Look at what the stream has; then begin the next epoch with what "
-                       "is missing, by Producer-Seq: 0 and Stream-Expected-Offset: {}",
-                       tail));
+      428,
+      fmt::format(
+          "this stream's producer state was lost with a data object (named in the server log), so "
+          "duplicates cannot be detected. Read the stream, then send the missing records with the "
+          "next Producer-Epoch, Producer-Seq: 0 and Stream-Expected-Offset: {}",
+          tail));
   response.headers.add(kNextOffset, tail);
   return response;
 }
@@ -90,7 +92,7 @@ Parsed<stream::AppendRequest> parse_claims(std::string name, const core::HttpFie
   if (const auto text = fields.find(kExpectedOffset)) {
     append.expected_offset = parse_offset(*text);
     if (!append.expected_offset) {
-      return refuse(400, fmt::format("Stream-Expected-Offset '{}' is not an offset", *text));
+      return refuse(400, fmt::format("Stream-Expected-Offset '{}' is not a valid offset", *text));
     }
   }
   append.close = core::equal_without_case(fields.find(kClosed).value_or(""), "true");
@@ -145,7 +147,7 @@ Parsed<stream::AppendRequest> parse_append(std::string name, const core::HttpReq
   if (!batch) {
     append->invalid_body = batch.error().context;
   } else if (batch->records == 0) {
-    append->invalid_body = "an empty array appends nothing";
+    append->invalid_body = "cannot append an empty JSON array";
   } else {
     append->batch = std::move(*batch);
   }
@@ -165,14 +167,15 @@ core::HttpResponse answer_append(const AppendEcho& echo, const stream::AppendRep
     case stream::AppendStatus::appended:
     case stream::AppendStatus::duplicate:
     case stream::AppendStatus::closed: break;
-    case stream::AppendStatus::not_found: return answer_text(404, "there is no such stream");
+    case stream::AppendStatus::not_found: return answer_text(404, "the stream does not exist");
     case stream::AppendStatus::deleted: return answer_text(410, "the stream was deleted");
     case stream::AppendStatus::already_closed: return conflict(reply, "the stream is closed");
     case stream::AppendStatus::wrong_type:
-      return conflict(reply, "the stream has another content type");
+      return conflict(
+          reply, "content type mismatch: the request's Content-Type differs from the stream's");
     case stream::AppendStatus::stale_epoch: return stale_epoch(reply);
     case stream::AppendStatus::bad_epoch_start:
-      return answer_text(400, "a producer begins a newer epoch with request 0");
+      return answer_text(400, "a new producer epoch must start with Producer-Seq 0");
     case stream::AppendStatus::gap: return gap(echo, reply);
     case stream::AppendStatus::stale_seq:
       return conflict(reply,
@@ -181,7 +184,7 @@ core::HttpResponse answer_append(const AppendEcho& echo, const stream::AppendRep
     case stream::AppendStatus::invalid_body: return answer_text(400, echo.invalid_body);
     case stream::AppendStatus::producer_lost: return producer_lost(reply);
     case stream::AppendStatus::not_in_transaction:
-      return conflict(reply, "the stream has no part in that transaction");
+      return conflict(reply, "the stream is not part of that transaction");
   }
   const bool is_new = reply.status == stream::AppendStatus::appended;
   core::HttpResponse response = answer(is_new && echo.has_producer ? 200 : 204);
@@ -202,9 +205,9 @@ Parsed<std::optional<core::Offset>> parse_trim(std::string_view text,
   const auto before = query->single("trim_before");
   if (!before) return tl::unexpected<Refusal>(before.error());
   if (!*before) return std::optional<core::Offset>();
-  if (!request.body.empty()) return refuse(400, "a trim has no body");
+  if (!request.body.empty()) return refuse(400, "a trim request must not have a body");
   const auto offset = parse_offset(**before);
-  if (!offset) return refuse(400, fmt::format("trim_before '{}' is not an offset", **before));
+  if (!offset) return refuse(400, fmt::format("trim_before '{}' is not a valid offset", **before));
   return offset;
 }
 

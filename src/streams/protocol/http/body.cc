@@ -27,7 +27,8 @@ core::Result<stream::FramedBatch> BodyFramer::frame(std::string_view content_typ
   values_.clear();
   if (body.empty()) return stream::FramedBatch{};
   if (body.size() > kLargestBody) {
-    return core::fail(core::Errc::limit, fmt::format("a body may have {} bytes", kLargestBody));
+    return core::fail(core::Errc::limit,
+                      fmt::format("the request body exceeds the limit of {} bytes", kLargestBody));
   }
   if (stream::is_json(content_type)) {
     TRY_VOID(splitter_.split(body, values_));

@@ -37,11 +37,12 @@ Parsed<void> parse_expiry(const core::HttpFields& fields, stream::StreamConfig& 
   constexpr std::uint64_t kMostSeconds = 1'000'000'000'000;
   const auto ttl = fields.find(kTtl);
   const auto expires = fields.find(kExpiresAt);
-  if (ttl && expires) return refuse(400, "Stream-TTL and Stream-Expires-At exclude each other");
+  if (ttl && expires)
+    return refuse(400, "Stream-TTL and Stream-Expires-At cannot be used together");
   if (ttl) {
     config.ttl_s = parse_count(*ttl);
     if (!config.ttl_s || *config.ttl_s > kMostSeconds) {
-      return refuse(400, fmt::format("Stream-TTL '{}' is not a number of seconds", *ttl));
+      return refuse(400, fmt::format("Stream-TTL '{}' is not a valid number of seconds", *ttl));
     }
   }
   if (expires) {
@@ -63,7 +64,8 @@ Parsed<std::optional<stream::ForkRequest>> parse_fork(const core::HttpFields& fi
   if (sub_offset) {
     const auto count = parse_count(*sub_offset);
     if (!count) {
-      return refuse(400, fmt::format("Stream-Fork-Sub-Offset '{}' is not a count", *sub_offset));
+      return refuse(400, fmt::format("Stream-Fork-Sub-Offset '{}' is not a non-negative integer",
+                                     *sub_offset));
     }
     fork.sub_offset = *count;
   }
@@ -75,7 +77,7 @@ Parsed<std::optional<stream::ForkRequest>> parse_fork(const core::HttpFields& fi
     fork.from_start = *offset == "-1";
     fork.offset = fork.from_start ? core::Offset{0} : parse_offset(*offset);
     if (!fork.offset) {
-      return refuse(400, fmt::format("Stream-Fork-Offset '{}' is not an offset", *offset));
+      return refuse(400, fmt::format("Stream-Fork-Offset '{}' is not a valid offset", *offset));
     }
   } else if (fork.sub_offset > 0) {
     return refuse(400, "Stream-Fork-Sub-Offset needs Stream-Fork-Offset");
@@ -138,19 +140,19 @@ core::HttpResponse answer_create(const stream::CreateReply& reply, std::string_v
     case stream::CreateStatus::created:
     case stream::CreateStatus::existed: break;
     case stream::CreateStatus::conflict:
-      return answer_text(409, "the stream exists and is not as this request wants it");
+      return answer_text(409, "the stream already exists with a different configuration");
     case stream::CreateStatus::source_not_found:
       return answer_text(404, "the stream to fork does not exist");
     case stream::CreateStatus::source_deleted:
       return answer_text(409, "the stream to fork was deleted");
     case stream::CreateStatus::source_type_differs:
-      return answer_text(409, "a fork has the content type of its source");
+      return answer_text(409, "a fork must have the same content type as its source");
     case stream::CreateStatus::bad_fork_offset:
       return answer_text(400, "Stream-Fork-Offset is beyond the source's tail");
     case stream::CreateStatus::fork_offset_trimmed:
-      return answer_text(410,
-                         "Stream-Fork-Offset is before the source's start: those records were "
-                         "trimmed away");
+      return answer_text(
+          410,
+          "Stream-Fork-Offset is before the source's start offset; those records were trimmed");
     case stream::CreateStatus::bad_sub_offset:
       return answer_text(400, "Stream-Fork-Sub-Offset is beyond the next append of the source");
     case stream::CreateStatus::invalid_body: return answer_text(400, reply.reason);

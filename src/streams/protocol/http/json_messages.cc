@@ -145,7 +145,7 @@ bool Walker::check_escapes() {
 inline bool Walker::check_scalar(char first) {
   if (first == '"') return check_string();
   if (first == '-' || is_digit(first)) {
-    return is_number(at_, end_) || refuse("a number as JSON writes them");
+    return is_number(at_, end_) || refuse("a valid JSON number");
   }
   const bool is_known_word = (first == 't' && is_word(at_, end_, "true")) ||
                              (first == 'f' && is_word(at_, end_, "false")) ||
@@ -177,7 +177,7 @@ bool Walker::walk(std::vector<std::string_view>& messages) {
     const char first = current();
     if (first == '{' || first == '[') {
       const bool object = first == '{';
-      if (depth == is_object.size()) return refuse("no more arrays and objects within each other");
+      if (depth == is_object.size()) return refuse("less deeply nested arrays and objects");
       if (advance() != (object ? '}' : ']')) {
         is_object[depth++] = object;
         if (object && !read_key()) return false;
@@ -214,7 +214,7 @@ bool Walker::walk(std::vector<std::string_view>& messages) {
 const char* reason_of(simdjson::error_code error) {
   switch (error) {
     case simdjson::UTF8_ERROR: return "it is not UTF-8";
-    case simdjson::UNCLOSED_STRING: return "a string does not end";
+    case simdjson::UNCLOSED_STRING: return "a string is not terminated";
     case simdjson::UNESCAPED_CHARS: return "a string holds an unescaped control character";
     case simdjson::EMPTY: return "it is empty";
     default: return simdjson::error_message(error);

@@ -22,7 +22,9 @@ Parsed<void> parse_start(const std::optional<std::string>& offset, ReadQuery& re
   }
   const auto parsed = parse_offset(*offset);
   if (!parsed) {
-    return refuse(400, fmt::format("the offset '{}' is none of this server's", *offset));
+    return refuse(
+        400, fmt::format("invalid offset '{}': use -1, now, or an offset that this server returned",
+                         *offset));
   }
   read.from = stream::ReadStart::offset;
   read.offset = *parsed;
@@ -76,7 +78,7 @@ Parsed<std::optional<std::uint64_t>> parse_max_bytes(const http::Query& query) {
   if (!*text) return std::optional<std::uint64_t>();
   const auto value = core::parse_number<std::uint64_t>(**text);
   if (!value || *value == 0) {
-    return refuse(400, fmt::format("max_bytes '{}' is not a number of bytes from 1 on", **text));
+    return refuse(400, fmt::format("max_bytes '{}' is not a positive integer", **text));
   }
   return value;
 }
@@ -87,7 +89,8 @@ Parsed<void> parse_last_event(const core::HttpFields& fields, ReadQuery& read) {
   if (!id || id->empty()) return {};
   const auto offset = parse_offset(*id);
   if (!offset) {
-    return refuse(400, fmt::format("the Last-Event-ID '{}' is none of this server's", *id));
+    return refuse(
+        400, fmt::format("invalid Last-Event-ID '{}': use an event ID that this server sent", *id));
   }
   read.from = stream::ReadStart::offset;
   read.offset = *offset;
@@ -126,7 +129,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   } else if (*live == "sse") {
     read.live = Live::sse;
   } else if (*live) {
-    return refuse(400, fmt::format("live '{}' is neither long-poll nor sse", **live));
+    return refuse(400, fmt::format("invalid live mode '{}': use long-poll or sse", **live));
   }
   if (*live && !*offset) return refuse(400, "a live read needs an offset");
   if (read.live == Live::sse) {
@@ -136,7 +139,8 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   }
   const auto encoding = query->single("encoding");
   if (read.live == Live::sse && (!encoding || *encoding)) {
-    if (!encoding || **encoding != "base64") return refuse(400, "events know the encoding base64");
+    if (!encoding || **encoding != "base64")
+      return refuse(400, "the only supported encoding for server-sent events is base64");
     read.in_base64 = true;
   }
   const auto max_bytes = parse_max_bytes(*query);
@@ -225,7 +229,7 @@ core::HttpResponse answer_unreadable(const stream::ReadReply& reply) {
       response.headers.add(kNextOffset, offset_text(reply.facts.tail));
       return response;
     }
-    default: return answer_text(404, "there is no such stream");
+    default: return answer_text(404, "the stream does not exist");
   }
 }
 

@@ -20,13 +20,15 @@ bool is_plain(char c) {
 }  // namespace
 
 const char* broken_name_rule(std::string_view name) {
-  if (core::has_controls(name)) return "a stream's name may not have control characters";
-  if (!simdjson::validate_utf8(name.data(), name.size())) return "a stream's name must be UTF-8";
+  if (core::has_controls(name)) return "a stream name must not contain control characters";
+  if (!simdjson::validate_utf8(name.data(), name.size()))
+    return "a stream name must be valid UTF-8";
   for (;;) {
     const std::size_t end = std::min(name.find('/'), name.size());
     const std::string_view segment = name.substr(0, end);
     // Browsers and proxies rewrite these before they send them.
-    if (segment == "." || segment == "..") return "a stream's name may not have a segment . or ..";
+    if (segment == "." || segment == "..")
+      return "a stream name must not contain a '.' or '..' segment";
     if (end == name.size()) return nullptr;
     name.remove_prefix(end + 1);
   }
@@ -44,11 +46,11 @@ const char* StreamRoots::broken_rule(std::string_view root) {
     return "must begin and end with a slash";
   }
   if (!std::all_of(root.begin(), root.end(), is_plain)) {
-    return "may have letters, digits, and - . _ ~ between its slashes";
+    return "must contain only letters, digits, slashes and - . _ ~";
   }
   const bool is_valid =
       root.find("//") == std::string_view::npos && broken_name_rule(root) == nullptr;
-  return is_valid ? nullptr : "may have no segment that is empty, . or ..";
+  return is_valid ? nullptr : "must not contain an empty, '.' or '..' segment";
 }
 
 bool StreamRoots::is_root(std::string_view path) const {
@@ -63,14 +65,17 @@ Parsed<std::string> StreamRoots::parse_stream_name(std::string_view path) const 
   const auto root = std::find_if(roots_.begin(), roots_.end(),
                                  [path](const std::string& one) { return path.starts_with(one); });
   if (root == roots_.end()) {
-    return refuse(404, fmt::format("there is nothing here; streams are below {}", kStreamRoot));
+    return refuse(404, fmt::format("path not found; stream URLs start with {}", kStreamRoot));
   }
   auto name = core::percent_decode(path.substr(root->size()));
-  if (!name) return refuse(400, "the path has a % that two hexadecimal digits do not follow");
+  if (!name)
+    return refuse(
+        400, "invalid percent-encoding in the path: % must be followed by two hexadecimal digits");
   if (name->empty()) return refuse(400, "a stream must have a name");
-  if (name->front() == '/') return refuse(400, "a stream's name may not begin with a slash");
+  if (name->front() == '/') return refuse(400, "a stream name must not begin with a slash");
   if (name->size() > kMaxStreamName) {
-    return refuse(400, fmt::format("a stream's name may have {} bytes", kMaxStreamName));
+    return refuse(400,
+                  fmt::format("a stream name must not be longer than {} bytes", kMaxStreamName));
   }
   if (core::has_controls(*name)) return refuse(400, broken_name_rule(*name));
   return std::move(*name);

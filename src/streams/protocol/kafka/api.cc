@@ -73,7 +73,8 @@ core::Result<ReadHeader> read_header(std::string_view frame) {
   header.key = in.i16("api key");
   header.version = in.i16("api version");
   header.correlation = in.i32("correlation id");
-  if (!in.ok()) return core::fail(core::Errc::invalid, "a request of fewer than 8 bytes");
+  if (!in.ok())
+    return core::fail(core::Errc::invalid, "the request is shorter than the minimum of 8 bytes");
   header.api = find_api(header.key);
   header.is_supported = header.api != nullptr && header.version >= header.api->served &&
                         header.version <= header.api->newest;
@@ -84,7 +85,7 @@ core::Result<ReadHeader> read_header(std::string_view frame) {
   if (in.ok()) rest.end_struct();
   if (!in.ok() || !rest.ok()) {
     return core::fail(core::Errc::invalid,
-                      std::string("the header of a ") + header.api->name + " makes no sense");
+                      std::string("malformed ") + header.api->name + " request header");
   }
   read.rest = rest.rest();
   return read;

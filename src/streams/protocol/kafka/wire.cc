@@ -105,7 +105,8 @@ void Reader::end_struct() {
 
 core::Result<void> Reader::finish() const {
   if (!ok()) {
-    return core::fail(core::Errc::invalid, std::string("field '") + bad_ + "' makes no sense");
+    return core::fail(core::Errc::invalid,
+                      std::string("field '") + bad_ + "' is malformed or truncated");
   }
   return {};
 }

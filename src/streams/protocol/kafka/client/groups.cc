@@ -15,7 +15,8 @@ std::string one_name(const std::string& group) {
 
 core::Result<void> expect_one(Reader& in, const char* what) {
   if (in.array(what) == 1) return {};
-  return core::fail(core::Errc::invalid, "the answer is not about the group that was asked of");
+  return core::fail(core::Errc::invalid,
+                    "the broker's response does not match the requested group");
 }
 
 DescribedGroup::Member read_member(Reader& in) {

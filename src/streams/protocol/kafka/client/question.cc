@@ -23,7 +23,7 @@ core::Result<std::string_view> open_answer(std::string_view frame, std::int32_t 
   in.end_struct();
   TRY_VOID(in.finish());
   if (answered != correlation) {
-    return core::fail(core::Errc::invalid, "an answer to another question");
+    return core::fail(core::Errc::invalid, "the broker's response has the wrong correlation ID");
   }
   return in.rest();
 }

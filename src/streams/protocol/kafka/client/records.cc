@@ -12,14 +12,15 @@ core::Result<void> enter_partition(Reader& in) {
   const bool is_one_topic = in.array("topics") == 1;
   (void)in.string("topic name");
   if (is_one_topic && in.array("partitions") == 1 && in.ok()) return {};
-  return core::fail(core::Errc::invalid, "the answer is not about the partition that was asked of");
+  return core::fail(core::Errc::invalid,
+                    "the broker's response does not match the requested partition");
 }
 
 void skip_record_errors(Reader& in) {
   const std::size_t errors = in.array("record errors");
   for (std::size_t i = 0; i < errors && in.ok(); ++i) {
-    (void)in.i32("record in its batch");
-    (void)in.nullable_string("error of a record");
+    (void)in.i32("batch index");
+    (void)in.nullable_string("batch index error message");
     in.end_struct();
   }
 }
@@ -88,7 +89,7 @@ core::Result<ProduceAnswer::Partition> hear_produce(std::string_view body) {
   partition.index = in.i32("partition");
   partition.error = read_error(in);
   partition.base_offset = in.i64("base offset");
-  (void)in.i64("time of append");
+  (void)in.i64("log append time");
   partition.log_start = in.i64("log start offset");
   skip_record_errors(in);
   partition.message = std::string(in.nullable_string("error message").value_or(""));

@@ -38,7 +38,8 @@ core::Result<void> hear_greeting(std::string_view answer) {
   TRY_VOID(in.finish());
   if (error == ErrorCode::none) return {};
   if (error == kAuthenticationFailed) {
-    return core::fail(core::Errc::conflict, "there is no such token");
+    return core::fail(core::Errc::conflict,
+                      "authentication failed: the access token is unknown or revoked");
   }
   return tl::unexpected<core::Error>(refusal(error));
 }
