@@ -1,4 +1,4 @@
-"""The configurations of docs/proxies.md, as they stand there but for the ports, in front of a real node."""
+"""Runs each configuration of docs/how-to/reverse-proxy.md, with other ports, in front of a real node."""
 import http.client
 import os
 import re
@@ -13,7 +13,7 @@ import requests
 from conftest import ROOT, _end_with_parent, free_port, wait_for
 
 TEXT = {"Content-Type": "text/plain"}
-PAGE = (ROOT / "docs/proxies.md").read_text()
+PAGE = (ROOT / "docs/how-to/reverse-proxy.md").read_text()
 COMMANDS = {
     "nginx": ("nginx", ["nginx", "-p", "{dir}", "-c", "{file}", "-g", "daemon off; user root;" if os.getuid() == 0 else "daemon off;"]),
     "haproxy": ("haproxy", ["haproxy", "-db", "-f", "{file}"]),
