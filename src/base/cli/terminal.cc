@@ -16,7 +16,8 @@ namespace {
 
 core::Result<std::string> ask(const std::string& question) {
   if (::isatty(STDIN_FILENO) == 0) {
-    return core::fail(core::Errc::invalid, "there is no terminal to ask at: " + question);
+    return core::fail(core::Errc::invalid,
+                      "cannot prompt for input because stdin is not a terminal: " + question);
   }
   tell("{}", question);
   std::string line;
@@ -31,7 +32,7 @@ core::Result<std::string> read_text(const std::string& path) {
     return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
   }
   TRY(auto text, adapters::read_file(path));
-  if (!text) return core::fail(core::Errc::invalid, path + ": there is no such file");
+  if (!text) return core::fail(core::Errc::invalid, path + ": no such file");
   return std::move(*text);
 }
 

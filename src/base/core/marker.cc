@@ -45,15 +45,17 @@ std::string encode_marker(const Marker& marker) {
 
 Result<Marker> decode_marker(std::string_view bytes) {
   if (!bytes.starts_with(kMagic) || bytes.size() < kMagic.size() + 1 + kCrc32cSize) {
-    return fail(Errc::invalid, fmt::format("these {} bytes are no marker", bytes.size()));
+    return fail(Errc::invalid, fmt::format("not a store marker file ({} bytes)", bytes.size()));
   }
   const auto checked = before_crc32c(bytes);
-  if (!checked) return fail(Errc::corrupt, "the marker does not match its checksum");
+  if (!checked) return fail(Errc::corrupt, "the store marker does not match its checksum");
   ByteReader in(checked->substr(kMagic.size()));
   const auto version = in.le<std::uint8_t>();
   if (version != kVersion) {
-    return fail(Errc::invalid,
-                fmt::format("the marker is of version {}, this build reads {}", version, kVersion));
+    return fail(
+        Errc::invalid,
+        fmt::format("the store marker has unsupported version {}; this build reads version {}",
+                    version, kVersion));
   }
   Marker marker;
   marker.kind = StoreKind{in.le<std::uint8_t>()};
@@ -64,7 +66,7 @@ Result<Marker> decode_marker(std::string_view bytes) {
   marker.label = in.bytes(in.le<std::uint8_t>());
   const bool is_known = marker.kind >= StoreKind::objects && marker.kind <= StoreKind::chain_wal;
   if (!in.ok() || !in.at_end() || !is_known || !marker.cluster.is_known()) {
-    return fail(Errc::corrupt, "the marker's fields make no sense");
+    return fail(Errc::corrupt, "the store marker has invalid fields");
   }
   return marker;
 }

@@ -51,7 +51,7 @@ Task<core::Result<void>> LogProposer<M>::run() {
   using namespace ports::asio::experimental::awaitable_operators;
   const OnExit leave(alive_, [this] {
     is_stopped_ = true;
-    fail_queue(core::Error{Errc::unavailable, "this node no longer writes to the log"});
+    fail_queue(core::Error{Errc::unavailable, "this node has stopped writing to the command log"});
   });
   const auto ended = co_await (run_appends() || run_tail() || run_snapshots());
   co_return std::visit([](const auto& result) { return result; }, ended);
@@ -73,12 +73,12 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::propose_al
   if (commands.empty()) co_return Outcomes();
   if (broken_) co_return tl::unexpected(*broken_);
   if (is_stopped_) {
-    co_return core::fail(Errc::unavailable, "this node no longer writes to the log");
+    co_return core::fail(Errc::unavailable, "this node has stopped writing to the command log");
   }
   const bool goes_first = std::all_of(commands.begin(), commands.end(), M::goes_first);
   if (!goes_first && queued_ + commands.size() > options_.queue_limit) {
-    co_return core::fail(Errc::limit, fmt::format("{} commands are waiting for the log, at most {} "
-                                                  "may",
+    co_return core::fail(Errc::limit, fmt::format("the command log queue is full ({} commands are "
+                                                  "waiting, and the limit is {}); retry later",
                                                   queued_, options_.queue_limit));
   }
   auto group = std::make_shared<Group>(executor_);
@@ -143,7 +143,8 @@ template <cmdlog::Machine M>
 Task<void> LogProposer<M>::append_batch(Groups batch) {
   // If this is cancelled the batch may be in the log.
   core::Result<Outcomes> result =
-      core::fail(Errc::unknown, "this node stopped while the log was written");
+      core::fail(Errc::unknown,
+                 "this node stopped during a write to the command log, so the outcome is unknown");
   const OnExit leave(alive_, [this, &batch, &result] {
     is_appending_ = false;
     seen_.clear();
@@ -185,7 +186,10 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::outcomes_a
   const auto reached = co_await catch_up_to(before);
   if (!reached) {
     if (broken_) co_return tl::unexpected(*broken_);
-    co_return core::fail(Errc::unknown, "appended, but then: " + reached.error().context);
+    co_return core::fail(
+        Errc::unknown,
+        "the command was appended to the command log, but its result could not be read: " +
+            reached.error().context);
   }
   Slice slice(executor_);
   Outcomes outcomes;
@@ -226,9 +230,10 @@ core::Result<typename LogProposer<M>::Outcomes> LogProposer<M>::apply_own(core::
             seen_.begin(), seen_.end(), index,
             [](const Seen& one, core::Index wanted) { return one.index < wanted; });
         if (seen == seen_.end() || seen->index != index) {
-          return core::fail(Errc::unknown, fmt::format("entry {} came with a snapshot: what became "
-                                                       "of it is not told",
-                                                       core::raw(index)));
+          return core::fail(Errc::unknown,
+                            fmt::format("the result of command log entry {} is unknown because "
+                                        "this node received the entry as part of a snapshot",
+                                        core::raw(index)));
         }
         outcomes.push_back(seen->outcome);
       }
@@ -250,7 +255,9 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::look_for(
     if (reached) break;
     if (broken_) co_return tl::unexpected(*broken_);
     if (timers_.now() >= deadline) {
-      co_return core::fail(Errc::unknown, "the log does not say: " + reached.error().context);
+      co_return core::fail(Errc::unknown,
+                           "cannot determine whether the command reached the command log: " +
+                               reached.error().context);
     }
     co_await back_off(tries);
   }
@@ -262,7 +269,8 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::look_for(
   auto found = std::search(seen_.begin(), seen_.end(), payloads.begin(), payloads.end(), same);
   if (found == seen_.end()) {
     co_return core::fail(Errc::unknown,
-                         "the log's answer was lost, and it is not in the log (yet)");
+                         "the response from the command log was lost and the command is not in the "
+                         "log yet, so the outcome is unknown");
   }
   Outcomes outcomes;
   for (std::size_t i = 0; i < payloads.size(); ++i, ++found) outcomes.push_back(found->outcome);
@@ -370,7 +378,7 @@ core::Result<void> LogProposer<M>::apply_entries(const std::vector<ports::LogEnt
         entry.index == next(replica_.applied())
             ? replica_.apply(entry.index, entry.payload, entry.checksum)
             : core::fail(Errc::corrupt,
-                         fmt::format("the log lacks entry {}: entry {} follows {}",
+                         fmt::format("command log entry {} is missing: entry {} follows entry {}",
                                      core::raw(replica_.applied()) + 1, core::raw(entry.index),
                                      core::raw(replica_.applied())));
     if (!outcome) {

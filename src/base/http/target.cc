@@ -33,7 +33,7 @@ Parsed<Query> Query::parse(std::string_view text) {
     auto name = core::percent_decode(parameter.substr(0, equals));
     auto value = core::percent_decode(parameter.substr(std::min(equals + 1, parameter.size())));
     if (!name || !value) {
-      return refuse(400, "the query has a % that two hexadecimal digits do not follow");
+      return refuse(400, "invalid query string: % must be followed by two hexadecimal digits");
     }
     query.parameters_.emplace_back(std::move(*name), std::move(*value));
   }

@@ -32,7 +32,9 @@ template <class Command>
 core::Result<Command> decode_entry(Service service, std::string_view bytes) {
   TRY(const std::string_view body, unseal(kEntryVersion, kEntryVersion, bytes));
   if (body.empty() || body[0] != static_cast<char>(service)) {
-    return core::fail(core::Errc::corrupt, "it is a command of another service");
+    return core::fail(core::Errc::corrupt,
+                      "the command belongs to another service (stream and container nodes cannot "
+                      "share a command log)");
   }
   return core::decoded<Command>(body.substr(1));
 }

@@ -66,14 +66,14 @@ class Replica {
     if (own != checksum) {
       return core::fail(
           core::Errc::corrupt,
-          fmt::format("the log's running checksum at entry {} is {:016x}, and that of "
-                      "what this node applied is {:016x}: it is not the same log",
+          fmt::format("the command log's running checksum at entry {} is {:016x}, but this node "
+                      "computed {:016x}: the node has applied entries of a different command log",
                       core::raw(index), checksum, own));
     }
     auto command = decode_entry<Command>(M::kService, payload);
     if (!command) {
       return core::fail(command.error().code,
-                        fmt::format("the log's entry {} does not decode: {}", core::raw(index),
+                        fmt::format("cannot decode command log entry {}: {}", core::raw(index),
                                     command.error().context));
     }
     return apply(index, *command, payload);
@@ -101,13 +101,15 @@ class Replica {
                              const std::vector<std::string>& parts) {
     auto state = M::decode_snapshot(parts);
     if (!state) {
-      return core::fail(state.error().code, fmt::format("the snapshot at {} does not decode: {}",
-                                                        core::raw(index), state.error().context));
+      return core::fail(state.error().code,
+                        fmt::format("cannot decode the snapshot at entry {}: {}", core::raw(index),
+                                    state.error().context));
     }
     if (state->applied != index) {
-      return core::fail(core::Errc::corrupt,
-                        fmt::format("the snapshot stored as of {} says that it is of {}",
-                                    core::raw(index), core::raw(state->applied)));
+      return core::fail(
+          core::Errc::corrupt,
+          fmt::format("the snapshot is stored for entry {} but contains the state at entry {}",
+                      core::raw(index), core::raw(state->applied)));
     }
     CHECK(!draft_ && index >= state_->applied);
     state_ = std::make_shared<State>(std::move(*state));

@@ -37,22 +37,23 @@ core::Result<std::string_view> unseal(std::uint8_t oldest, std::uint8_t newest,
                                       std::string_view bytes) {
   if (bytes.size() < kHead) {
     return core::fail(core::Errc::corrupt,
-                      fmt::format("{} bytes are less than a head of {}", bytes.size(), kHead));
+                      fmt::format("the data is truncated: {} bytes, but the header alone needs {}",
+                                  bytes.size(), kHead));
   }
   const std::string_view body = bytes.substr(kHead);
   const std::uint32_t actual = checksum(bytes[0], body);
   const std::uint32_t stored = stored_checksum(bytes);
   if (actual != stored) {
-    return core::fail(core::Errc::corrupt,
-                      fmt::format("the checksum is {:08x} and should be {:08x}", actual, stored));
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format("checksum mismatch: computed {:08x}, expected {:08x}", actual, stored));
   }
   const auto version = static_cast<std::uint8_t>(bytes[0]);
   if (version < oldest || version > newest) {
-    return core::fail(
-        core::Errc::corrupt,
-        fmt::format("format version {} is not among those that this program reads, {} "
-                    "to {}: run the program that wrote it",
-                    version, oldest, newest));
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("unsupported format version {} (this build reads versions {} to "
+                                  "{}); run the release that wrote the data",
+                                  version, oldest, newest));
   }
   return body;
 }

@@ -23,10 +23,11 @@ void SnapshotParts::put(std::uint8_t kind, std::string_view content) {
 
 core::Result<std::string_view> head_in(std::uint8_t version,
                                        const std::vector<std::string>& parts) {
-  if (parts.empty()) return core::fail(core::Errc::corrupt, "it has no parts");
+  if (parts.empty()) return core::fail(core::Errc::corrupt, "the snapshot has no parts");
   TRY(const std::string_view body, unseal(version, version, parts.front()));
   if (body.empty() || body[0] != static_cast<char>(SnapshotParts::kHead)) {
-    return core::fail(core::Errc::corrupt, "its first part is not its head");
+    return core::fail(core::Errc::corrupt,
+                      "the first part of the snapshot is not a snapshot header");
   }
   return body.substr(1);
 }

@@ -44,14 +44,14 @@ std::string name_in(std::string_view text) {
 core::Result<std::string> ScramServer::hear_first(std::string_view words) {
   // `n,,` or `y,,`: no channel binding, and it speaks for nobody else.
   if (!words.starts_with("n,,") && !words.starts_with("y,,")) {
-    return refuse("it asks for more than SCRAM without channel binding");
+    return refuse("SCRAM channel binding and authorization identities are not supported");
   }
   binding_ = words.substr(0, 3);
   words.remove_prefix(3);
   said_ = words;
   const auto name = take(words, 'n');
   const auto nonce = take(words, 'r');
-  if (!name || !nonce || nonce->empty()) return refuse("its first words are not SCRAM's");
+  if (!name || !nonce || nonce->empty()) return refuse("malformed SCRAM client-first message");
   client_nonce_ = *nonce;
   nonce_ = client_nonce_ + nonce_;
   return name_in(*name);
@@ -67,7 +67,7 @@ std::string ScramServer::ask(ScramKeys keys) {
 
 core::Result<std::string> ScramServer::hear_proof(std::string_view words) const {
   const std::size_t last = words.rfind(",p=");
-  if (last == std::string_view::npos) return refuse("its second words have no proof");
+  if (last == std::string_view::npos) return refuse("the SCRAM client-final message has no proof");
   const auto proof = core::decode_base64(words.substr(last + 3));
   std::string_view rest = words.substr(0, last);
   const std::string all = said_ + "," + std::string(rest);
@@ -76,13 +76,15 @@ core::Result<std::string> ScramServer::hear_proof(std::string_view words) const 
   // librdkafka before 2.6.1 repeats its own nonce before the combined one.
   const bool is_nonce_valid = nonce == nonce_ || nonce == client_nonce_ + nonce_;
   if (binding != core::to_base64(binding_) || !is_nonce_valid) {
-    return refuse("its second words do not go with the first ones");
+    return refuse("the SCRAM client-final message has the wrong nonce or channel binding");
   }
   std::string key = keyed_digest(hash_, keys_.stored, all);
-  if (!proof || proof->size() != key.size()) return refuse("its proof is none");
+  if (!proof || proof->size() != key.size()) return refuse("malformed SCRAM client proof");
   for (std::size_t at = 0; at < key.size(); ++at)
     key[at] = static_cast<char>(key[at] ^ (*proof)[at]);
-  if (!is_same_secret(digest(hash_, key), keys_.stored)) return refuse("it is not who it says");
+  if (!is_same_secret(digest(hash_, key), keys_.stored)) {
+    return refuse("the SCRAM client proof does not match the password");
+  }
   return "v=" + core::to_base64(keyed_digest(hash_, keys_.server, all));
 }
 

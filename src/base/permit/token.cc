@@ -50,7 +50,7 @@ core::Result<std::string> field(const TokenFields& fields, const char* name) {
   if (found->second.size() > kMostFieldBytes) {
     return core::fail(core::Errc::invalid, std::string("'") + name + "' has " +
                                                std::to_string(found->second.size()) +
-                                               " bytes, at most 1024 are kept of it");
+                                               " bytes, but the limit is 1024");
   }
   return found->second;
 }
@@ -63,7 +63,7 @@ const char* broken_name_rule(std::string_view name) {
            c == '_';
   });
   if (is_good && !name.empty() && name.size() <= kMostName) return nullptr;
-  return "a token's name must be 1 to 64 letters, digits, - and _";
+  return "a token name must be 1 to 64 letters, digits, dashes or underscores";
 }
 
 Token make_token(std::string name, std::vector<Grant> grants, std::string_view secret,
@@ -111,7 +111,9 @@ core::Result<Token> parse_token(std::string name, const TokenFields& fields) {
     TRY(Grant grant, parse_grant(cut(rest, '\n')));
     token.grants.push_back(std::move(grant));
   }
-  if (token.grants.empty()) return core::fail(core::Errc::invalid, "it grants nothing");
+  if (token.grants.empty()) {
+    return core::fail(core::Errc::invalid, "the access token has no grants");
+  }
   TRY(const std::string kept, field(fields, kDigest));
   TRY(const std::string short_keys, field(fields, kScram256));
   TRY(const std::string long_keys, field(fields, kScram512));
@@ -119,7 +121,8 @@ core::Result<Token> parse_token(std::string name, const TokenFields& fields) {
   auto scram_sha256 = parse_keys(short_keys, 32);
   auto scram_sha512 = parse_keys(long_keys, 64);
   if (!digest || digest->size() != 32 || !scram_sha256 || !scram_sha512) {
-    return core::fail(core::Errc::invalid, "what its secret is known by makes no sense");
+    return core::fail(core::Errc::invalid,
+                      "the access token has a malformed secret hash or SCRAM key");
   }
   token.digest = *digest;
   token.scram_sha256 = std::move(*scram_sha256);

@@ -44,7 +44,7 @@ core::Result<DirectoryLock> DirectoryLock::take_as_found(const std::string& dire
 
 core::Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
   if (const int error = make_directories(directory); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make directory", directory, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create directory", directory, error));
   }
   const std::string path = directory + "/lock";
   File file = File::open(path, O_RDWR | O_CREAT);

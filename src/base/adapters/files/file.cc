@@ -97,8 +97,8 @@ int read_at(int fd, char* to, std::size_t length, std::uint64_t position, std::s
 
 void die_of_disk(std::string_view what, const std::string& path, int error) {
   const std::string line = fmt::format(
-      "fatal: {} {}: {}. What is on the disk is not known, so this process stops; "
-      "check the disk, then start it again\n",
+      "fatal: {} {}: {}. The process is exiting because the state of the data on disk is unknown; "
+      "check the disk, then restart the process\n",
       what, path, std::strerror(error));
   std::fputs(line.c_str(), stderr);
   std::fflush(stderr);
@@ -139,7 +139,7 @@ int make_shared_directories(const std::string& path) {
 core::Result<bool> exists(const std::string& path) {
   if (::access(path.c_str(), F_OK) == 0) return true;
   if (errno == ENOENT) return false;
-  return tl::unexpected<core::Error>(disk_error("cannot look at", path, errno));
+  return tl::unexpected<core::Error>(disk_error("cannot stat", path, errno));
 }
 
 core::Result<std::vector<std::string>> list_directory(const std::string& path) {
@@ -170,16 +170,19 @@ core::Error disk_error(std::string_view what, const std::string& path, int error
   };
   switch (error) {
     case ENOSPC:
-    case EDQUOT: return {core::Errc::full, line("it works again when there is space")};
+    case EDQUOT:
+      return {core::Errc::full, line("free some disk space, and writes resume automatically")};
     case EROFS: return {core::Errc::unavailable, line("the directory must be writable")};
     case EACCES:
     case EPERM:
       return {core::Errc::unavailable,
-              line("this process must be allowed to read and write there")};
-    case ENOENT: return {core::Errc::unavailable, line("the directory has vanished; put it back")};
+              line("this process needs read and write permission for that path")};
+    case ENOENT:
+      return {core::Errc::unavailable, line("the directory no longer exists and must be restored")};
     case ENOTDIR:
     case EISDIR:
-      return {core::Errc::invalid, line("a name cannot be both an object and a folder of objects")};
+      return {core::Errc::invalid,
+              line("the same path cannot be both an object and a directory of objects")};
     default: return {core::Errc::unavailable, line("")};
   }
 }

@@ -34,13 +34,13 @@ core::Result<void> replace_file(const std::string& directory, const std::string&
   const Directory folder(directory);
   if (!folder) return tl::unexpected<core::Error>(disk_error("cannot open", directory, errno));
   const File file = File::open(making, O_WRONLY | O_CREAT | O_TRUNC, mode);
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot make", making, errno));
+  if (!file) return tl::unexpected<core::Error>(disk_error("cannot create", making, errno));
   if (const int error = write_all_at(file.fd(), bytes, 0); error != 0) {
     return tl::unexpected<core::Error>(disk_error("cannot write", making, error));
   }
   sync_or_die(file.fd(), making);
   if (::rename(making.c_str(), path.c_str()) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", path, errno));
+    return tl::unexpected<core::Error>(disk_error("cannot create", path, errno));
   }
   folder.sync_or_die();
   return {};

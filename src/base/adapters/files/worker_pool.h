@@ -36,7 +36,8 @@ class Waiter {
         const auto waiter = weak.lock();
         if (!waiter) return;
         asio::post(waiter->executor_, [waiter] {
-          waiter->complete(core::fail(core::Errc::unknown, "cancelled while under way"));
+          waiter->complete(
+              core::fail(core::Errc::unknown, "the operation was cancelled while it was running"));
         });
       });
     }

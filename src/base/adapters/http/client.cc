@@ -64,7 +64,9 @@ core::Result<HttpUrl> parse_http_url(std::string_view text) {
     return core::fail(core::Errc::invalid, fmt::format("the URL '{}' {}", text, why));
   };
   const bool is_secure = text.starts_with("https://");
-  if (!is_secure && !text.starts_with("http://")) return refuse("does not begin with http");
+  if (!is_secure && !text.starts_with("http://")) {
+    return refuse("must begin with http:// or https://");
+  }
   std::string_view rest = text.substr(text.find("//") + 2);
   const std::size_t slash = std::min(rest.find_first_of("/?"), rest.size());
   std::string_view place = rest.substr(0, slash);
@@ -72,11 +74,11 @@ core::Result<HttpUrl> parse_http_url(std::string_view text) {
   url.is_secure = is_secure;
   url.target = std::string(rest.substr(slash));
   if (url.target.empty() || url.target[0] != '/') url.target.insert(0, "/");
-  if (place.find('@') != std::string_view::npos) return refuse("may not hold a user name");
+  if (place.find('@') != std::string_view::npos) return refuse("must not contain a user name");
   std::string_view port = is_secure ? "443" : "80";
   if (!place.empty() && place[0] == '[') {
     const std::size_t end = place.find(']');
-    if (end == std::string_view::npos) return refuse("has no ] after the address");
+    if (end == std::string_view::npos) return refuse("has no closing ] after the IPv6 address");
     url.host = std::string(place.substr(1, end - 1));
     place.remove_prefix(end + 1);
     if (!place.empty() && place[0] != ':') return refuse("has text between ] and the port");
@@ -89,7 +91,7 @@ core::Result<HttpUrl> parse_http_url(std::string_view text) {
   if (url.host.empty()) return refuse("has no host");
   const auto number = core::parse_number<std::uint16_t>(port);
   if (!number || *number == 0) {
-    return refuse("has no port between 1 and 65535");
+    return refuse("must have a port between 1 and 65535");
   }
   url.port = std::string(port);
   return url;
@@ -137,8 +139,9 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     }
     if (parser_->body.size() > options_.max_body) {
       close();
-      co_return core::fail(core::Errc::limit,
-                           fmt::format("the answer has more than {} bytes", options_.max_body));
+      co_return core::fail(
+          core::Errc::limit,
+          fmt::format("the response is larger than the limit of {} bytes", options_.max_body));
     }
     answer.body = std::move(parser_->body);
     if (!parser_->keep_alive()) close();
@@ -173,7 +176,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   core::Error lost(const char* what) const {
-    const char* why = expired_ ? "no answer in time" : what;
+    const char* why = expired_ ? "timed out waiting for a response" : what;
     return {core::Errc::unknown, fmt::format("{}: {}", name_, why)};
   }
 
@@ -212,9 +215,10 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     close();
     closed_by_us_ = false;
     const auto fail = [this](const boost::system::error_code& error) {
-      return core::fail(core::Errc::unavailable,
-                        fmt::format("cannot connect to {}: {}", name_,
-                                    expired_ ? "no answer in time" : error.message()));
+      return core::fail(
+          core::Errc::unavailable,
+          fmt::format("cannot connect to {}: {}", name_,
+                      expired_ ? "timed out waiting for a response" : error.message()));
     };
     std::vector<Socket::endpoint_type> endpoints;
     const std::string& path = options_.socket_path;
@@ -226,7 +230,8 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     } else if (path.size() < sizeof(sockaddr_un::sun_path)) {
       endpoints.emplace_back(asio::local::stream_protocol::endpoint(path));
     } else {
-      co_return core::fail(core::Errc::invalid, fmt::format("{} is too long for a socket", path));
+      co_return core::fail(core::Errc::invalid,
+                           fmt::format("the path {} is too long for a Unix socket", path));
     }
     boost::system::error_code failed = asio::error::host_not_found;
     for (const Socket::endpoint_type& endpoint : endpoints) {

@@ -198,11 +198,11 @@ unsigned Connection::read_failure(std::string& reason) {
     return parser_->failure();
   }
   if (expired_) {
-    reason = "the request came too slowly";
+    reason = "timed out waiting for the rest of the request";
     return 408;
   }
   if (over_budget()) {
-    reason = "this server holds as many request bodies as it can";
+    reason = "the server has no memory left for request bodies; retry later";
     return 503;
   }
   return 0;

@@ -41,7 +41,7 @@ ports::Task<bool> Connection::shake_hands() {
 
 /// Somebody asked for http:// where https:// is spoken, and should hear more than that it broke.
 ports::Task<void> Connection::turn_plain_away() {
-  refuse(400, "this port speaks TLS: ask for https://");
+  refuse(400, "this port requires TLS; use an https:// URL");
   co_await send_answer();
 }
 

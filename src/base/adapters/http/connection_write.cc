@@ -59,7 +59,8 @@ ports::Task<bool> Connection::send_answer() {
     if (!http_1_0_ && !to_head_) head_ += "0\r\n\r\n";
     co_return co_await send_all();
   }
-  if (answer_ == Answer::none) refuse(500, "the request was not answered");
+  if (answer_ == Answer::none)
+    refuse(500, "internal error: the request handler produced no response");
   if (response_.close) close_ = true;
   compose_head(response_, false);
   if (!to_head_ && !has_no_body(response_.status)) {

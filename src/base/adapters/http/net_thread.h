@@ -36,7 +36,8 @@ struct HttpShared {
 
 /// One listening address; lives as long as the server.
 struct HttpListener {
-  static constexpr std::string_view kTooMany = "this server has as many connections as it can";
+  static constexpr std::string_view kTooMany =
+      "the server has reached its connection limit; retry later";
 
   HttpListener(ports::HttpHandler& answers, HttpLimits allowed, std::string headers,
                const CertificateFiles* shown, ports::HttpHandler* answers_local,

@@ -73,7 +73,8 @@ std::size_t RequestParser::take_blank_lines(std::string_view bytes) {
   started_ = at < bytes.size() || blank_lines_ > kMaxBlankLines;
   if (started_ && (after_return_ || blank_lines_ > kMaxBlankLines)) {
     Code error;
-    fail(400, "not an HTTP request: it begins with line ends", error);
+    fail(400, "malformed HTTP request: invalid or too many empty lines before the request line",
+         error);
   }
   return at;
 }
@@ -86,13 +87,15 @@ std::size_t RequestParser::take_request(std::string_view bytes) {
   }
   if (!error || failure_ != 0) return taken;
   if (error == http::error::header_limit) {
-    fail(431, fmt::format("a request's head may have {} bytes", limits_.head), error);
+    fail(431,
+         fmt::format("the request line and headers exceed the limit of {} bytes", limits_.head),
+         error);
   } else if (error == http::error::body_limit) {
-    fail(413, fmt::format("a body may have {} bytes", limits_.body), error);
+    fail(413, fmt::format("the request body exceeds the limit of {} bytes", limits_.body), error);
   } else if (error == http::error::bad_version) {
-    fail(505, "this server speaks HTTP/1.1", error);
+    fail(505, "unsupported HTTP version; use HTTP/1.1", error);
   } else {
-    fail(400, fmt::format("not an HTTP request: {}", error.message()), error);
+    fail(400, fmt::format("malformed HTTP request: {}", error.message()), error);
   }
   return taken;
 }
@@ -105,9 +108,11 @@ void RequestParser::check_unfinished_chunk(std::string_view rest, Code& error) {
   const std::size_t size_end = std::min(rest.find_first_not_of('0', size_at), rest.size());
   const bool is_last = size_end > size_at && (rest[size_end] == ';' || rest[size_end] == '\r');
   if (is_last) {
-    fail(431, fmt::format("trailers may have {} bytes", limits_.head), error);
+    fail(431, fmt::format("the request trailers exceed the limit of {} bytes", limits_.head),
+         error);
   } else {
-    fail(400, fmt::format("a chunk's extensions may have {} bytes", limits_.head), error);
+    fail(400, fmt::format("the extensions of a chunk exceed the limit of {} bytes", limits_.head),
+         error);
   }
 }
 
@@ -121,7 +126,7 @@ void RequestParser::on_request_impl(http::verb verb, View, View target, int vers
   into_.method = method_of(verb);
   into_.target.assign(target.data(), target.size());
   into_.http_1_0 = version == 10;
-  if (version != 10 && version != 11) fail(505, "this server speaks HTTP/1.1", error);
+  if (version != 10 && version != 11) fail(505, "unsupported HTTP version; use HTTP/1.1", error);
 }
 
 /// Trailers come here too, after the head. Nothing may be done with them that a head's fields are
@@ -130,10 +135,12 @@ void RequestParser::on_field_impl(http::field, View name, View value, Code& erro
   if (head_done()) {
     trailer_bytes_ += name.size() + value.size();
     if (trailer_bytes_ <= limits_.head) return;
-    return fail(431, fmt::format("trailers may have {} bytes", limits_.head), error);
+    return fail(431, fmt::format("the request trailers exceed the limit of {} bytes", limits_.head),
+                error);
   }
   if (into_.fields.size() >= kMaxFields) {
-    return fail(431, fmt::format("a request may have {} header fields", kMaxFields), error);
+    return fail(431, fmt::format("the request exceeds the limit of {} header fields", kMaxFields),
+                error);
   }
   into_.fields.add(std::string_view(name.data(), name.size()),
                    std::string_view(value.data(), value.size()));
@@ -149,21 +156,21 @@ void RequestParser::on_header_impl(Code& error) {
     if (core::equal_without_case(name, "Transfer-Encoding")) {
       codings += 1;
       if (!core::equal_without_case(value, "chunked")) {
-        return fail(501, "chunked is the only transfer coding that this server takes", error);
+        return fail(501, "unsupported Transfer-Encoding; only chunked is supported", error);
       }
     } else if (core::equal_without_case(name, "Content-Encoding")) {
       if (core::equal_without_case(value, "identity")) continue;
-      return fail(415, "this server takes bodies without a content coding alone", error);
+      return fail(415, "unsupported Content-Encoding; send the request body uncompressed", error);
     } else if (core::equal_without_case(name, "Expect") && !into_.http_1_0) {
       if (core::equal_without_case(value, "100-continue")) continue;
-      return fail(417, "100-continue is the only expectation that this server meets", error);
+      return fail(417, "unsupported Expect header; only 100-continue is supported", error);
     }
   }
   if (hosts > 1 || (hosts == 0 && !into_.http_1_0)) {
     return fail(400, "a request must have exactly one Host header", error);
   }
   if (codings > 0 && into_.http_1_0) {
-    fail(400, "HTTP/1.0 has no Transfer-Encoding: where the body ends is not known", error);
+    fail(400, "HTTP/1.0 does not support Transfer-Encoding; send Content-Length instead", error);
   }
 }
 
@@ -178,7 +185,8 @@ std::size_t RequestParser::on_body_impl(View body, Code&) {
 
 void RequestParser::on_chunk_header_impl(std::uint64_t size, View extensions, Code& error) {
   if (size > limits_.body || into_.body.size() + size > limits_.body) {
-    return fail(413, fmt::format("a body may have {} bytes", limits_.body), error);
+    return fail(413, fmt::format("the request body exceeds the limit of {} bytes", limits_.body),
+                error);
   }
   // Of all chunks together: no more than the body itself, and what one chunk may have.
   extension_bytes_ += extensions.size();
@@ -186,7 +194,8 @@ void RequestParser::on_chunk_header_impl(std::uint64_t size, View extensions, Co
     return;
   }
   fail(400,
-       fmt::format("a chunk's extensions may have {} bytes, all of them not more than the body",
+       fmt::format("chunk extensions are limited to {} bytes per chunk, and their total must not "
+                   "exceed the size of the body",
                    limits_.head),
        error);
 }
@@ -206,7 +215,7 @@ ResponseParser::ResponseParser(bool to_head) {
 std::size_t ResponseParser::take(std::string_view bytes) {
   boost::beast::error_code error;
   const std::size_t taken = put_all(*this, bytes, error);
-  if (error) reason_ = fmt::format("not an HTTP response: {}", error.message());
+  if (error) reason_ = fmt::format("malformed HTTP response: {}", error.message());
   return taken;
 }
 

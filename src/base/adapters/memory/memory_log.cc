@@ -26,8 +26,10 @@ Task<core::Result<core::Index>> MemoryLog::append(std::vector<std::string> batch
 Task<core::Result<std::vector<ports::LogEntry>>> MemoryLog::read(core::Index after,
                                                                  std::size_t limit) {
   if (core::raw(after) < truncated_) {
-    co_return core::fail(Errc::not_found, fmt::format("entry {} was truncated; the first is {}",
-                                                      core::raw(after) + 1, truncated_ + 1));
+    co_return core::fail(
+        Errc::not_found,
+        fmt::format("command log entry {} was truncated; the oldest remaining entry is {}",
+                    core::raw(after) + 1, truncated_ + 1));
   }
   std::vector<ports::LogEntry> entries;
   for (core::Index index = next(after); index <= last() && entries.size() < limit;
@@ -53,8 +55,9 @@ Task<core::Result<void>> MemoryLog::store_snapshot(ports::LogSnapshot snapshot) 
 
 Task<core::Result<void>> MemoryLog::truncate(core::Index upto) {
   if (!snapshot_ || upto > snapshot_->index) {
-    co_return core::fail(Errc::invalid,
-                         fmt::format("entry {} is beyond the stored snapshot", core::raw(upto)));
+    co_return core::fail(Errc::invalid, fmt::format("cannot truncate the command log up to entry "
+                                                    "{}: the entry is beyond the stored snapshot",
+                                                    core::raw(upto)));
   }
   while (truncated_ < core::raw(upto) && !entries_.empty()) {
     entries_.pop_front();

@@ -17,7 +17,7 @@ namespace {
 
 core::Result<std::string> content_of(const std::string& path) {
   TRY(std::optional<std::string> bytes, read_file(path));
-  if (!bytes) return core::fail(core::Errc::invalid, path + ": there is no such file");
+  if (!bytes) return core::fail(core::Errc::invalid, path + ": no such file");
   return std::move(*bytes);
 }
 
@@ -65,7 +65,10 @@ bool CertificateFiles::renew() {
   if (!fresh) {
     const std::string& why = fresh.error().context;
     if (why != refusal_) {  // Once, however often it is tried.
-      spdlog::error("the certificate stays as it was, the new one is of no use: {}", why);
+      spdlog::error(
+          "cannot load the new TLS certificate, so the previous one stays in use: {} [the "
+          "certificate stays as it was, the new one is of no use: ]",
+          why);
     }
     refusal_ = why;
     return false;
@@ -76,7 +79,10 @@ bool CertificateFiles::renew() {
     spdlog::info("the certificate was renewed: {}", certificate_);
     shown_ = std::move(*fresh);
   } else if (was_refused) {
-    spdlog::info("the certificate is again the one that was shown all along: {}", certificate_);
+    spdlog::info(
+        "the TLS certificate file is valid again and contains the certificate that is already in "
+        "use: {}",
+        certificate_);
   }
   return true;
 }

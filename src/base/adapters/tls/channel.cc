@@ -40,10 +40,10 @@ TlsChannel::Step TlsChannel::shake_hands() {
   const char* reason = ERR_reason_error_string(ERR_peek_error());
   if (verdict != X509_V_OK) {
     failure_ =
-        std::string("its certificate is not good: ") + X509_verify_cert_error_string(verdict);
+        std::string("certificate verification failed: ") + X509_verify_cert_error_string(verdict);
   } else {
-    failure_ =
-        std::string("no TLS with it: ") + (reason == nullptr ? "it closed the connection" : reason);
+    failure_ = std::string("TLS handshake failed: ") +
+               (reason == nullptr ? "the peer closed the connection" : reason);
   }
   ERR_clear_error();
   return Step::failed;

@@ -54,13 +54,13 @@ core::Result<std::shared_ptr<TlsContext>> make_server_context(std::string_view c
   context->use_certificate_chain(asio::buffer(certificate), error);
   ERR_clear_error();
   if (error) {
-    return core::fail(Errc::invalid, fmt::format("the certificate: {}", error.message()));
+    return core::fail(Errc::invalid, fmt::format("invalid certificate: {}", error.message()));
   }
   TRY(const OpensslPtr<EVP_PKEY> secret, read_private_key(key));
   const bool fits =
       SSL_CTX_use_PrivateKey(native, secret.get()) == 1 && SSL_CTX_check_private_key(native) == 1;
   ERR_clear_error();
-  if (!fits) return core::fail(Errc::invalid, "the key is not the certificate's");
+  if (!fits) return core::fail(Errc::invalid, "the private key does not match the certificate");
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);  // Clients keep theirs: tickets.
   SSL_CTX_set_alpn_select_cb(native, choose_protocol, nullptr);
   return context;
@@ -75,7 +75,7 @@ core::Result<std::shared_ptr<TlsContext>> make_client_context(std::string_view a
     context->add_certificate_authority(boost::asio::buffer(authorities), error);
   }
   ERR_clear_error();
-  if (error) return core::fail(Errc::invalid, "it holds no certificate in PEM");
+  if (error) return core::fail(Errc::invalid, "the file contains no PEM certificate");
   SSL_CTX_set_verify(context->native_handle(), SSL_VERIFY_PEER, nullptr);
   return context;
 }

@@ -23,7 +23,7 @@ core::Result<OpensslPtr<EVP_PKEY>> read_private_key(std::string_view pem) {
   OpensslPtr<EVP_PKEY> key(
       PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_password, nullptr));
   ERR_clear_error();
-  if (!key) return core::fail(core::Errc::invalid, "this is no private key in PEM");
+  if (!key) return core::fail(core::Errc::invalid, "not a valid PEM private key");
   return key;
 }
 
@@ -31,7 +31,7 @@ core::Result<OpensslPtr<X509>> read_x509(std::string_view pem) {
   OpensslPtr<X509> certificate(
       PEM_read_bio_X509(reader_of(pem).get(), nullptr, no_password, nullptr));
   ERR_clear_error();
-  if (!certificate) return core::fail(core::Errc::invalid, "this is no certificate in PEM");
+  if (!certificate) return core::fail(core::Errc::invalid, "not a valid PEM certificate");
   return certificate;
 }
 

@@ -21,7 +21,7 @@ core::Result<std::shared_ptr<TlsContext>> TlsTrust::read() const {
   std::string bytes;
   if (!authorities_.empty()) {
     TRY(std::optional<std::string> found, read_file(authorities_));
-    if (!found) return core::fail(core::Errc::invalid, authorities_ + ": there is no such file");
+    if (!found) return core::fail(core::Errc::invalid, authorities_ + ": no such file");
     bytes = std::move(*found);
     if (bytes.empty()) return core::fail(core::Errc::invalid, authorities_ + " is empty");
   }
@@ -43,7 +43,10 @@ bool TlsTrust::renew() {
   if (!fresh) {
     const std::string& why = fresh.error().context;
     if (why != refusal_) {  // Once, however often it is tried.
-      spdlog::error("--tls-ca stays as it was, the new file is of no use: {}", why);
+      spdlog::error(
+          "cannot load the new --tls-ca file, so the previous CA certificates stay in use: {} "
+          "[--tls-ca stays as it was, the new file is of no use: ]",
+          why);
     }
     refusal_ = why;
     return false;

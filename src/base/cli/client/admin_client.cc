@@ -10,8 +10,8 @@ using Json = nlohmann::ordered_json;
 
 std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
   std::vector<FlagSpec> flags{
-      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "The node's admin listener"},
-      {"json", "", "", "The answer as it came"}};
+      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "URL of a stream node's admin listener"},
+      {"json", "", "", "Print the response as JSON"}};
   flags.insert(flags.end(), own.begin(), own.end());
   return with_connection(std::move(flags));
 }
@@ -35,8 +35,9 @@ ports::Task<core::Result<Json>> ask_admin(StreamClient& client, AdminQuestion qu
     co_return core::fail(core::Errc::unavailable, why.empty() ? status : status + ": " + why);
   }
   if (body.is_discarded()) {
-    co_return core::fail(core::Errc::unavailable,
-                         "the answer is not JSON: is this the admin listener?");
+    co_return core::fail(
+        core::Errc::unavailable,
+        "the response is not JSON; check that the URL is the node's admin listener");
   }
   co_return body;
 }

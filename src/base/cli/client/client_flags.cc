@@ -9,7 +9,7 @@ namespace app {
 std::vector<FlagSpec> with_endpoint(std::vector<FlagSpec> own) {
   std::vector<FlagSpec> flags{
       {"endpoint", "URL", "http://127.0.0.1:4437",
-       "The node to talk to; or several, with commas: any that answers"},
+       "URL of a stream node, or a comma-separated list of URLs to try in order"},
   };
   flags.insert(flags.end(), own.begin(), own.end());
   return with_connection(std::move(flags));
@@ -26,7 +26,7 @@ core::Result<void> print(std::string_view text) {
     return {};
   }
   const int error = errno;
-  if (error == EPIPE) return core::fail(core::Errc::conflict, "whoever read stdout went away");
+  if (error == EPIPE) return core::fail(core::Errc::conflict, "stdout was closed by its reader");
   return core::fail(core::Errc::unavailable,
                     std::string("cannot write to stdout: ") + std::strerror(error));
 }

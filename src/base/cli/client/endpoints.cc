@@ -9,10 +9,11 @@
 namespace app {
 
 std::vector<FlagSpec> with_connection(std::vector<FlagSpec> flags) {
-  flags.push_back({"tls-ca", "FILE", "",
-                   "Who signed the certificate of an https:// node, as PEM (default: whom this "
-                   "system trusts)"});
-  flags.push_back({"token-file", "FILE", "", "The token by which the node knows you; - is stdin"});
+  flags.push_back(
+      {"tls-ca", "FILE", "",
+       "PEM file of CA certificates for verifying the server (default: the system's CAs)"});
+  flags.push_back(
+      {"token-file", "FILE", "", "File that contains the access token, or - for stdin"});
   return flags;
 }
 
@@ -24,20 +25,23 @@ core::Result<Endpoints> endpoints_of(const Flags& flags, const std::string& name
 
 core::Result<std::string> read_token(const std::string& path) {
   auto read = read_text(path);
-  if (!read) return core::fail(core::Errc::invalid, "cannot be read");
+  if (!read) return core::fail(core::Errc::invalid, "cannot read the file");
   std::string token = std::move(*read);
   while (token.ends_with('\n') || token.ends_with('\r')) token.pop_back();
   const bool is_one_word =
       std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c < 0x7f; });
   if (token.empty() || !is_one_word) {
-    return core::fail(core::Errc::invalid, "must hold one token and nothing else");
+    return core::fail(core::Errc::invalid,
+                      "the file must contain one access token and nothing else");
   }
   return token;
 }
 
 core::Result<void> keep_stdin(const Flags& flags) {
   if (flags.text("token-file") != "-") return {};
-  return flags.refuse("token-file", "stdin has what is to be sent: name a file");
+  return flags.refuse(
+      "token-file",
+      "this command reads its data from stdin, so the access token must come from a file");
 }
 
 }  // namespace app

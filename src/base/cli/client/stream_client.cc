@@ -60,10 +60,11 @@ core::Result<adapters::HttpClient*> StreamClient::connection(const std::string& 
                                                              const std::string& port,
                                                              bool is_secure) {
   if (!endpoints_.token.empty() && !is_secure && !HostPort{host}.is_loopback()) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("http://{}:{}: the token would be there for all on the way to "
-                                  "read; it is sent to https:// alone",
-                                  host, port));
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format(
+            "refusing to send the access token unencrypted to http://{}:{}; use an https:// URL",
+            host, port));
   }
   auto& slot = connections_[host + (is_secure ? " tls " : " ") + port];
   if (slot) return slot.get();
@@ -108,7 +109,8 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
     adapters::HttpCall copy = call;
     begun_ = at;
     // Not with ?: around the awaits: g++ 12 destroys one of the answers twice.
-    core::Result<adapters::HttpAnswer> tried = core::fail(core::Errc::unavailable, "not asked yet");
+    core::Result<adapters::HttpAnswer> tried =
+        core::fail(core::Errc::unavailable, "no request was sent");
     if (part == Part::whole) {
       tried = co_await at->request(std::move(copy));
     } else {
@@ -118,8 +120,9 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
     if (answer.status != 307 && answer.status != 308) co_return answer;
     const std::string location = field_of(answer, "Location");
     if (hop == kMostHops) {
-      co_return core::fail(core::Errc::unavailable,
-                           fmt::format("sent on {} times, last to {}", hop, location));
+      co_return core::fail(
+          core::Errc::unavailable,
+          fmt::format("too many redirects ({}); the last one was to {}", hop, location));
     }
     CO_TRY(const auto url, adapters::parse_http_url(location));
     call.target = url.target;

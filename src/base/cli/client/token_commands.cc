@@ -78,7 +78,9 @@ core::Result<Wish> creation(const Invocation& invocation) {
     grants.push_back(std::move(grant));
   }
   if (grants.empty()) {
-    return core::fail(core::Errc::invalid, "--grant: what may it do? For example --grant read:");
+    return core::fail(
+        core::Errc::invalid,
+        "--grant is required, for example --grant read: to allow reading all streams");
   }
   const permit::Claim claim{wish.name, adapters::make_secret()};
   const permit::Token token = permit::make_token(wish.name, std::move(grants), claim.secret,
@@ -91,36 +93,39 @@ core::Result<Wish> creation(const Invocation& invocation) {
 
 std::vector<FlagSpec> token_flags(std::vector<FlagSpec> own = {}) {
   own.push_back({"api", "URL", "",
-                 "A container node's API: the token is one of its cluster, not of a stream node"});
+                 "URL of a container node's API, to manage that cluster's access tokens instead"});
   return admin_flags(std::move(own));
 }
 
 CommandSpec create_command() {
-  return {.path = "token create",
-          .summary = "Make a token and print it; it is kept nowhere else",
-          .arguments = {"NAME"},
-          .flags = token_flags({{"grant", "RIGHT", "",
-                                 "viewer, operator or admin; or read:PREFIX, append:PREFIX, "
-                                 "manage:PREFIX of streams; may be repeated",
-                                 true}}),
-          .examples =
-              "  (umask 077; clouduler token create web --grant read:orders/ >web.token)\n"
-              "  clouduler stream read orders/eu --token-file web.token\n"
-              "  clouduler token create ops --grant operator --grant read:\n"
-              "  clouduler token create ops --grant operator --api http://127.0.0.1:8420\n"
-              "      for a container cluster; what lets a node join it is `clouduler node token`\n"
-              "For Kafka's clients the name is the user, and what follows the dot the password.\n",
-          .run = [](const Invocation& invocation) {
-            return run(creation(invocation), "token create");
-          }};
+  return {
+      .path = "token create",
+      .summary = "Create an access token and print it",
+      .arguments = {"NAME"},
+      .flags = token_flags({{"grant", "RIGHT", "",
+                             "Permission to grant: viewer, operator, admin, read:PREFIX, "
+                             "append:PREFIX or manage:PREFIX (repeatable)",
+                             true}}),
+      .examples =
+          "  # Create a token that can read all streams under orders/\n"
+          "  (umask 077; clouduler token create web --grant read:orders/ >web.token)\n"
+          "  # Create an operator token for a container cluster\n"
+          "  clouduler token create ops --grant operator --api http://127.0.0.1:8420\n",
+      .run = [](const Invocation& invocation) { return run(creation(invocation), "token create"); },
+      .details =
+          "The token is printed once, as NAME.SECRET, and cannot be retrieved later. Kafka clients "
+          "use NAME as the SASL user name and SECRET as the password. To create a join token for a "
+          "container node, use `clouduler node token`."};
 }
 
 CommandSpec list_command() {
   return {.path = "token ls",
-          .summary = "List the tokens and what they grant",
+          .summary = "List access tokens and their grants",
           .arguments = {},
           .flags = token_flags(),
-          .examples = "  clouduler token ls\n",
+          .examples =
+              "  # List the access tokens of the stream cluster\n"
+              "  clouduler token ls\n",
           .run = [](const Invocation& invocation) {
             auto wish = wish_of("token ls", invocation);
             if (wish) wish->question.target = wish->path;
@@ -130,10 +135,12 @@ CommandSpec list_command() {
 
 CommandSpec remove_command() {
   return {.path = "token rm",
-          .summary = "Take a token back: who has it may do nothing from now on",
+          .summary = "Revoke an access token immediately",
           .arguments = {"NAME"},
           .flags = token_flags(),
-          .examples = "  clouduler token rm web\n",
+          .examples =
+              "  # Revoke the token named web\n"
+              "  clouduler token rm web\n",
           .run = [](const Invocation& invocation) {
             auto wish = wish_of("token rm", invocation);
             if (wish) {

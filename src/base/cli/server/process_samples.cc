@@ -59,8 +59,8 @@ std::vector<double> stat_fields(const std::string& text) {
 
 std::vector<Sample> process_samples() {
   constexpr auto kGauge = Sample::Kind::gauge;
-  std::vector<Sample> samples{
-      drivers::sample_of("clouduler_build_info", "Which build this is; always 1", kGauge, 1)};
+  std::vector<Sample> samples{drivers::sample_of(
+      "clouduler_build_info", "Always 1; the labels identify the build", kGauge, 1)};
   samples.back().labels = {{"version", kVersion}, {"compiler", __VERSION__}};
   rusage usage{};
   if (::getrusage(RUSAGE_SELF, &usage) == 0) {
@@ -68,28 +68,33 @@ std::vector<Sample> process_samples() {
       return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
     };
     samples.push_back(drivers::sample_of(
-        "process_cpu_seconds_total", "Time of the processor, in all threads", Sample::Kind::counter,
-        seconds(usage.ru_utime) + seconds(usage.ru_stime)));
+        "process_cpu_seconds_total", "User and system CPU time used by the process, in seconds",
+        Sample::Kind::counter, seconds(usage.ru_utime) + seconds(usage.ru_stime)));
   }
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-    samples.push_back(drivers::sample_of("process_max_fds", "File descriptors that it may have",
-                                         kGauge, static_cast<double>(limit.rlim_cur)));
+    samples.push_back(drivers::sample_of("process_max_fds",
+                                         "Maximum number of open file descriptors", kGauge,
+                                         static_cast<double>(limit.rlim_cur)));
   }
-  samples.push_back(
-      drivers::sample_of("process_open_fds", "File descriptors that it has", kGauge, open_files()));
+  samples.push_back(drivers::sample_of("process_open_fds", "Number of open file descriptors",
+                                       kGauge, open_files()));
   // proc(5) counts from 1, and this from its third field.
   constexpr std::size_t kThreads = 20 - 3, kStart = 22 - 3, kVirtual = 23 - 3, kResident = 24 - 3;
   const std::vector<double> stat = own_stat();
   if (stat.size() <= kResident) return samples;
   const auto ticks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   const auto page = static_cast<double>(::sysconf(_SC_PAGESIZE));
-  samples.push_back(drivers::sample_of("process_start_time_seconds", "When it started, since 1970",
+  samples.push_back(drivers::sample_of("process_start_time_seconds",
+                                       "Start time of the process, in seconds since the Unix epoch",
                                        kGauge, boot_time() + stat[kStart] / ticks));
-  samples.push_back(drivers::sample_of("process_threads", "Its threads", kGauge, stat[kThreads]));
-  samples.push_back(drivers::sample_of("process_virtual_memory_bytes", "Its address space", kGauge,
+  samples.push_back(drivers::sample_of("process_threads", "Number of threads in the process",
+                                       kGauge, stat[kThreads]));
+  samples.push_back(drivers::sample_of("process_virtual_memory_bytes",
+                                       "Virtual memory size of the process, in bytes", kGauge,
                                        stat[kVirtual]));
-  samples.push_back(drivers::sample_of("process_resident_memory_bytes", "Its memory", kGauge,
+  samples.push_back(drivers::sample_of("process_resident_memory_bytes",
+                                       "Resident memory size of the process, in bytes", kGauge,
                                        stat[kResident] * page));
   return samples;
 }

@@ -101,8 +101,7 @@ void StopGuard::run() {
     if (::read(signals_, &heard, sizeof heard) == sizeof heard) {
       hear(static_cast<int>(heard.ssi_signo));
     } else if (is_stopping_ && now() >= deadline_) {
-      end_at_once(fmt::format("the stop took longer than it may, waiting for {}", phase_.load()),
-                  kFailed);
+      end_at_once(fmt::format("shutdown timed out while waiting for {}", phase_.load()), kFailed);
     }
   }
 }
@@ -110,7 +109,8 @@ void StopGuard::run() {
 void StopGuard::hear(int signal) {
   const bool is_order = signal != SIGHUP;
   if (is_stopping_ && is_order && is_told_to_) {
-    end_at_once(fmt::format("signal {} came again, while waiting for {}", signal, phase_.load()),
+    end_at_once(fmt::format("received a second stop signal ({}) while waiting for {}", signal,
+                            phase_.load()),
                 kFailed);
   }
   is_told_to_ = is_told_to_ || is_order;
@@ -121,7 +121,7 @@ void StopGuard::hear(int signal) {
     ask = ask_;
     deadline_ = now() + at_most_;
   }
-  if (!ask) end_at_once("stopped while starting", kDone);
+  if (!ask) end_at_once("stopped during startup", kDone);
   is_stopping_ = true;
   ask(signal);
 }
@@ -130,10 +130,9 @@ void StopGuard::end_at_once(const std::string& why, int status) {
   if (status == kDone) {
     say("info", why);
   } else {
-    say("error",
-        fmt::format("stopping at once: {}. What was acknowledged is in the write-ahead log; the "
-                    "next start recovers it",
-                    why));
+    say("error", fmt::format("exiting immediately: {}. Acknowledged writes are in the write-ahead "
+                             "log and will be recovered at the next start",
+                             why));
   }
   std::_Exit(status);
 }

@@ -44,7 +44,7 @@ class StopGuard {
 
   int signals_ = -1;
   int done_ = -1;
-  std::atomic<const char*> phase_{"the stop to begin"};
+  std::atomic<const char*> phase_{"shutdown to begin"};
 
   std::mutex mutex_;
   std::function<void(int)> ask_;  // Guarded by mutex_, as is the next.

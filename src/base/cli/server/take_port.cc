@@ -20,11 +20,11 @@ core::Result<std::uint16_t> take_port(const std::function<core::Result<std::uint
     if (port || port.error().code != core::Errc::conflict) return port;
     if (std::chrono::steady_clock::now() >= give_up) {
       port.error().context +=
-          "; another process has had it for ten seconds: end that, or choose "
-          "another port";
+          "; the port is still in use after 10 s. Stop the process that uses it, or choose another "
+          "port";
       return port;
     }
-    if (is_first) spdlog::warn("{}; trying again for ten seconds", port.error().context);
+    if (is_first) spdlog::warn("{}; retrying for 10 s", port.error().context);
     std::this_thread::sleep_for(kPause);
   }
 }

@@ -95,8 +95,8 @@ bool CborReader::next(Kind wanted, Item& item) {
   const cbor_decoder_result result = cbor_stream_decode(reinterpret_cast<cbor_data>(rest.data()),
                                                         rest.size(), &Item::callbacks(), &item);
   last_ = position_;
-  if (result.status == CBOR_DECODER_NEDATA) return fail("the bytes end inside a value");
-  if (result.status != CBOR_DECODER_FINISHED) return fail("no CBOR item");
+  if (result.status == CBOR_DECODER_NEDATA) return fail("truncated value");
+  if (result.status != CBOR_DECODER_FINISHED) return fail("malformed CBOR item");
   if (item.kind != wanted) return false;
   position_ += result.read;
   return true;
@@ -104,7 +104,7 @@ bool CborReader::next(Kind wanted, Item& item) {
 
 bool CborReader::take_unsigned(std::uint64_t& value) {
   Item item;
-  if (!next(Kind::unsigned_number, item)) return fail("an item that is not an unsigned number");
+  if (!next(Kind::unsigned_number, item)) return fail("expected an unsigned integer");
   value = item.number;
   return true;
 }
@@ -112,9 +112,9 @@ bool CborReader::take_unsigned(std::uint64_t& value) {
 bool CborReader::take_signed(std::int64_t& value) {
   Item item;
   const bool is_positive = next(Kind::unsigned_number, item);
-  if (!is_positive && item.kind != Kind::negative) return fail("an item that is not a number");
+  if (!is_positive && item.kind != Kind::negative) return fail("expected an integer");
   if (!is_positive && !next(Kind::negative, item)) return false;
-  if (item.number > static_cast<std::uint64_t>(INT64_MAX)) return fail("a number out of its range");
+  if (item.number > static_cast<std::uint64_t>(INT64_MAX)) return fail("integer out of range");
   const auto magnitude = static_cast<std::int64_t>(item.number);
   value = is_positive ? magnitude : -1 - magnitude;
   return true;
@@ -122,14 +122,14 @@ bool CborReader::take_signed(std::int64_t& value) {
 
 bool CborReader::take_bytes(std::string_view& bytes) {
   Item item;
-  if (!next(Kind::bytes, item)) return fail("an item that is not a byte string");
+  if (!next(Kind::bytes, item)) return fail("expected a byte string");
   bytes = item.bytes;
   return true;
 }
 
 bool CborReader::take_bool(bool& value) {
   Item item;
-  if (!next(Kind::boolean, item)) return fail("an item that is neither true nor false");
+  if (!next(Kind::boolean, item)) return fail("expected a boolean");
   value = item.number != 0;
   return true;
 }
@@ -143,16 +143,20 @@ bool CborReader::take_null() {
 
 bool CborReader::take_array(std::uint64_t& items) {
   Item item;
-  if (!next(Kind::array, item)) return fail("an item that is not an array");
-  if (item.number > bytes_.size() - position_) return fail("an array that outruns the bytes");
+  if (!next(Kind::array, item)) return fail("expected an array");
+  if (item.number > bytes_.size() - position_) {
+    return fail("array length exceeds the remaining data");
+  }
   items = item.number;
   return true;
 }
 
 bool CborReader::take_map(std::uint64_t& pairs) {
   Item item;
-  if (!next(Kind::map, item)) return fail("an item that is not a map");
-  if (item.number > (bytes_.size() - position_) / 2) return fail("a map that outruns the bytes");
+  if (!next(Kind::map, item)) return fail("expected a map");
+  if (item.number > (bytes_.size() - position_) / 2) {
+    return fail("map length exceeds the remaining data");
+  }
   pairs = item.number;
   return true;
 }
@@ -160,7 +164,7 @@ bool CborReader::take_map(std::uint64_t& pairs) {
 bool CborReader::at_end() {
   if (position_ == bytes_.size()) return true;
   last_ = position_;
-  return fail("bytes after the end of the value");
+  return fail("unexpected data after the end of the value");
 }
 
 bool CborReader::fail(const char* what) {
@@ -170,7 +174,8 @@ bool CborReader::fail(const char* what) {
 
 bool CborReader::fail_newer(const char* what, std::uint64_t number) {
   if (error_.empty()) {
-    error_ = fmt::format("{} ({}) at byte {}: a newer version wrote this", what, number, last_);
+    error_ = fmt::format("{} ({}) at byte {}: the data was written by a newer version of Clouduler",
+                         what, number, last_);
   }
   return false;
 }

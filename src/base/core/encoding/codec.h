@@ -125,13 +125,13 @@ bool decode_number(CborReader& in, T& value) {
     std::int64_t number = 0;
     if (!in.take_signed(number)) return false;
     if (number < std::numeric_limits<T>::min() || number > std::numeric_limits<T>::max()) {
-      return in.fail("a number out of its range");
+      return in.fail("integer out of range");
     }
     value = static_cast<T>(number);
   } else {
     std::uint64_t number = 0;
     if (!in.take_unsigned(number)) return false;
-    if (number > std::numeric_limits<T>::max()) return in.fail("a number out of its range");
+    if (number > std::numeric_limits<T>::max()) return in.fail("integer out of range");
     value = static_cast<T>(number);
   }
   return true;
@@ -157,7 +157,7 @@ bool decode_map(CborReader& in, std::map<K, V>& value) {
     std::pair<K, V> item{};
     if (!decode(in, item.first)) return false;
     if (!value.empty() && !(value.rbegin()->first < item.first)) {
-      return in.fail("map keys that do not ascend");
+      return in.fail("map keys are not in ascending order");
     }
     if (!decode(in, item.second)) return false;
     value.emplace_hint(value.end(), std::move(item));
@@ -168,7 +168,7 @@ bool decode_map(CborReader& in, std::map<K, V>& value) {
 template <std::size_t I, class... T>
 bool decode_alternative(CborReader& in, std::uint64_t index, std::variant<T...>& value) {
   if constexpr (I == sizeof...(T)) {
-    return in.fail_newer("a kind that this version does not know", index);
+    return in.fail_newer("unknown variant type", index);
   } else {
     if (index == I) return decode(in, value.template emplace<I>());
     return decode_alternative<I + 1>(in, index, value);
@@ -180,7 +180,7 @@ bool decode_variant(CborReader& in, std::variant<T...>& value) {
   std::uint64_t count = 0;
   std::uint64_t index = 0;
   if (!in.take_array(count)) return false;
-  if (count != 2) return in.fail("a choice that is not [kind, value]");
+  if (count != 2) return in.fail("expected a variant of the form [type, value]");
   return in.take_unsigned(index) && decode_alternative<0>(in, index, value);
 }
 
@@ -189,7 +189,7 @@ bool decode_aggregate(CborReader& in, T& value) {
   std::uint64_t count = 0;
   if (!in.take_array(count)) return false;
   if (count > boost::pfr::tuple_size_v<T>) {
-    return in.fail_newer("more fields than this version knows", count);
+    return in.fail_newer("too many fields", count);
   }
   bool good = true;
   boost::pfr::for_each_field(value, [&](auto& field, std::size_t position) {

@@ -25,7 +25,7 @@ std::string_view name_of(core::HttpMethod method) {
     case core::HttpMethod::put: return "PUT";
     case core::HttpMethod::post: return "POST";
     case core::HttpMethod::remove: return "DELETE";
-    default: return "a request";
+    default: return "(other method)";
   }
 }
 
@@ -42,7 +42,7 @@ bool is_change(const core::HttpRequest& request, const std::vector<Need>& needs)
 void write_down(const core::HttpRequest& request, const std::vector<Need>& needs,
                 std::string_view who) {
   if (!is_change(request, needs)) return;
-  spdlog::info("audit: {} asks for {} {}", who, name_of(request.method), request.target);
+  spdlog::info("audit: {} requested {} {}", who, name_of(request.method), request.target);
 }
 
 }  // namespace
@@ -66,14 +66,14 @@ ports::Task<core::HttpResponse> AccessHandler::turn_away(ports::HttpExchange& ex
       now >= quiet && quiet_until_.compare_exchange_strong(quiet, now + kPause.count());
   if (may_speak) {
     const bool is_a_name = permit::broken_name_rule(name) == nullptr;
-    spdlog::warn("access: a wrong token, of '{}'", is_a_name ? name : "?");
+    spdlog::warn("access: a wrong token was rejected (token name '{}')", is_a_name ? name : "?");
   }
   const core::Time until = clock_.now() + kPause;
   for (core::Time left = kPause; left > core::Time(0); left = until - clock_.now()) {
     const ports::HttpWake wake = co_await exchange.wait(left);
     if (wake != ports::HttpWake::woken) break;
   }
-  co_return refusal(401, "there is no such token");
+  co_return refusal(401, "the access token is invalid or has been revoked");
 }
 
 ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(ports::HttpExchange& exchange,
@@ -81,13 +81,13 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(ports::HttpE
   const core::HttpRequest& request = exchange.request();
   const std::vector<Need> needs = needs_(request);
   if (!options_.asks) {
-    if (writes) write_down(request, needs, "somebody");
+    if (writes) write_down(request, needs, "an unauthenticated client");
     co_return std::nullopt;
   }
   if (needs.empty()) co_return std::nullopt;
   const std::string_view shown = request.fields.find("Authorization").value_or("");
   if (shown.empty()) {
-    co_return refusal(401, "this needs a token, as 'Authorization: Bearer TOKEN'");
+    co_return refusal(401, "an access token is required; send it as 'Authorization: Bearer TOKEN'");
   }
   std::optional<permit::Claim> claim;
   if (core::equal_without_case(shown.substr(0, kScheme.size()), kScheme)) {
@@ -103,8 +103,9 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(ports::HttpE
   for (const Need& need : needs) {
     if (permit::is_granted(holder->grants, need)) continue;
     book_.refusals().lacking.fetch_add(1, std::memory_order_relaxed);
-    co_return refusal(403, fmt::format("the token '{}' grants {}; this needs {}", holder->name,
-                                       permit::text_of(holder->grants), permit::text_of(need)));
+    co_return refusal(
+        403, fmt::format("the access token '{}' grants {}, but this request requires {}",
+                         holder->name, permit::text_of(holder->grants), permit::text_of(need)));
   }
   if (writes) write_down(request, needs, holder->name);
   co_return std::nullopt;

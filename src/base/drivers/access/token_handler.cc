@@ -29,13 +29,13 @@ core::Result<permit::Token> token_in(const std::string& body) {
                        asked.contains("fields") && asked["fields"].is_object();
   if (!is_good) {
     return core::fail(core::Errc::invalid,
-                      R"(the body must be {"name":NAME,"fields":{...}}: `clouduler token create` )"
-                      "makes it, and the secret that goes with it");
+                      R"(the body must be {"name":NAME,"fields":{...}}; )"
+                      "use `clouduler token create` to generate the body and its secret");
   }
   permit::TokenFields fields;
   for (const auto& [name, value] : asked["fields"].items()) {
     if (!value.is_string()) {
-      return core::fail(core::Errc::invalid, "'" + name + "' must be text");
+      return core::fail(core::Errc::invalid, "'" + name + "' must be a string");
     }
     fields[name] = value.get<std::string>();
   }
@@ -56,7 +56,7 @@ ports::Task<void> TokenHandler::handle(ports::HttpExchange& exchange) {
       is_list ? request.method == HttpMethod::post : request.method == HttpMethod::remove;
   if (!is_taken) {
     const char* allowed = is_list ? "GET, HEAD, POST" : "DELETE";
-    auto refusal = error_answer(405, "method_not_allowed", path + " takes " + allowed + " alone");
+    auto refusal = error_answer(405, "method_not_allowed", path + " accepts only " + allowed);
     refusal.headers.add("Allow", allowed);
     co_return exchange.respond(std::move(refusal));
   }
@@ -84,8 +84,8 @@ ports::Task<core::HttpResponse> TokenHandler::change(HttpMethod method, std::str
     if (!done && done.error().code == core::Errc::not_found && book_.tokens()->contains(name)) {
       done = core::fail(core::Errc::conflict,
                         "'" + name +
-                            "' is the token of this node's --bootstrap-token-file: it is worth "
-                            "nothing once the node was started without that flag");
+                            "' is the token from this node's --bootstrap-token-file; to revoke it, "
+                            "restart the node without that flag");
     }
     co_return reply_to(done);
   }

@@ -36,19 +36,20 @@ std::string stranger_in(const core::HttpRequest& request, bool is_loopback) {
   const std::string_view host = request.fields.find("Host").value_or("");
   if (is_loopback && !is_this_machine(without_port(host))) {
     return fmt::format(
-        "the request is for the host '{}', and this listener is 127.0.0.1 or localhost", host);
+        "the Host header is '{}', but this loopback listener accepts only 127.0.0.1 or localhost",
+        host);
   }
   const auto origin = request.fields.find("Origin");
   if (origin && !core::equal_without_case(*origin, fmt::format("http://{}", host)) &&
       !core::equal_without_case(*origin, fmt::format("https://{}", host))) {
-    return fmt::format("it comes from a web page of {}", *origin);
+    return fmt::format("cross-origin request from {} is not allowed", *origin);
   }
   // Browsers ask before they let a page send PUT or DELETE elsewhere, and nobody here says yes.
   if (!is_change(request.method) || request.fields.has(kMark)) return "";
   const std::string_view type = request.fields.find("Content-Type").value_or("");
   const std::string_view bare = type.substr(0, type.find_first_of("; "));
   if (core::equal_without_case(bare, "application/json")) return "";
-  return "a change needs 'Content-Type: application/json'";
+  return "POST and PUT requests require 'Content-Type: application/json'";
 }
 
 }  // namespace drivers
