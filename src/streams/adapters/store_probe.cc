@@ -34,8 +34,8 @@ bool is_passing(const core::Error& error) {
 }
 
 tl::unexpected<core::Error> unfit(std::string_view name, std::string_view what) {
-  return fail(Errc::invalid, fmt::format("the object store {}: nothing can be owned in it, and no "
-                                         "write-ahead log kept (probed with {})",
+  return fail(Errc::invalid, fmt::format("the object store {}, so it cannot safely store data "
+                                         "objects or write-ahead logs (test object: {})",
                                          what, name));
 }
 
@@ -48,10 +48,10 @@ ports::Task<core::Result<std::size_t>> race(ports::ObjectStore& store, std::stri
     if (!is_clear(outcome)) co_return tl::unexpected<core::Error>(outcome.error());
   }
   if (raced[0] && raced[1]) {
-    co_return unfit(name, "lets two creations of one name win, though each is only if absent");
+    co_return unfit(name, "accepted two concurrent conditional writes of the same object");
   }
   if (!raced[0] && !raced[1]) {
-    co_return unfit(name, "lets neither of two creations of one name win");
+    co_return unfit(name, "rejected both of two concurrent conditional writes of a new object");
   }
   co_return raced[0] ? std::size_t{0} : std::size_t{1};
 }
@@ -60,15 +60,16 @@ ports::Task<Outcome> check_once(ports::ObjectStore& store, std::string name) {
   CO_TRY(const std::size_t winner, co_await race(store, name));
   const Outcome again = co_await put(store, name, kContents[1 - winner]);
   if (again)
-    co_return unfit(name, "overwrites an object although told to create it only if absent");
+    co_return unfit(name,
+                    "overwrote an existing object despite a conditional write (If-None-Match)");
   if (again.error().code != Errc::conflict) co_return again;
   const auto there = co_await store.get_range(name, 0, kMore);
   if (!there && is_passing(there.error())) co_return tl::unexpected<core::Error>(there.error());
   if (!there || there->view() != kContents[winner]) {
-    co_return unfit(name, "does not give back what was just written");
+    co_return unfit(name, "did not return an object that was just written");
   }
   CO_TRY(const auto listed, co_await store.list(name));
-  if (listed.size() != 1) co_return unfit(name, "does not list what was just written");
+  if (listed.size() != 1) co_return unfit(name, "did not list an object that was just written");
   co_return Outcome();
 }
 

@@ -104,7 +104,7 @@ tl::unexpected<core::Error> refusal(const Stores& stores, const core::Error& err
   const char* remedy = error.code != Errc::corrupt
                            ? ""
                            : " Restore the file from a backup, or start the previous release and "
-                             "delete the affected streams (docs/format-1.md).";
+                             "delete the affected streams (see docs/how-to/upgrade.md).";
   return core::fail(error.code,
                     fmt::format("cannot convert {} from format 1: {}. The old data is unchanged.{}",
                                 stores.meta, error.context, remedy));

@@ -28,7 +28,7 @@ core::Result<void> check_objects(const Stores& stores, const stream::View& state
   for (const auto& [id, row] : state.objects) {
     if (row.extents == 0 || std::binary_search(ids.begin(), ids.end(), id)) continue;
     return core::fail(core::Errc::corrupt,
-                      old_object_path(stores.objects, id) + " is missing (is --storage right?)");
+                      old_object_path(stores.objects, id) + " is missing; check --storage");
   }
   if (ids.empty() || ids.back() < state.next_object) return {};
   return ahead_of_log(stores, old_object_path(stores.objects, ids.back()));

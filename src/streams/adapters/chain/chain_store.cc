@@ -42,7 +42,7 @@ ports::WalRecord record_of(const WalOwner& owner, const Chain::Link& link,
   record.payload = object.payload;
   if (!object.is_intact) {
     record.damage = fmt::format(
-        "WAL object {}: record {}, the {} bytes from position {}, does not match its checksum",
+        "WAL object {}: record {} ({} bytes at position {}) does not match its checksum",
         chain_name(owner, link.number), link.sequence, link.length, kChainHeader);
   }
   return record;
@@ -99,8 +99,9 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> ChainStore::create(ports:
   const WalOwner owner = owner_of(origin.life);
   CO_TRY(const auto objects, co_await store_.list(chain_folder(owner)));
   if (!objects.empty() && objects.front().name != chain_origin_name(owner)) {
-    co_return fail(Errc::conflict, fmt::format("WAL {} exists: that life of node {} is over",
-                                               objects.front().name, raw(origin.life.node)));
+    co_return fail(Errc::conflict,
+                   fmt::format("WAL {} already exists: node {} has used this epoch before",
+                               objects.front().name, raw(origin.life.node)));
   }
   // A try whose answer was lost has made the same.
   const std::string content = encode_chain_origin(origin);
@@ -108,8 +109,9 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> ChainStore::create(ports:
   CO_TRY(const core::Bytes there,
          co_await store_.get_range(chain_origin_name(owner), 0, content.size() + 1));
   if (objects.size() > 1 || there.view() != content || !created_.insert(origin.life).second) {
-    co_return fail(Errc::conflict, fmt::format("WAL {} exists: that life of node {} is over",
-                                               chain_folder(owner), raw(origin.life.node)));
+    co_return fail(Errc::conflict,
+                   fmt::format("WAL {} already exists: node {} has used this epoch before",
+                               chain_folder(owner), raw(origin.life.node)));
   }
   const auto executor = co_await ports::asio::this_coro::executor;
   std::unique_ptr<ports::Wal> wal = std::make_unique<ChainWal>(
@@ -231,7 +233,8 @@ ports::Task<core::Result<ChainStore::ChainPtr>> ChainStore::sealed_chain(core::L
   CO_TRY(auto chain, co_await follow(ended));
   if (!chain.is_sealed && !options_.is_only_looking) {
     co_return fail(Errc::invalid,
-                   fmt::format("WAL {} was not taken over", chain_folder(owner_of(ended))));
+                   fmt::format("WAL {} must be taken over (sealed) before it can be read",
+                               chain_folder(owner_of(ended))));
   }
   const ChainPtr kept = std::make_shared<const Chain>(std::move(chain));
   sealed_[ended] = kept;
@@ -273,8 +276,9 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_record
   std::vector<ports::WalRecord> records;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (!read[i] && read[i].error().code == Errc::not_found) {
-      co_return fail(Errc::corrupt, fmt::format("WAL object {} has vanished: put it back",
-                                                chain_name(owner_of(ended), wanted[i].number)));
+      co_return fail(Errc::corrupt,
+                     fmt::format("WAL object {} is missing; restore it from a backup",
+                                 chain_name(owner_of(ended), wanted[i].number)));
     }
     if (!read[i]) co_return tl::unexpected<core::Error>(read[i].error());
     records.push_back(record_of(owner_of(ended), wanted[i], *read[i]));
@@ -296,8 +300,8 @@ ports::Task<core::Result<std::vector<core::Bytes>>> ChainStore::read(
     const WalReadRun& run = runs[r];
     CO_TRY(const core::Bytes bytes, std::move(read[r]));
     if (bytes.size() < run.length) {
-      co_return fail(Errc::corrupt, fmt::format("WAL object {} ends at {}, before the end of what "
-                                                "is at {}",
+      co_return fail(Errc::corrupt, fmt::format("WAL object {} is truncated: it ends at byte {}, "
+                                                "before the end of the data at position {}",
                                                 chain_name(owner_of(life), run.file),
                                                 run.position + bytes.size(), run.position));
     }

@@ -60,7 +60,9 @@ class ChainWal::Turn {
   Turn& operator=(const Turn&) = delete;
   ~Turn() {
     if (!is_over_ && !alive_.expired()) {
-      wal_.note_failure(header_.sequence, {Errc::fenced, "an append of this log was cancelled"});
+      wal_.note_failure(
+          header_.sequence,
+          {Errc::fenced, "the WAL accepts no more writes because an append to it was cancelled"});
       std::erase(wal_.under_way_, header_);
       wal_.moved_.notify_all();
     }
@@ -157,9 +159,10 @@ ports::Task<std::optional<ChainWal::Outcome>> ChainWal::look(const Pending& pend
   if (is_ours) co_return std::optional<Outcome>(Outcome());
   const auto header = decode_chain_header(there->view());
   const bool is_seal = header && header->kind == ChainKind::seal;
-  core::Error fenced{Errc::fenced,
-                     fmt::format("WAL object {} {}: another node took this log over", pending.name,
-                                 is_seal ? "is a seal" : "is not ours")};
+  core::Error fenced{
+      Errc::fenced,
+      fmt::format("WAL object {} {}: another node has taken over this WAL", pending.name,
+                  is_seal ? "seals the WAL" : "was written by another process")};
   co_return std::optional<Outcome>(Outcome(tl::unexpected<core::Error>(std::move(fenced))));
 }
 

@@ -60,23 +60,24 @@ ports::Task<core::Result<void>> ChainWalk::read_origin(Chain& chain) {
   const std::string name = chain_origin_name(owner_);
   const auto bytes = co_await read_part(name, 0, kChainHeader);
   if (!bytes && bytes.error().code == Errc::not_found && !sizes_.empty()) {
-    co_return fail(Errc::corrupt,
-                   fmt::format("WAL object {} is missing, and {} is there: put it back", name,
-                               chain_name(owner_, sizes_.begin()->first)));
+    co_return fail(
+        Errc::corrupt,
+        fmt::format(
+            "WAL object {} is missing although {} exists; restore the missing object from a backup",
+            name, chain_name(owner_, sizes_.begin()->first)));
   }
   if (!bytes) co_return tl::unexpected<core::Error>(bytes.error());
   const auto origin = decode_chain_origin(bytes->view());
   if (!origin) {
     co_return fail(Errc::corrupt,
-                   fmt::format("WAL object {} is damaged: restore it from a copy", name));
+                   fmt::format("WAL object {} is corrupt; restore it from a backup", name));
   }
   if (origin->cluster != owner_.cluster || origin->life != owner_.life) {
     co_return fail(
         Errc::corrupt,
-        fmt::format("WAL object {} is of cluster {}, node {} epoch {}: it was put in the "
-                    "wrong place",
-                    name, text_of(origin->cluster), raw(origin->life.node),
-                    raw(origin->life.epoch)));
+        fmt::format(
+            "WAL object {} is in the wrong location: it belongs to cluster {}, node {} epoch {}",
+            name, text_of(origin->cluster), raw(origin->life.node), raw(origin->life.epoch)));
   }
   chain.origin = *origin;
   co_return core::Result<void>();
@@ -184,26 +185,24 @@ core::Result<ChainHeader> ChainWalk::check_header(std::uint64_t number, std::str
     header = decode_chain_header(back);
     const std::uint16_t other = back.empty() ? std::uint16_t{0} : other_chain_version(front);
     if (!header && other != 0) {
-      return fail(Errc::invalid,
-                  fmt::format("WAL object {} has format version {}; this build reads {}: start "
-                              "the build that wrote it",
-                              name, other, kChainVersion));
+      return fail(Errc::invalid, fmt::format("WAL object {} has format version {}, but this build "
+                                             "reads version {}; run the release that wrote it",
+                                             name, other, kChainVersion));
     }
   }
   if (!header) {
     const std::uint64_t size = sizes_.contains(number) ? sizes_.at(number) : 0;
-    return fail(Errc::corrupt,
-                fmt::format("WAL object {}: both of its headers, at 0 and {}, are damaged", name,
-                            size < kChainHeader ? 0 : size - kChainHeader));
+    return fail(
+        Errc::corrupt,
+        fmt::format("WAL object {}: both copies of the header (at positions 0 and {}) are corrupt",
+                    name, size < kChainHeader ? 0 : size - kChainHeader));
   }
   if (header->owner != owner_ || header->number != number) {
     const WalOwner& owner = header->owner;
-    return fail(
-        Errc::corrupt,
-        fmt::format("WAL object {} is number {} of cluster {}, node {} epoch {}: it was put in the "
-                    "wrong place",
-                    name, header->number, text_of(owner.cluster), raw(owner.life.node),
-                    raw(owner.life.epoch)));
+    return fail(Errc::corrupt, fmt::format("WAL object {} is in the wrong location: it is object "
+                                           "number {} of cluster {}, node {} epoch {}",
+                                           name, header->number, text_of(owner.cluster),
+                                           raw(owner.life.node), raw(owner.life.epoch)));
   }
   return *header;
 }
@@ -212,10 +211,10 @@ core::Result<ChainHeader> ChainWalk::check_header(std::uint64_t number, std::str
 /// something was there.
 core::Result<void> ChainWalk::check_missing(const Chain& chain) const {
   if (newest_->confirmed <= chain.next_number) return {};
-  return fail(Errc::corrupt,
-              fmt::format("WAL object {} is missing, and {} after it is there: put it back",
-                          chain_name(owner_, chain.next_number),
-                          chain_name(owner_, sizes_.rbegin()->first)));
+  return fail(Errc::corrupt, fmt::format("WAL object {} is missing although the later object {} "
+                                         "exists; restore the missing object from a backup",
+                                         chain_name(owner_, chain.next_number),
+                                         chain_name(owner_, sizes_.rbegin()->first)));
 }
 
 core::Result<void> ChainWalk::add(Chain& chain, const ChainHeader& header, bool is_first) const {
@@ -228,7 +227,7 @@ core::Result<void> ChainWalk::add(Chain& chain, const ChainHeader& header, bool 
   const bool must_follow = !is_first || header.number == 0;
   if (must_follow && !follows) {
     return fail(Errc::corrupt,
-                fmt::format("WAL object {} does not follow the one before it: checksum {:08x} "
+                fmt::format("WAL object {} does not continue the previous object: checksum {:08x} "
                             "instead of {:08x}, record {} instead of {}",
                             chain_name(owner_, header.number), header.previous, chain.previous,
                             header.sequence, chain.next_sequence));

@@ -58,7 +58,7 @@ core::Result<std::unique_ptr<FileStore>> FileStore::open(std::string root, std::
   while (root.size() > 1 && root.ends_with('/')) root.pop_back();
   std::unique_ptr<FileStore> store(new FileStore(std::move(root), threads));
   if (const int error = make_directories(store->temporary_); error != 0) {
-    return tl::unexpected(store->failure("cannot make", store->temporary_, error));
+    return tl::unexpected(store->failure("cannot create", store->temporary_, error));
   }
   // What is on a disk that turned read-only can be read.
   if (::access(store->temporary_.c_str(), R_OK | W_OK | X_OK) != 0 && errno != EROFS) {
@@ -188,13 +188,13 @@ core::Result<void> FileStore::put(const std::string& name, const std::vector<cor
   if (has_vanished()) return tl::unexpected(failure("cannot write to", root_, ENOENT));
   const bool exists = ::access(path.c_str(), F_OK) == 0;
   if (const int made = exists ? 0 : make_parent(path); made != 0) {
-    return tl::unexpected(failure("cannot make the folder of", path, made));
+    return tl::unexpected(failure("cannot create the parent directory of", path, made));
   }
   const Directory folder(parent_of(path));
   if (!folder) {
     const int error = errno;
     if (error == ENOENT) forget_folders();
-    return tl::unexpected(failure("cannot write to the folder of", path, error));
+    return tl::unexpected(failure("cannot write to the parent directory of", path, error));
   }
   int error = EEXIST;
   if (!exists) {
@@ -211,7 +211,7 @@ core::Result<void> FileStore::put(const std::string& name, const std::vector<cor
   // Also if it exists: whoever made it may have died before this, and the caller may find that
   // the object is its own.
   folder.sync_or_die();
-  if (error == EEXIST) return fail(Errc::conflict, fmt::format("object {} exists", path));
+  if (error == EEXIST) return fail(Errc::conflict, fmt::format("object {} already exists", path));
   return {};
 }
 
@@ -227,7 +227,7 @@ core::Error FileStore::failure_to_read(const std::string& name, int error) const
   const std::string path = path_of(name);
   if (error == ENOENT || error == ENOTDIR || error == EISDIR) {
     if (has_vanished()) return failure("cannot read", root_, ENOENT);
-    return {Errc::not_found, fmt::format("there is no object {}", path)};
+    return {Errc::not_found, fmt::format("object {} does not exist", path)};
   }
   core::Error made = failure("cannot read", path, error);
   if (error == EIO) made.code = Errc::corrupt;

@@ -47,7 +47,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> make_log(const std::string& maki
                                                          const SegmentHeader& header) {
   TRY_VOID(clear(making));
   if (const int error = make_directories(making); error != 0) {
-    return disk_failure("cannot make WAL directory", making, error);
+    return disk_failure("cannot create WAL directory", making, error);
   }
   const WalOwner owner{header.origin.cluster, header.origin.life};
   core::Result<std::unique_ptr<WalSegmentWriter>> first = WalSegmentWriter::create(making, header);
@@ -129,8 +129,8 @@ core::Result<core::WalPlace> FileWalStore::claim_now(core::ClusterIdentity clust
   TRY(const core::Marker found, std::move(marker));
   if (found.kind != core::StoreKind::local_wal || found.cluster != cluster) {
     return fail(Errc::conflict,
-                fmt::format("{} says that this directory has the {} of cluster {}, not the "
-                            "write-ahead logs of cluster {}",
+                fmt::format("{} shows that this directory contains the {} of cluster {}, not the "
+                            "write-ahead logs of cluster {}; check --wal",
                             path, name_of(found.kind), text_of(found.cluster), text_of(cluster)));
   }
   if (!options_.is_only_looking) TRY_VOID(sweep());
@@ -143,19 +143,21 @@ core::Result<core::WalPlace> FileWalStore::claim_now(core::ClusterIdentity clust
 core::Result<core::Marker> FileWalStore::make_marker(core::ClusterIdentity cluster,
                                                      core::StoreId fresh, bool may_be_new) const {
   if (!may_be_new) {
-    return fail(Errc::not_found, fmt::format("there is no {}/marker: this is not the directory of "
-                                             "cluster {}'s write-ahead logs, or it was emptied",
-                                             root_, text_of(cluster)));
+    return fail(Errc::not_found,
+                fmt::format("{}/marker is missing: the directory is not the WAL directory of "
+                            "cluster {}, or it was emptied; check --wal",
+                            root_, text_of(cluster)));
   }
   std::error_code error;
   auto entry = std::filesystem::directory_iterator(root_, error);
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
     const std::string name = entry->path().filename();
     if (name == "lock" || name == "lost+found" || name.ends_with(kMaking)) continue;
-    return fail(Errc::conflict,
-                fmt::format("{} has no marker and is not empty ({}): give an empty directory, or "
-                            "the one that the log was written to",
-                            root_, name));
+    return fail(
+        Errc::conflict,
+        fmt::format("WAL directory {} has no marker file but is not empty (it contains {}); set "
+                    "--wal to an empty directory or to this node's existing WAL directory",
+                    root_, name));
   }
   if (error) return disk_failure("cannot list WAL directory", root_, error.value());
   const core::Marker marker{core::StoreKind::local_wal, cluster, fresh, ""};
@@ -194,8 +196,9 @@ core::Result<std::shared_ptr<WalThread>> FileWalStore::start(const ports::WalOri
   const std::string path = path_of(life);
   TRY(const bool is_over, exists(path));
   if (is_over) {
-    return fail(Errc::conflict, fmt::format("WAL directory {} exists: that life of node {} is over",
-                                            path, raw(life.node)));
+    return fail(Errc::conflict,
+                fmt::format("WAL directory {} already exists: node {} has used this epoch before",
+                            path, raw(life.node)));
   }
   SegmentHeader header;
   header.origin = origin;
@@ -207,7 +210,7 @@ core::Result<std::shared_ptr<WalThread>> FileWalStore::start(const ports::WalOri
   if (::rename(making.c_str(), path.c_str()) != 0) {
     const int error = errno;
     (void)clear(making);
-    return disk_failure("cannot make WAL directory", path, error);
+    return disk_failure("cannot create WAL directory", path, error);
   }
   sync_directory_or_die(node_path(life.node));
   first->moved_to(path);
@@ -279,9 +282,11 @@ core::Result<void> FileWalStore::seal(core::Life ended) {
   if (is_over) return {};
   TRY(const bool is_there, exists(path));
   if (!is_there) {
-    return fail(Errc::not_found, fmt::format("there is no WAL {}: it was removed, or this is not "
-                                             "the place of its node's logs",
-                                             path));
+    return fail(
+        Errc::not_found,
+        fmt::format(
+            "WAL {} does not exist: it was removed, or its node used a different WAL directory",
+            path));
   }
   const File mark = File::open(path + kSealed, O_WRONLY | O_CREAT);
   const int error = errno;
@@ -312,7 +317,9 @@ core::Result<std::shared_ptr<WalLifeReader>> FileWalStore::reader_of(core::Life 
   if (reader) return reader;
   const std::string path = path_of(ended);
   if (!is_over && !options_.is_only_looking) {
-    return fail(Errc::invalid, fmt::format("WAL {} was not taken over", path));
+    return fail(
+        Errc::invalid,
+        fmt::format("WAL {} must be taken over (sealed) before it can be read or removed", path));
   }
   TRY(auto opened,
       WalLifeReader::open(path, owner_of(ended), options_.report, options_.is_only_looking));
@@ -361,7 +368,7 @@ core::Result<std::vector<core::Bytes>> FileWalStore::read_now(
       file = File::open(path, O_RDONLY);
     }
     if (!file) {
-      if (errno == ENOENT) return fail(Errc::not_found, fmt::format("there is no {}", path));
+      if (errno == ENOENT) return fail(Errc::not_found, fmt::format("{} does not exist", path));
       return disk_failure("cannot read WAL segment", path, errno);
     }
     const std::shared_ptr<char[]> block(new char[run.length]);
@@ -370,7 +377,7 @@ core::Result<std::vector<core::Bytes>> FileWalStore::read_now(
     if (error != 0 || got < run.length) {
       return fail(Errc::corrupt,
                   fmt::format("cannot read WAL segment {} at {}: {}", path, run.position + got,
-                              error != 0 ? std::strerror(error) : "the file ends there"));
+                              error != 0 ? std::strerror(error) : "unexpected end of file"));
     }
     cut_wal_run(run, locations, core::Bytes(block, std::string_view(block.get(), got)), found);
   }
@@ -389,7 +396,9 @@ core::Result<void> FileWalStore::remove_now(core::Life ended) {
   TRY(const bool is_there, exists(path));
   TRY(const bool is_over, is_sealed(ended));
   if (is_there && !is_over) {
-    return fail(Errc::invalid, fmt::format("WAL {} was not taken over", path));
+    return fail(
+        Errc::invalid,
+        fmt::format("WAL {} must be taken over (sealed) before it can be read or removed", path));
   }
   {
     const std::lock_guard lock(mutex_);

@@ -87,7 +87,7 @@ core::Result<void> write_copies(const File& file, const std::string& path, const
 core::Result<void> create_front(const std::string& directory, const WalOwner& owner) {
   const std::string path = directory + kName;
   const File file = File::open(path, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot make", path, errno));
+  if (!file) return tl::unexpected<core::Error>(disk_error("cannot create", path, errno));
   return write_copies(file, path, owner, WalFront{});
 }
 
@@ -104,23 +104,24 @@ core::Result<WalFront> read_front(const std::string& directory, const WalOwner& 
   TRY(const auto bytes, read_file(path));
   if (!bytes) {
     return core::fail(core::Errc::corrupt,
-                      fmt::format("{} is missing: nothing says where the write-ahead log begins, "
-                                  "put it back",
+                      fmt::format("{} is missing, so the start of the write-ahead log is unknown; "
+                                  "restore the file from a backup",
                                   path));
   }
   const auto found = decode(*bytes);
   if (!found) {
-    return core::fail(core::Errc::corrupt,
-                      fmt::format("{}, {} bytes: both copies in it, at 0 and {}, are damaged or of "
-                                  "another version: restore it from a copy",
-                                  path, bytes->size(), kWalBlock));
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format("{} ({} bytes): both copies of its content (at positions 0 and {}) are corrupt "
+                    "or have an unsupported version; restore the file from a backup",
+                    path, bytes->size(), kWalBlock));
   }
   if (found->owner != owner) {
-    return core::fail(core::Errc::corrupt,
-                      fmt::format("{} is of cluster {}, node {} epoch {}: it was put in the wrong "
-                                  "place",
-                                  path, text_of(found->owner.cluster), raw(found->owner.life.node),
-                                  raw(found->owner.life.epoch)));
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format("{} is in the wrong location: it belongs to cluster {}, node {} epoch {}", path,
+                    text_of(found->owner.cluster), raw(found->owner.life.node),
+                    raw(found->owner.life.epoch)));
   }
   return found->front;
 }

@@ -36,8 +36,10 @@ void give_back(const WalSegmentReader& segment) {
 
 tl::unexpected<core::Error> missing(const std::string& directory, std::uint64_t number,
                                     const std::string& because) {
-  return fail(Errc::corrupt, fmt::format("WAL segment {}/{} is missing, {}: put it back", directory,
-                                         segment_name(number), because));
+  return fail(
+      Errc::corrupt,
+      fmt::format("WAL segment {}/{} is missing, {}; restore the missing files from a backup",
+                  directory, segment_name(number), because));
 }
 
 /// The segments that anybody needs, none of them missing in front or between.
@@ -45,15 +47,16 @@ core::Result<std::vector<std::uint64_t>> needed_segments(const std::string& dire
                                                          std::uint64_t first) {
   TRY(auto numbers, list_segments(directory));
   std::erase_if(numbers, [first](std::uint64_t number) { return number < first; });
-  if (numbers.empty()) return missing(directory, first, "and so is every one after it");
+  if (numbers.empty()) return missing(directory, first, "and so are all later segments");
   if (numbers.front() != first) {
-    return missing(directory, first,
-                   fmt::format("and {} after it is there", segment_name(numbers.front())));
+    return missing(
+        directory, first,
+        fmt::format("although the later segment {} exists", segment_name(numbers.front())));
   }
   for (std::size_t i = 1; i < numbers.size(); ++i) {
     if (numbers[i] == numbers[i - 1] + 1) continue;
     return missing(directory, numbers[i - 1] + 1,
-                   fmt::format("and {} after it is there", segment_name(numbers[i])));
+                   fmt::format("although the later segment {} exists", segment_name(numbers[i])));
   }
   return numbers;
 }
@@ -82,7 +85,7 @@ core::Result<std::unique_ptr<WalLifeReader>> WalLifeReader::open(const std::stri
     TRY(const auto segment, reader->open_segment(i));
     if (!segment.footer() || segment.footer()->next_number <= reader->numbers_.back()) continue;
     return missing(directory, reader->numbers_.back() + 1,
-                   fmt::format("and {} says that the log goes on in {}", segment.path(),
+                   fmt::format("although {} records that the WAL continues in {}", segment.path(),
                                segment_name(segment.footer()->next_number)));
   }
   return reader;
@@ -140,16 +143,17 @@ std::optional<std::uint64_t> WalLifeReader::next_first() const {
 core::Result<void> WalLifeReader::leave_last(Stop stop, std::vector<ports::WalRecord>& found) {
   if (stop == Stop::torn && !std::exchange(has_reported_, true)) {
     report_(
-        fmt::format("WAL segment {}: what is at position {} was never finished, so it was not "
-                    "acknowledged; the log ends there",
+        fmt::format("WAL segment {} ends with an incomplete write at position {}; the write was "
+                    "never acknowledged and is ignored",
                     segment_->path(), segment_->position()));
   }
   if (stop == Stop::lost) {
     const std::optional<std::uint64_t> expected = segment_->expected();
     if (!expected) {
-      return fail(Errc::corrupt, fmt::format("WAL segment {}: what is at position {} was a record "
-                                             "once, and nothing says which",
-                                             segment_->path(), segment_->position()));
+      return fail(Errc::corrupt,
+                  fmt::format("WAL segment {}: the record at position {} is corrupt, and its "
+                              "sequence number cannot be determined",
+                              segment_->path(), segment_->position()));
     }
     TRY(auto lost, segment_->lost_record(*expected));
     found.push_back(std::move(lost));
@@ -173,8 +177,8 @@ core::Result<void> WalLifeReader::leave_segment(Stop stop, std::vector<ports::Wa
   }
   if (expected && expected != first) {
     return fail(Errc::corrupt,
-                fmt::format("WAL segment {} ends at position {} before record {}, and the log goes "
-                            "on with record {}: what was between them is gone",
+                fmt::format("WAL segment {} ends at position {} before record {}, but the WAL "
+                            "continues with record {}; the records in between are missing",
                             segment_->path(), segment_->position(), *expected, *first));
   }
   if (!follower_) {  // It was left, and nothing was written behind it.

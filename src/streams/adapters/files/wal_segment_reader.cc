@@ -30,7 +30,7 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
   if (!file) return tl::unexpected(disk_error("cannot open WAL segment", path, errno));
   struct stat status {};
   if (::fstat(file.fd(), &status) != 0) {
-    return tl::unexpected(disk_error("cannot look at WAL segment", path, errno));
+    return tl::unexpected(disk_error("cannot stat WAL segment", path, errno));
   }
   (void)::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_SEQUENTIAL);
   const auto size = static_cast<std::uint64_t>(status.st_size);
@@ -38,10 +38,9 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
   TRY(const core::Bytes bytes, reader.load(0, kWalBlock));
   const SegmentBlock block = decode_segment_block(bytes.view());
   if (block.other_version != 0) {
-    return fail(Errc::invalid,
-                fmt::format("WAL segment {} has format version {}; this build reads {}: start the "
-                            "build that wrote it",
-                            path, block.other_version, kSegmentVersion));
+    return fail(Errc::invalid, fmt::format("WAL segment {} has format version {}, but this build "
+                                           "reads version {}; run the release that wrote it",
+                                           path, block.other_version, kSegmentVersion));
   }
   if (!block.header && (!salt || size < 2 * kWalBlock)) {
     return reader.without_header();
@@ -60,8 +59,8 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
 
 tl::unexpected<core::Error> WalSegmentReader::without_header() const {
   return fail(Errc::corrupt,
-              fmt::format("WAL segment {}: both copies of its header, at 0 and {}, are damaged or "
-                          "gone: restore it from a copy",
+              fmt::format("WAL segment {}: both copies of the header (at positions 0 and {}) are "
+                          "corrupt or missing; restore the file from a backup",
                           path_, kWalBlock / 2));
 }
 
@@ -69,20 +68,20 @@ core::Result<void> WalSegmentReader::check_header(const WalOwner& owner,
                                                   std::uint64_t number) const {
   const ports::WalOrigin& origin = header_.origin;
   if (origin.cluster != owner.cluster) {
-    return fail(Errc::corrupt,
-                fmt::format("WAL segment {} belongs to cluster {}, not to {}: it was "
-                            "put in the wrong place",
-                            path_, text_of(origin.cluster), text_of(owner.cluster)));
+    return fail(
+        Errc::corrupt,
+        fmt::format("WAL segment {} is in the wrong location: it belongs to cluster {}, not to {}",
+                    path_, text_of(origin.cluster), text_of(owner.cluster)));
   }
   if (origin.life != owner.life || header_.number != number) {
-    return fail(Errc::corrupt,
-                fmt::format("WAL segment {} is segment {} of node {} epoch {}: it was put in the "
-                            "wrong place",
-                            path_, header_.number, raw(origin.life.node), raw(origin.life.epoch)));
+    return fail(
+        Errc::corrupt,
+        fmt::format("WAL segment {} is in the wrong location: it is segment {} of node {} epoch {}",
+                    path_, header_.number, raw(origin.life.node), raw(origin.life.epoch)));
   }
   if (header_.size % kWalBlock != 0 || header_.size < 3 * kWalBlock || size_ < header_.size) {
-    return fail(Errc::corrupt, fmt::format("WAL segment {} was made with {} bytes and has {}: what "
-                                           "was behind them is gone, restore it from a copy",
+    return fail(Errc::corrupt, fmt::format("WAL segment {} is truncated: it was created with {} "
+                                           "bytes and now has {}; restore the file from a backup",
                                            path_, header_.size, size_));
   }
   return {};
@@ -110,10 +109,9 @@ core::Result<core::Bytes> WalSegmentReader::load_at(std::uint64_t position,
 /// It had its size when it was opened. What is not there must not be taken for zeros, nor for an
 /// end.
 tl::unexpected<core::Error> WalSegmentReader::cut_short(std::uint64_t at) const {
-  return fail(Errc::corrupt,
-              fmt::format("WAL segment {} was made with {} bytes and ends at {} now: "
-                          "what was behind is gone, restore it from a copy",
-                          path_, header_.size, at));
+  return fail(Errc::corrupt, fmt::format("WAL segment {} is truncated: it was created with {} "
+                                         "bytes and now ends at {}; restore the file from a backup",
+                                         path_, header_.size, at));
 }
 
 /// Reads on from `position`, at least `needed` bytes if there are so many.
@@ -217,8 +215,8 @@ core::Result<std::optional<WalSegmentReader::Stop>> WalSegmentReader::take(
       if (!later && torn) return std::optional(Stop::torn);
     }
     record.damage = fmt::format(
-        "WAL segment {}: record {}, the {} bytes from position {}, does not match its checksum",
-        path_, header.sequence, header.length, payload_at);
+        "WAL segment {}: record {} ({} bytes at position {}) does not match its checksum", path_,
+        header.sequence, header.length, payload_at);
   }
   found.push_back(std::move(record));
   expected_ = header.sequence + 1;
@@ -264,15 +262,16 @@ core::Result<std::optional<WalSegmentReader::Stop>> WalSegmentReader::step_over_
   }
   const std::uint64_t sequence = expected_.value_or(next.sequence == 0 ? 0 : next.sequence - 1);
   if (next.sequence != sequence + 1 || next.position == position_) {
-    return fail(Errc::corrupt,
-                fmt::format("WAL segment {}: record {} should be at position {}, but what follows "
-                            "is record {} at {}; what was between them is gone",
-                            path_, sequence, position_, next.sequence, next.position));
+    return fail(
+        Errc::corrupt,
+        fmt::format("WAL segment {}: expected record {} at position {}, but the next readable "
+                    "record is {} at position {}; the records in between are missing",
+                    path_, sequence, position_, next.sequence, next.position));
   }
   TRY(core::Bytes there,
       load(position_ + kRecordHeader, next.position - position_ - 2 * kRecordHeader));
-  found.push_back(
-      damaged(sequence, position_, std::move(there), "both of its headers are damaged"));
+  found.push_back(damaged(sequence, position_, std::move(there),
+                          "both copies of the record header are corrupt"));
   expected_ = sequence + 1;
   position_ = next.position;
   return std::optional<Stop>();
@@ -280,7 +279,7 @@ core::Result<std::optional<WalSegmentReader::Stop>> WalSegmentReader::step_over_
 
 core::Result<ports::WalRecord> WalSegmentReader::lost_record(std::uint64_t sequence) {
   TRY(core::Bytes there, load(position_ + kRecordHeader, size_ - position_));
-  return damaged(sequence, position_, std::move(there), "its headers are damaged");
+  return damaged(sequence, position_, std::move(there), "the record headers are corrupt");
 }
 
 ports::WalRecord WalSegmentReader::damaged(std::uint64_t sequence, std::uint64_t position,

@@ -60,7 +60,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> WalSegmentWriter::create(
   if (error == 0 && ::rename(making.c_str(), name.c_str()) != 0) error = errno;
   if (error != 0) {
     if (segment->file_) ::unlink(making.c_str());
-    return tl::unexpected<core::Error>(disk_error("cannot make WAL segment", name, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create WAL segment", name, error));
   }
   folder.sync_or_die();
   segment->path_ = name;
@@ -164,7 +164,7 @@ core::Result<std::uint64_t> WalSegmentWriter::write(std::uint64_t sequence,
     is_finished_ = true;
     if (::ftruncate(file_.fd(), static_cast<off_t>(position_)) != 0 ||
         ::ftruncate(file_.fd(), static_cast<off_t>(header_.size)) != 0) {
-      die_of_disk("cannot shorten", path_, errno);
+      die_of_disk("cannot truncate", path_, errno);
     }
     sync_or_die(file_.fd(), path_);
     return tl::unexpected<core::Error>(disk_error("cannot write WAL segment", path_, error));
@@ -184,7 +184,8 @@ core::Result<void> WalSegmentWriter::leave(std::uint64_t next_number, std::uint6
   encode_footer_block(header_, footer).copy(buffer.data(), kWalBlock);
   const int error = write_blocks(buffer.data(), kWalBlock, end_, true);
   if (is_lack_of_space(error)) {
-    return tl::unexpected<core::Error>(disk_error("cannot leave WAL segment", path_, error));
+    return tl::unexpected<core::Error>(
+        disk_error("cannot write the footer of WAL segment", path_, error));
   }
   if (error != 0) die_of_disk("cannot write", path_, error);
   return {};

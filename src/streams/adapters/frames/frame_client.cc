@@ -63,8 +63,8 @@ ports::Task<core::Result<void>> FrameClient::shake_hands() {
   expect_host(tls_->native_handle(), host_);
   const auto [refused] = co_await tls_->async_handshake(asio::ssl::stream_base::client, kAwait);
   if (!refused) co_return core::Result<void>();
-  co_return core::fail(core::Errc::unavailable,
-                       fmt::format("no TLS with {}:{}: {}", host_, port_, refused.message()));
+  co_return core::fail(core::Errc::unavailable, fmt::format("TLS handshake with {}:{} failed: {}",
+                                                            host_, port_, refused.message()));
 }
 
 ports::Task<core::Result<void>> FrameClient::greet() {
@@ -94,7 +94,7 @@ ports::Task<core::Result<std::string>> FrameClient::talk(std::string frame) {
 
 ports::Task<core::Result<std::string>> FrameClient::ask(std::string frame) {
   const auto lost = [this](const boost::system::error_code& error) {
-    return core::fail(core::Errc::unknown, fmt::format("{}:{}: the connection broke: {}", host_,
+    return core::fail(core::Errc::unknown, fmt::format("{}:{}: the connection was lost: {}", host_,
                                                        port_, error.message()));
   };
   const auto [unsent, sent] = co_await send(asio::buffer(frame));
@@ -104,9 +104,10 @@ ports::Task<core::Result<std::string>> FrameClient::ask(std::string frame) {
   if (silent) co_return lost(silent);
   const auto length = core::load_be<std::uint32_t>(head.data());
   if (length > kMostBytes) {
-    co_return core::fail(core::Errc::limit, fmt::format("{}:{}: an answer of {} bytes: is this "
-                                                        "a listener for Kafka's protocol?",
-                                                        host_, port_, length));
+    co_return core::fail(core::Errc::limit,
+                         fmt::format("{}:{}: the response announces {} bytes, which is too large; "
+                                     "check that this address is a Kafka listener",
+                                     host_, port_, length));
   }
   std::string answer(length, '\0');
   const auto [cut, count] = co_await receive(asio::buffer(answer));
@@ -121,7 +122,7 @@ ports::Task<core::Result<std::string>> FrameClient::exchange(std::string frame,
   if (first.index() == 1) {
     close();
     co_return core::fail(core::Errc::unknown,
-                         fmt::format("{}:{}: no answer in time", host_, port_));
+                         fmt::format("{}:{}: timed out waiting for a response", host_, port_));
   }
   core::Result<std::string> answer = std::get<0>(std::move(first));
   if (!answer) close();

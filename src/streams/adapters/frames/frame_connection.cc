@@ -197,8 +197,8 @@ ports::Task<core::Bytes> FrameConnection::read_frame() {
       shared_->buffered.load(std::memory_order_relaxed) + size > shared_->limits.max_buffered;
   if (is_too_much) {
     spdlog::warn(
-        "a connection is cut: its next request says that it has {} bytes; {} are allowed, "
-        "and {} for all that are coming in",
+        "closing a Kafka connection whose next request has {} bytes; the limits are {} bytes per "
+        "request and {} bytes for all requests being received",
         length, most, shared_->limits.max_buffered);
     shared_->cut += 1;
     co_return core::Bytes();

@@ -116,8 +116,8 @@ core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
   place.schema = take_schema(plain);
   if (!is_plain_name(place.schema)) {
     return fail(Errc::invalid,
-                "schema= must be 1 to 48 small letters, digits and underscores, not begin with a "
-                "digit or pg_");
+                "schema= must be 1 to 48 lower-case letters, digits or underscores, and must not "
+                "begin with a digit or pg_");
   }
   char* complaint = nullptr;
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options(
@@ -126,8 +126,8 @@ core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
   // What libpq says may quote the URL, password and all.
   if (!options) {
     return fail(Errc::invalid,
-                "must be postgres://USER:PASSWORD@HOST:PORT/DATABASE?OPTIONS, special characters "
-                "as %XX, with options that libpq knows, or schema=NAME");
+                "must be postgres://USER:PASSWORD@HOST:PORT/DATABASE?OPTIONS, where OPTIONS are "
+                "libpq options or schema=NAME; write special characters as %XX");
   }
   for (const PQconninfoOption* option = options.get(); option->keyword != nullptr; ++option) {
     if (option->val != nullptr) place.settings.emplace_back(option->keyword, option->val);

@@ -24,7 +24,7 @@ core::Result<SqlRows> PostgresLease::run(SqlUse use, const std::string& statemen
     rows = session_.run(statement, parameters);
   }
   if (rows) return std::move(*rows);
-  return tl::unexpected(error_of(rows.error(), use, "ask for the lease in", session_.place().name));
+  return tl::unexpected(error_of(rows.error(), use, "access the lease in", session_.place().name));
 }
 
 /// $1 node, $2 epoch, $3 microseconds. The row is written in any case: only so does the statement

@@ -22,7 +22,7 @@ using ports::Task;
 constexpr std::uint64_t kLargest = 1 << 30;
 
 core::Error not_there(const std::string& name, const std::string& where) {
-  return {Errc::not_found, fmt::format("no object {} in PostgreSQL {}", name, where)};
+  return {Errc::not_found, fmt::format("object {} does not exist in PostgreSQL {}", name, where)};
 }
 
 /// Runs what writes; once more after those who were in its way are ended.
@@ -68,11 +68,11 @@ core::Error error_for_taken_name(SqlSession& session, const std::string& name) {
   const std::string& where = session.place().name;
   const auto rows = select_durable(session, "name = $1", name);
   if (rows && rows->size() == 1) {
-    return {Errc::conflict, fmt::format("object {} in PostgreSQL {} exists", name, where)};
+    return {Errc::conflict, fmt::format("object {} already exists in PostgreSQL {}", name, where)};
   }
   return {Errc::unknown,
           fmt::format("PostgreSQL {} does not confirm that object {} is durable: {}", where, name,
-                      rows ? "it no longer exists" : rows.error().text)};
+                      rows ? "the object no longer exists" : rows.error().text)};
 }
 
 }  // namespace
@@ -101,8 +101,10 @@ Task<core::Result<void>> PostgresStore::put_if_absent(std::string name,
   std::string payload;
   for (const core::Bytes& part : parts) payload += part.view();
   if (payload.size() > kLargest) {
-    co_return fail(Errc::invalid, fmt::format("object {} has {} bytes, and PostgreSQL takes {}",
-                                              name, payload.size(), kLargest));
+    co_return fail(
+        Errc::invalid,
+        fmt::format("object {} has {} bytes, but the limit for objects in PostgreSQL is {}", name,
+                    payload.size(), kLargest));
   }
   std::string statement = fmt::format("INSERT INTO {} (name, payload) SELECT $1, $2 WHERE {}",
                                       table_, safely_written());

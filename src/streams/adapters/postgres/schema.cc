@@ -20,7 +20,7 @@ struct Tables {
 
 // The first row of `log` is the end of the empty log.
 constexpr Tables kLog{
-    "format", 1, "the log",
+    "format", 1, "the command log",
     "  CREATE TABLE {0}.log (idx bigint PRIMARY KEY, checksum bigint NOT NULL,\n"
     "                        payload bytea NOT NULL);\n"
     "  CREATE TABLE {0}.snapshot (idx bigint PRIMARY KEY, checksum bigint NOT NULL);\n"
@@ -57,7 +57,7 @@ std::string creation(const Tables& tables, const std::string& schema) {
 }
 
 core::Error refusal(const Tables& tables, const SqlError& error, const SqlSession& session) {
-  core::Error result = error_of(error, SqlUse::looks, std::string("keep ") + tables.what + " in",
+  core::Error result = error_of(error, SqlUse::looks, std::string("store ") + tables.what + " in",
                                 session.place().name);
   if (error.end == SqlEnd::unfit) result.code = Errc::invalid;
   return result;
@@ -90,9 +90,9 @@ core::Result<void> prepare(const Tables& tables, SqlSession& session) {
   if (!version) return tl::unexpected(refusal(tables, version.error(), session));
   if (*version != tables.version) {
     return fail(Errc::invalid,
-                fmt::format("schema {} in PostgreSQL {} keeps {} in format {}, and this program "
-                            "knows format {}: run the program that wrote it, or a later one, or "
-                            "name another schema (?schema=NAME)",
+                fmt::format("schema {} in PostgreSQL {} stores {} in format {}, but this build "
+                            "reads format {}; run the release that wrote it or a later one, or "
+                            "choose another schema with ?schema=NAME",
                             place.schema, place.name, tables.what, *version, tables.version));
   }
   return {};

@@ -15,7 +15,7 @@ namespace {
 constexpr int kBinary = 1;
 constexpr std::uint64_t kOldestServer = 120'000;      // PostgreSQL 12.
 constexpr std::string_view kReadOnlyState = "25006";  // read_only_sql_transaction
-constexpr const char* kReadOnly = "it is read-only (default_transaction_read_only=on)";
+constexpr const char* kReadOnly = "the server is read-only (default_transaction_read_only=on)";
 
 /// Messages of libpq and the server in one line, without what follows the first.
 std::string first_line(const char* text) {
@@ -148,14 +148,15 @@ SqlResult<void> SqlSession::judge_server() {
   }
   std::string complaint;
   if (rows->number(0, 3) < kOldestServer) {
-    complaint = "it is older than PostgreSQL 12, the oldest that this program works with";
+    complaint = "the server is too old; PostgreSQL 12 or later is required";
   } else if (rows->number(0, 0) != 0) {
-    complaint = "it is a standby, which takes no writes; name the primary";
+    complaint = "the server is a standby and accepts no writes; connect to the primary";
   } else if (rows->number(0, 1) == 0) {
-    complaint = "it runs with fsync=off and would lose what it has committed; set fsync=on";
+    complaint =
+        "the server runs with fsync=off and can lose committed data in a crash; set fsync=on";
   } else if (rows->number(0, 2) == 0) {
     complaint =
-        "it runs with full_page_writes=off and may lose its tables in a crash; set "
+        "the server runs with full_page_writes=off, so a crash can corrupt its tables; set "
         "full_page_writes=on";
   }
   if (!complaint.empty()) {
@@ -226,7 +227,7 @@ SqlResult<SqlRows> SqlSession::finish() {
   const auto deadline = Clock::now() + patience_;
   const auto too_late = [&] {
     return lose(
-        fmt::format("no answer within {} s", std::chrono::duration<double>(patience_).count()));
+        fmt::format("no response within {} s", std::chrono::duration<double>(patience_).count()));
   };
   pg_conn* connection = connection_.get();
   for (int unsent = 1; unsent != 0;) {
@@ -271,7 +272,7 @@ SqlResult<SqlRows> SqlSession::finish() {
     if (failure->end == SqlEnd::lost) disconnect();
     return tl::unexpected(std::move(*failure));
   }
-  if (!last) return tl::unexpected(lose("the server gave no answer"));
+  if (!last) return tl::unexpected(lose("the server returned no result"));
   return std::move(*last);
 }
 

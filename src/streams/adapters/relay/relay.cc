@@ -159,7 +159,8 @@ ports::Task<void> HttpRelay::relay(ports::HttpExchange& exchange, std::string ur
   refusal.headers.add("Retry-After", "1");
   if (is_unknown) refusal.headers.add("Stream-Outcome", "unknown");
   refusal.body.emplace_back(std::string(is_unknown ? "outcome unknown: " : "") +
-                            "the node that serves this stream: " + done.error().context + "\n");
+                            "cannot forward the request to the node that owns this stream: " +
+                            done.error().context + "\n");
   exchange.respond(std::move(refusal));
 }
 
@@ -192,7 +193,8 @@ ports::Task<core::Result<void>> HttpRelay::pass_on(ports::HttpExchange& exchange
     }
     pause = std::clamp(2 * pause, kFirstPause, kLongestPause);
   }
-  co_return core::fail(core::Errc::unavailable, "it moves: try again soon");
+  co_return core::fail(core::Errc::unavailable,
+                       "the stream is moving to another node; retry shortly");
 }
 
 ports::Task<core::Result<void>> HttpRelay::pass_back(ports::HttpExchange& exchange,

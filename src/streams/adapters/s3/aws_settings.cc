@@ -54,7 +54,7 @@ core::Result<Credentials> find_credentials(const Profile& profile, const LookUp&
   if (!found.access_key.empty() && !found.secret_key.empty()) return found;
   if (!found.access_key.empty() || !found.secret_key.empty()) {
     return fail(Errc::invalid,
-                "of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY only one is set: S3 needs both");
+                "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; S3 needs both");
   }
   const auto take = [&](const auto& get) {
     found.access_key = get("aws_access_key_id");
@@ -66,15 +66,16 @@ core::Result<Credentials> find_credentials(const Profile& profile, const LookUp&
   if (take([&](const char* key) { return profile.in_config(key); })) return found;
   const std::string other = unsupported_way(profile, environment);
   if (!other.empty()) {
-    return fail(Errc::invalid,
-                fmt::format("credentials for S3 by {} are not supported: set AWS_ACCESS_KEY_ID and "
-                            "AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN)",
-                            other));
+    return fail(
+        Errc::invalid,
+        fmt::format("S3 credentials from {} are not supported; set AWS_ACCESS_KEY_ID and "
+                    "AWS_SECRET_ACCESS_KEY (and AWS_SESSION_TOKEN for temporary credentials)",
+                    other));
   }
   return fail(
       Errc::invalid,
-      fmt::format("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
-                  "or have profile {} in {}; SSO, roles and instance metadata are not asked",
+      fmt::format("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add "
+                  "profile {} to {}. SSO, IAM roles and instance metadata are not supported",
                   profile.name, profile.credentials_path));
 }
 

@@ -212,13 +212,15 @@ core::Error Client::error_of(const Reply& reply, const std::string& key) const {
   const std::string where = fmt::format("s3://{}{}{} at {}", place_.bucket, key.empty() ? "" : "/",
                                         key, without_userinfo(place_.endpoint));
   const Answer& answer = reply.answer;
-  if (reply.meaning == Meaning::absent) return {Errc::not_found, "there is no object " + where};
-  if (reply.meaning == Meaning::exists) return {Errc::conflict, where + " exists"};
+  if (reply.meaning == Meaning::absent) return {Errc::not_found, "no such object: " + where};
+  if (reply.meaning == Meaning::exists) return {Errc::conflict, where + " already exists"};
   std::string said = answer.status == 0 ? answer.problem
                                         : fmt::format("{} {} {}", answer.status, reply.error.code,
                                                       reply.error.message);
   if (answer.status == 501 || reply.error.code == "NotImplemented") {
-    said += ": this object store does not know If-None-Match, which only-if-absent rests on";
+    said +=
+        ": this object store does not support conditional writes (If-None-Match), which Clouduler "
+        "requires";
     return {Errc::invalid, fmt::format("{}: {}", where, said)};
   }
   std::string region = reply.error.region;

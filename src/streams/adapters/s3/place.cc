@@ -38,7 +38,9 @@ core::Result<void> set_option(Place& place, std::string_view name, const std::st
     for (const char c : value) {
       const bool is_plain =
           (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
-      if (!is_plain) return fail(Errc::invalid, "region= is letters, digits and dashes");
+      if (!is_plain) {
+        return fail(Errc::invalid, "region= may contain only letters, digits and dashes");
+      }
     }
     place.region = value;
   } else if (name == "endpoint") {
@@ -54,7 +56,7 @@ core::Result<void> set_option(Place& place, std::string_view name, const std::st
     place.is_path_style = value == "true";
     place.is_virtual_hosted = value == "false";
   } else {
-    return fail(Errc::invalid, "takes region=, endpoint= and path-style= alone");
+    return fail(Errc::invalid, "the only supported options are region=, endpoint= and path-style=");
   }
   return {};
 }
@@ -66,7 +68,7 @@ core::Result<void> set_options(Place& place, std::string_view query) {
     query = end == std::string_view::npos ? std::string_view() : query.substr(end + 1);
     const std::size_t equals = option.find('=');
     if (equals == std::string_view::npos) {
-      return fail(Errc::invalid, "each option is name=value");
+      return fail(Errc::invalid, "each option must have the form name=value");
     }
     const auto value = core::percent_decode(option.substr(equals + 1));
     if (!value) return fail(Errc::invalid, "a % must be followed by two hexadecimal digits");
@@ -84,25 +86,24 @@ core::Result<Place> parse_place(std::string_view url) {
   const std::string_view where = url.substr(0, question);
   if (url.find('@') != std::string_view::npos) {
     return fail(Errc::invalid,
-                "a URL takes no credentials: they come from AWS_ACCESS_KEY_ID and "
-                "AWS_SECRET_ACCESS_KEY, or ~/.aws/credentials");
+                "the URL must not contain credentials; set AWS_ACCESS_KEY_ID and "
+                "AWS_SECRET_ACCESS_KEY, or use ~/.aws/credentials");
   }
   const std::size_t slash = where.find('/');
   Place place;
   place.bucket = where.substr(0, slash);
   if (!is_bucket_name(place.bucket)) {
     return fail(Errc::invalid,
-                "a bucket's name is 3 to 63 lower-case letters, digits, dots and dashes");
+                "the bucket name must be 3 to 63 lower-case letters, digits, dots or dashes");
   }
   if (slash != std::string_view::npos) place.prefix = where.substr(slash + 1);
   while (place.prefix.ends_with('/')) place.prefix.pop_back();
   if (!place.prefix.empty()) {
     if (place.prefix.size() > kLongestPrefix || !ports::check_object_name(place.prefix)) {
-      return fail(
-          Errc::invalid,
-          fmt::format("a prefix is at most {} characters of [A-Za-z0-9._/-], with no empty, "
-                      ". or .. segment",
-                      kLongestPrefix));
+      return fail(Errc::invalid,
+                  fmt::format("the prefix must be at most {} characters from [A-Za-z0-9._/-], and "
+                              "no path segment may be empty, '.' or '..'",
+                              kLongestPrefix));
     }
     place.prefix += '/';
   }

@@ -35,7 +35,7 @@ ports::Task<core::Result<void>> probe_bucket(s3::Place place, s3::AwsSettings se
   always_in_parts.most_in_one = 0;
   S3Store in_parts(place, settings, timers, core::Random(random.next()), always_in_parts);
   auto probed = co_await probe_store(in_parts, timers, random, usual.backoff, kFolder);
-  if (!probed) probed.error().context += ", sent in parts";
+  if (!probed) probed.error().context += "; the test used a multipart upload";
   co_return probed;
 }
 

@@ -55,7 +55,7 @@ ports::Task<core::Result<void>> S3Store::check_bucket() {
   if (reply.meaning == Meaning::done) co_return core::Result<void>();
   core::Error error = client_.error_of(reply, "");
   const bool is_absent = reply.meaning == Meaning::absent;
-  if (is_absent) error.context += ", or no bucket";
+  if (is_absent) error.context += "; check that the bucket exists";
   if (is_absent || reply.meaning == Meaning::refused) error.code = Errc::invalid;
   co_return tl::unexpected<core::Error>(std::move(error));
 }
@@ -73,8 +73,8 @@ ports::Task<std::vector<std::string>> S3Store::find_hazards() {
     const auto status = s3::parse_versioning(versioning->answer.body);
     if (status && !status->empty()) {
       lines.push_back(
-          fmt::format("bucket {} keeps old versions ({}): what is removed here goes on "
-                      "costing, until a lifecycle rule removes the versions",
+          fmt::format("bucket {} keeps old versions (versioning is {}), so deleted objects still "
+                      "use storage; add a lifecycle rule that expires noncurrent versions",
                       where, *status));
     }
   }
@@ -83,8 +83,8 @@ ports::Task<std::vector<std::string>> S3Store::find_hazards() {
     const auto count = s3::count_expiring_rules(lifecycle->answer.body);
     if (count && *count > 0) {
       lines.push_back(
-          fmt::format("bucket {} has {} lifecycle rules that remove or move objects: "
-                      "none may touch those of this cluster",
+          fmt::format("bucket {} has {} lifecycle rules that delete or move objects; make sure "
+                      "that none applies to this cluster's objects",
                       where, *count));
     }
   }
@@ -135,7 +135,7 @@ ports::Task<core::Result<void>> S3Store::settle(std::string key, std::string tok
     co_return core::Result<void>();
   }
   // Somebody else's stands there, so ours can never come, unless that is removed.
-  if (is_there) co_return fail(Errc::conflict, fmt::format("object {} exists", key));
+  if (is_there) co_return fail(Errc::conflict, fmt::format("object {} already exists", key));
   reply.is_ambiguous = true;
   if (reply.meaning == Meaning::exists) reply.meaning = Meaning::unclear;
   core::Error error = client_.error_of(reply, key);
@@ -180,7 +180,8 @@ ports::Task<core::Result<ports::ObjectInfo>> S3Store::head(std::string name) {
   }
   const auto size = core::parse_number<std::uint64_t>(reply.answer.header("content-length"));
   if (!size) {
-    co_return fail(Errc::unavailable, fmt::format("the object store gives no size of {}", key));
+    co_return fail(Errc::unavailable,
+                   fmt::format("the object store did not return the size of {}", key));
   }
   co_return ports::ObjectInfo{std::move(name), *size};
 }
@@ -216,8 +217,9 @@ ports::Task<core::Result<core::Bytes>> S3Store::get_range(std::string name, std:
   if (!is_all && !is_part) {
     co_return fail(
         Errc::unavailable,
-        fmt::format("the object store answered {} bytes ({}) of {} for {} from {}", received,
-                    reply.answer.header("content-range"), key, length, position));
+        fmt::format("the object store returned {} bytes (Content-Range: {}) of {} for a read of {} "
+                    "bytes at position {}",
+                    received, reply.answer.header("content-range"), key, length, position));
   }
   co_return core::Bytes(std::move(reply.answer.body));
 }
@@ -244,7 +246,7 @@ ports::Task<core::Result<void>> S3Store::list_page(std::string prefix, std::stri
     if (ports::check_object_name(name)) found.push_back({std::move(name), listed.size});
   }
   if (!page.next_token.empty() && page.next_token == token) {
-    co_return fail(Errc::unavailable, "the object store gives the same page of a list again");
+    co_return fail(Errc::unavailable, "the object store returned the same page of a listing twice");
   }
   token = std::move(page.next_token);
   co_return core::Result<void>();
@@ -307,9 +309,10 @@ ports::Task<core::Result<void>> S3Store::remove_some(std::vector<std::string> ke
   if (left == 0) co_return core::Result<void>();
   const auto first = std::find_if(errors.begin(), errors.end(),
                                   [](const auto& one) { return one.error.code != "NoSuchKey"; });
-  co_return fail(Errc::unavailable,
-                 fmt::format("{} of {} objects could not be removed, {} first: {} {}", left,
-                             keys.size(), first->key, first->error.code, first->error.message));
+  co_return fail(
+      Errc::unavailable,
+      fmt::format("{} of {} objects could not be deleted; the first failure was {}: {} {}", left,
+                  keys.size(), first->key, first->error.code, first->error.message));
 }
 
 }  // namespace adapters

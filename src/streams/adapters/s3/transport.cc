@@ -252,7 +252,7 @@ class Transport::Worker {
   static void give_up(Flight& flight, bool was_sent) {
     Answer answer;
     answer.was_sent = was_sent;
-    answer.problem = "this process is closing the store";
+    answer.problem = "the request was cancelled because the object store client is shutting down";
     Waiter<Outcome>::answer(std::move(flight.waiter), std::move(answer));
   }
 

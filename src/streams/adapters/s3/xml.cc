@@ -20,7 +20,8 @@ core::Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_vie
   const pugi::xml_node node = document.child(root);
   if (parsed && node) return node;
   return fail(Errc::unavailable,
-              fmt::format("the object store's answer is no {}: {}...", root, body.substr(0, 60)));
+              fmt::format("the object store's response is not a valid {} document: {}...", root,
+                          body.substr(0, 60)));
 }
 
 ErrorBody error_of(const pugi::xml_node& node) {
@@ -81,8 +82,7 @@ core::Result<ListPage> parse_list_page(std::string_view body) {
     page.next_token = root.child_value("NextContinuationToken");
     if (page.next_token.empty()) {
       return fail(Errc::unavailable,
-                  "the object store cut a list short and does not say where it "
-                  "goes on");
+                  "the object store returned a truncated listing without a continuation token");
     }
   }
   return page;
@@ -98,7 +98,10 @@ core::Result<std::string> parse_upload_id(std::string_view body) {
   pugi::xml_document document;
   TRY(const pugi::xml_node root, parse(document, body, "InitiateMultipartUploadResult"));
   std::string id = root.child_value("UploadId");
-  if (id.empty()) return fail(Errc::unavailable, "the object store began an upload without an id");
+  if (id.empty()) {
+    return fail(Errc::unavailable,
+                "the object store started a multipart upload but returned no upload ID");
+  }
   return id;
 }
 

@@ -75,11 +75,12 @@ bool write_log_snapshot(SQLite::Database& database, const ports::LogSnapshot& sn
 }
 
 std::string unsupported_log_format(const std::string& path, int format) {
-  return fmt::format(
-      "the log {} has format {}, and this program knows format {}: {}", path, format, kLogFormat,
-      format < kLogFormat ? "start `clouduler serve` once with the node's usual flags to convert "
-                            "it (docs/format-1.md). Nothing was changed"
-                          : "run the program that wrote it, or a later one");
+  return fmt::format("the command log {} has format {}, but this build reads format {}: {}", path,
+                     format, kLogFormat,
+                     format < kLogFormat
+                         ? "start `clouduler serve` once with the node's usual flags to convert it "
+                           "(see docs/how-to/upgrade.md). Nothing was changed"
+                         : "run the release that wrote it, or a later one");
 }
 
 std::optional<int> format_of_log_file(const std::string& path) {

@@ -43,11 +43,10 @@ std::string blob_of(const SQLite::Column& column) {
 void stop_if_sync_failed(const std::string& path, const SQLite::Exception& error) {
   const int code = error.getExtendedErrorCode();
   if (code != SQLITE_IOERR_FSYNC && code != SQLITE_IOERR_DIR_FSYNC) return;
-  std::fprintf(
-      stderr,
-      "fatal: cannot sync %s: %s. What is on the disk is not known, so this process stops; "
-      "check the disk, then start it again\n",
-      path.c_str(), error.what());
+  std::fprintf(stderr,
+               "fatal: cannot sync %s: %s. The process is exiting because the state of the data on "
+               "disk is unknown; check the disk, then restart the process\n",
+               path.c_str(), error.what());
   std::fflush(stderr);
   std::abort();
 }
@@ -65,11 +64,12 @@ Errc code_of(int sqlite_code, bool is_committing) {
 const char* rule_of(int sqlite_code) {
   switch (sqlite_code) {
     case SQLITE_BUSY:
-    case SQLITE_LOCKED: return ": one process at a time may use it";
+    case SQLITE_LOCKED: return "; only one process at a time may use the file";
     case SQLITE_CORRUPT:
-    case SQLITE_NOTADB: return ": it is left as it is; restore it, or start with another folder";
-    case SQLITE_CANTOPEN: return ": its folder must exist and be writable";
-    case SQLITE_FULL: return ": free some space, it goes on by itself";
+    case SQLITE_NOTADB:
+      return "; the file was not changed. Restore it from a backup, or use another data directory";
+    case SQLITE_CANTOPEN: return "; its directory must exist and be writable";
+    case SQLITE_FULL: return "; free some disk space, and writes resume automatically";
     default: return "";
   }
 }
@@ -173,10 +173,11 @@ core::Result<bool> LogTable::check_file() {
   const bool is_new = application == 0 && format == 0 &&
                       db.execAndGet("SELECT count(*) FROM sqlite_master").getInt() == 0;
   if (!is_new && application != kLogApplication) {
-    return core::fail(Errc::invalid,
-                      fmt::format("{} is an SQLite file, but no command log of this program: it is "
-                                  "left as it is",
-                                  path_));
+    return core::fail(
+        Errc::invalid,
+        fmt::format(
+            "{} is an SQLite database but not a Clouduler command log; the file was not changed",
+            path_));
   }
   if (!is_new && format != kLogFormat) {
     return core::fail(Errc::invalid, unsupported_log_format(path_, format));
@@ -231,7 +232,7 @@ core::Error LogTable::error_of(const char* doing, const SQLite::Exception& error
   const int code = error.getErrorCode();
   return core::Error{
       code_of(code, is_committing_),
-      fmt::format("cannot {} the log {}: {}{}", doing, path_, error.what(), rule_of(code))};
+      fmt::format("cannot {} the command log {}: {}{}", doing, path_, error.what(), rule_of(code))};
 }
 
 /// Runs `work` on an open database and turns SQLite's exceptions into errors.
@@ -320,9 +321,11 @@ core::Result<std::vector<ports::LogEntry>> LogTable::read(core::Index after, std
   using Entries = std::vector<ports::LogEntry>;
   return guarded("read", [&]() -> core::Result<Entries> {
     if (next(after) < first_) {
-      return core::fail(Errc::not_found,
-                        fmt::format("entry {} of the log {} was truncated; the first is {}",
-                                    core::raw(after) + 1, path_, core::raw(first_)));
+      return core::fail(
+          Errc::not_found,
+          fmt::format(
+              "entry {} of the command log {} was truncated; the oldest remaining entry is {}",
+              core::raw(after) + 1, path_, core::raw(first_)));
     }
     Entries entries;
     SQLite::Statement select(*database_,
@@ -356,9 +359,10 @@ core::Result<void> LogTable::store_snapshot(const ports::LogSnapshot& snapshot) 
   return guarded("store a snapshot of", [&]() -> core::Result<void> {
     if (unwritable_) return tl::unexpected(*unwritable_);
     if (!held_.empty()) {
-      return core::fail(Errc::unavailable, fmt::format("the log {} lacks entries that a snapshot "
-                                                       "would have",
-                                                       path_));
+      return core::fail(Errc::unavailable,
+                        fmt::format("cannot store a snapshot of the command log {}: some entries "
+                                    "have not been written to disk yet",
+                                    path_));
     }
     SQLite::Transaction transaction(*database_, SQLite::TransactionBehavior::IMMEDIATE);
     if (!write_log_snapshot(*database_, snapshot)) return {};  // A newer one is there.
@@ -378,8 +382,8 @@ core::Result<bool> LogTable::truncate(core::Index upto, std::size_t limit) {
     snapshot.reset();
     if (upto > stored) {
       return core::fail(Errc::invalid,
-                        fmt::format("entry {} of the log {} is beyond its snapshot, which is as of "
-                                    "{}",
+                        fmt::format("cannot truncate up to entry {} of the command log {}: the "
+                                    "entry is beyond its snapshot, which ends at entry {}",
                                     core::raw(upto), path_, core::raw(stored)));
     }
     const core::Index target = std::min(upto, core::Index{core::raw(first_) - 1 + limit});

@@ -35,7 +35,9 @@ SqliteLog::SqliteLog(ports::asio::any_io_executor executor, LogTable table)
 
 Task<core::Result<core::Index>> SqliteLog::append(std::vector<std::string> batch,
                                                   ports::LogSpace space) {
-  if (batch.empty()) co_return core::fail(core::Errc::invalid, "a batch without entries");
+  if (batch.empty()) {
+    co_return core::fail(core::Errc::invalid, "cannot append an empty batch to the command log");
+  }
   const std::size_t entries = batch.size();
   auto work = [this, taken = std::move(batch), space] { return table_.append(taken, space); };
   const auto first = co_await worker_.run(std::move(work));

@@ -33,7 +33,8 @@ core::Result<Index> LogAppender::append(const std::vector<std::string>& batch) {
       return attempt.draft.entries.front().index;
     }
     SqlError error =
-        tried ? SqlError{SqlEnd::raced, "others were quicker all the time"} : tried.error();
+        tried ? SqlError{SqlEnd::raced, "every attempt conflicted with a write by another node"}
+              : tried.error();
     bool is_worth_a_try = true;
     if (error.end == SqlEnd::raced) {
       auto found = look_around(attempt, batch);
@@ -137,7 +138,9 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
       }
       case DraftFate::unseen:
         return tl::unexpected(error_about(
-            {SqlEnd::lost, attempt.unsure->text + ", and the log was truncated meanwhile"}));
+            {SqlEnd::lost,
+             attempt.unsure->text +
+                 ", and the command log was truncated before the outcome could be checked"}));
       case DraftFate::others: attempt.unsure.reset(); break;
       case DraftFate::free: break;
     }
@@ -145,8 +148,8 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
   if (was_taken_back(draft.after, seen->oldest, seen->newest, seen->before_draft)) {
     return core::fail(
         Errc::corrupt,
-        fmt::format("the log in PostgreSQL {} no longer has entry {} as it was: it was restored "
-                    "from a backup, or a standby was promoted that was behind",
+        fmt::format("the command log in PostgreSQL {} has lost or changed entry {}: it was "
+                    "restored from a backup, or a standby was promoted that was behind",
                     session_.place().name, core::raw(draft.after.last)));
   }
   if (attempt.unsure) return Found();  // The same place again.
@@ -162,7 +165,7 @@ void LogAppender::note_durable(const LogDraft& draft) {
 }
 
 core::Error LogAppender::error_about(const SqlError& error) const {
-  return error_of(error, SqlUse::changes, "append to the log in", session_.place().name);
+  return error_of(error, SqlUse::changes, "append to the command log in", session_.place().name);
 }
 
 void LogAppender::pause() const {

@@ -63,15 +63,16 @@ SqlResult<void> LogKeeper::store_in_transaction(const ports::LogSnapshot& snapsh
 core::Result<bool> LogKeeper::truncate(core::Index upto, std::size_t limit) {
   const PostgresPlace& place = session_.place();
   const auto failed = [&](const SqlError& error) {
-    return tl::unexpected(error_of(error, SqlUse::changes, "truncate the log in", place.name));
+    return tl::unexpected(
+        error_of(error, SqlUse::changes, "truncate the command log in", place.name));
   };
   const auto stored =
       session_.run(fmt::format("SELECT coalesce(max(idx), 0) FROM {}", place.table("snapshot")));
   if (!stored) return failed(stored.error());
   if (core::raw(upto) > stored->number(0, 0)) {
     return core::fail(Errc::invalid,
-                      fmt::format("entry {} of the log in PostgreSQL {} is beyond its snapshot, "
-                                  "which is as of {}",
+                      fmt::format("cannot truncate up to entry {} of the command log in PostgreSQL "
+                                  "{}: the entry is beyond its snapshot, which ends at entry {}",
                                   core::raw(upto), place.name, stored->number(0, 0)));
   }
   const auto dropped = session_.run(

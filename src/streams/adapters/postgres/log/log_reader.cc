@@ -39,7 +39,7 @@ core::Result<Entries> LogReader::read(Index after, std::size_t limit) {
       {sql_number(core::raw(after)), sql_number(limit + 1), sql_number(kMostBytes)});
   if (!rows) {
     return tl::unexpected(
-        error_of(rows.error(), SqlUse::looks, "read the log in", session_.place().name));
+        error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   if (rows->size() == 0 || Index{rows->number(0, 0)} != after) return nothing_after(after);
   const std::size_t last = rows->size() - 1;
@@ -61,11 +61,11 @@ core::Result<void> LogReader::make_sure(LogEnd end, std::uint64_t server, bool i
   if (!doubt && !is_other_server) return {};
   const auto confirmed = confirm(confirming_, end);
   if (!confirmed || !*confirmed) {
-    return core::fail(Errc::unavailable,
-                      fmt::format("PostgreSQL {} does not confirm that entry {} of the log is "
-                                  "durable{}",
-                                  session_.place().name, core::raw(end.last),
-                                  confirmed ? std::string() : ": " + confirmed.error().text));
+    return core::fail(
+        Errc::unavailable,
+        fmt::format("PostgreSQL {} does not confirm that entry {} of the command log is durable{}",
+                    session_.place().name, core::raw(end.last),
+                    confirmed ? std::string() : ": " + confirmed.error().text));
   }
   if (doubt) known_.settle(*doubt);
   server_ = server;
@@ -81,26 +81,26 @@ core::Result<Entries> LogReader::nothing_after(Index after) {
       log));
   if (!rows) {
     return tl::unexpected(
-        error_of(rows.error(), SqlUse::looks, "read the log in", session_.place().name));
+        error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   // A pooler may lead elsewhere than where the connection was judged.
   if (rows->size() > 0 && rows->number(0, 2) != 0) {
-    return core::fail(Errc::unavailable,
-                      fmt::format("PostgreSQL {} answers from a standby", session_.place().name));
+    return core::fail(Errc::unavailable, fmt::format("PostgreSQL {} is a standby, not the primary",
+                                                     session_.place().name));
   }
   const Index oldest = rows->size() == 0 ? Index{0} : next(Index{rows->number(0, 0)});
   const Index newest{rows->size() == 0 ? 0 : rows->number(0, 1)};
   if (newest < known.last) {
     return core::fail(
         Errc::corrupt,
-        fmt::format("the log in PostgreSQL {} ends with entry {} and had entry {}: it was restored "
-                    "from a backup, or a standby was promoted that was behind",
+        fmt::format("the command log in PostgreSQL {} ends with entry {} but previously had entry "
+                    "{}: it was restored from a backup, or a standby was promoted that was behind",
                     session_.place().name, core::raw(newest), core::raw(known.last)));
   }
   if (next(after) < oldest) {
     return core::fail(Errc::not_found,
-                      fmt::format("entry {} of the log in PostgreSQL {} was truncated; the first "
-                                  "is {}",
+                      fmt::format("entry {} of the command log in PostgreSQL {} was truncated; the "
+                                  "oldest remaining entry is {}",
                                   core::raw(after) + 1, session_.place().name, core::raw(oldest)));
   }
   return Entries();
@@ -130,7 +130,7 @@ core::Result<void> LogReader::find_end() {
       "SELECT idx, checksum FROM {} ORDER BY idx DESC LIMIT 1", session_.place().table("log")));
   if (!rows) {
     return tl::unexpected(
-        error_of(rows.error(), SqlUse::looks, "read the log in", session_.place().name));
+        error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   if (rows->size() > 0) known_.raise({Index{rows->number(0, 0)}, rows->number(0, 1)});
   return {};

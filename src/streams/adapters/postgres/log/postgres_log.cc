@@ -61,7 +61,9 @@ void PostgresLog::listen(const PostgresPlace& place, const PostgresLogOptions& o
 
 Task<core::Result<Index>> PostgresLog::append(std::vector<std::string> batch,
                                               ports::LogSpace /*space*/) {
-  if (batch.empty()) co_return core::fail(core::Errc::invalid, "a batch without entries");
+  if (batch.empty()) {
+    co_return core::fail(core::Errc::invalid, "cannot append an empty batch to the command log");
+  }
   const std::size_t entries = batch.size();
   auto work = [this, taken = std::move(batch)] { return appender_.append(taken); };
   const auto first = co_await append_thread_.run(std::move(work));
