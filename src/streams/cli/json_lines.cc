@@ -9,7 +9,7 @@ namespace app {
 core::Result<std::vector<std::string>> split_json_array(std::string_view text) {
   const auto first = text.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos || text[first] != '[') {
-    return core::fail(core::Errc::invalid, "the answer is not a JSON array");
+    return core::fail(core::Errc::invalid, "the response is not a JSON array");
   }
   durable::JsonSplitter splitter;
   std::vector<std::string_view> messages;

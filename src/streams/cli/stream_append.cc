@@ -61,7 +61,7 @@ class Appender {
     const auto done = co_await append_all();
     if (done || requests_ > 0) {
       tell("{}: appended {} records in {} requests{}, next offset {}\n", wish_.name, records_,
-           requests_, repeated_ > 0 ? fmt::format(" ({} were there already)", repeated_) : "",
+           requests_, repeated_ > 0 ? fmt::format(" ({} had already been written)", repeated_) : "",
            next_offset_);
     }
     if (!done) co_return complain_about("stream append", wish_.name, done.error());
@@ -152,7 +152,8 @@ class Appender {
         co_return tl::unexpected<core::Error>(std::move(error));
       }
       if (!not_done && !repeatable) {
-        error.context += "; it may have been written or not (--producer makes repeating safe)";
+        error.context +=
+            "; the append may or may not have been written (use --producer to make retries safe)";
         co_return tl::unexpected<core::Error>(std::move(error));
       }
       co_await pause_for(backoff_.next());
@@ -193,13 +194,13 @@ core::Result<AppendWish> append_wish(const Invocation& invocation) {
   wish.producer = flags.text("producer");
   TRY(wish.producer_epoch, flags.count("producer-epoch", 0, (1ULL << 53) - 1));
   if (flags.is_set("producer-epoch") && wish.producer.empty()) {
-    return flags.refuse("producer-epoch", "needs --producer");
+    return flags.refuse("producer-epoch", "requires --producer");
   }
   if (flags.is_set("batch")) {
     TRY(wish.batch, flags.count("batch", 1, 100'000));
   }
   TRY(wish.close, flags.on("close"));
-  TRY(wish.patience, flags.seconds("patience", core::Time(0)));
+  TRY(wish.patience, flags.seconds("timeout", core::Time(0)));
   return wish;
 }
 
@@ -222,23 +223,29 @@ CommandSpec stream_append_command() {
       .summary = "Append lines from stdin to a stream",
       .arguments = {"NAME"},
       .flags = with_endpoint({
-          {"file", "FILE", "", "Append all of this file at once instead"},
-          {"batch", "N", "", "Lines in one append (default: JSON up to 1000, others 1)"},
-          {"content-type", "TYPE", "", "What the data is (default: what the stream is)"},
-          {"producer", "ID", "", "Number the appends, so that each is written exactly once"},
-          {"producer-epoch", "N", "0", "Raise it to append something new as the same producer"},
-          {"close", "", "", "Close the stream afterwards"},
-          {"patience", "SECONDS", "30", "How long to retry one append while the node is away"},
+          {"file", "FILE", "", "Append this whole file in one request instead of reading stdin"},
+          {"batch", "N", "",
+           "Maximum number of lines per request (default: 1000 for JSON streams, otherwise 1)"},
+          {"content-type", "TYPE", "",
+           "Content type of the data (default: the stream's content type)"},
+          {"producer", "ID", "",
+           "Idempotent producer ID; the node discards duplicates, so every append can be retried"},
+          {"producer-epoch", "N", "0",
+           "Producer epoch; increase it to append new data with the same --producer"},
+          {"close", "", "", "Close the stream after the last append"},
+          timeout_flag("30", "Maximum time to retry one append while the node is unavailable"),
       }),
       .examples =
+          "  # Append one line\n"
           "  echo hello | clouduler stream append notes\n"
-          "  clouduler stream append notes --file letter.txt\n"
-          "  clouduler stream append orders < orders.ndjson      one JSON message on each line\n"
-          "  clouduler stream append orders --producer import-7 < orders.ndjson\n"
-          "Each line, with its newline, is one record; lines of JSON travel many at a time.\n"
-          "Without --producer an append is repeated only when it certainly was not written.\n"
-          "With it, the whole command can be repeated: what was written already stays as it is.\n",
-      .run = stream_append};
+          "  # Import one JSON message per line; rerunning the import adds no duplicates\n"
+          "  clouduler stream append orders --producer import-7 < orders.ndjson\n",
+      .run = stream_append,
+      .details =
+          "Each line, including its newline, is one record. In a JSON stream, each line is one "
+          "message, and the command stops at the first invalid line. Without --producer, the "
+          "command retries only appends that were certainly not written, and stops if an outcome "
+          "is unknown."};
 }
 
 }  // namespace app

@@ -56,7 +56,9 @@ core::Result<Change> creation(const Invocation& invocation) {
     change.headers.emplace_back("Content-Type", flags.text("content-type"));
   }
   if (flags.is_set("ttl")) {
-    if (flags.is_set("expires-at")) return flags.refuse("ttl", "excludes --expires-at");
+    if (flags.is_set("expires-at")) {
+      return flags.refuse("ttl", "cannot be combined with --expires-at");
+    }
     TRY(const auto ttl, flags.count("ttl", 0, std::numeric_limits<std::int64_t>::max()));
     change.headers.emplace_back("Stream-TTL", std::to_string(ttl));
   }
@@ -64,7 +66,7 @@ core::Result<Change> creation(const Invocation& invocation) {
     change.headers.emplace_back("Stream-Expires-At", flags.text("expires-at"));
   }
   for (const char* name : {"fork-offset", "fork-sub-offset"}) {
-    if (flags.is_set(name) && !fork) return flags.refuse(name, "needs --fork-from");
+    if (flags.is_set(name) && !fork) return flags.refuse(name, "requires --fork-from");
   }
   if (fork) {
     change.headers.emplace_back("Stream-Forked-From", stream_target(flags.text("fork-from")));
@@ -83,12 +85,13 @@ core::Result<Change> creation(const Invocation& invocation) {
 }
 
 int stream_create(const Invocation& invocation) {
-  return carry_out(
-      creation(invocation), "stream create", [](const auto& change, const auto& answer) {
-        return fmt::format("{}: {}, next offset {}", change.name,
-                           answer.status == 201 ? "created" : "exists already, as asked for",
-                           field_of(answer, "Stream-Next-Offset"));
-      });
+  return carry_out(creation(invocation), "stream create",
+                   [](const auto& change, const auto& answer) {
+                     return fmt::format(
+                         "{}: {}, next offset {}", change.name,
+                         answer.status == 201 ? "created" : "already exists with the same settings",
+                         field_of(answer, "Stream-Next-Offset"));
+                   });
 }
 
 core::Result<Change> closing(const Invocation& invocation) {
@@ -113,7 +116,8 @@ core::Result<Change> trimming(const Invocation& invocation) {
   TRY(auto change, change_of(invocation, "stream trim", core::HttpMethod::post));
   const std::string& before = invocation.flags.text("before");
   if (before.empty()) {
-    return core::fail(core::Errc::invalid, "--before OFFSET: must say what to keep from");
+    return core::fail(core::Errc::invalid,
+                      "--before is required: specify the offset of the first record to keep");
   }
   change.query = "?trim_before=" + escaped(before);
   return change;
@@ -134,48 +138,63 @@ CommandSpec stream_create_command() {
       .arguments = {"NAME"},
       .flags = with_endpoint({
           {"content-type", "TYPE", "text/plain",
-           "What is in it; application/json keeps messages apart"},
-          {"ttl", "SECONDS", "", "Delete it when nobody used it for so long"},
-          {"expires-at", "TIME", "", "Delete it then (RFC 3339: 2030-01-31T12:00:00Z)"},
-          {"fork-from", "NAME", "", "Begin with what is in another stream, without copying it"},
-          {"fork-offset", "OFFSET", "", "Up to here (default: its tail)"},
-          {"fork-sub-offset", "N", "", "And so many bytes, or JSON messages, of the next append"},
-          {"closed", "", "", "Closed from the beginning"},
+           "Content type of the stream; application/json preserves message boundaries"},
+          {"ttl", "SECONDS", "",
+           "Delete the stream after it has been unused for this many seconds"},
+          {"expires-at", "TIME", "",
+           "Delete the stream at this RFC 3339 time, such as 2030-01-31T12:00:00Z"},
+          {"fork-from", "NAME", "",
+           "Start with the contents of this source stream, without copying the data"},
+          {"fork-offset", "OFFSET", "",
+           "Offset in the source stream at which to fork (default: the end of the source)"},
+          {"fork-sub-offset", "N", "",
+           "Number of bytes or JSON messages to include from the append after --fork-offset"},
+          {"closed", "", "", "Create the stream closed, so that it accepts no appends"},
       }),
       .examples =
-          "  clouduler stream create notes\n"
-          "  clouduler stream create orders/eu --content-type application/json\n"
+          "  # Create a JSON stream\n"
+          "  clouduler stream create orders --content-type application/json\n"
+          "  # Create a text stream that is deleted after an hour without use\n"
           "  clouduler stream create scratch --ttl 3600\n"
-          "  clouduler stream create what-if --fork-from orders/eu\n"
-          "Creating a stream again in the same way is no error.\n",
-      .run = stream_create};
+          "  # Fork a stream at its current end\n"
+          "  clouduler stream create what-if --fork-from orders\n",
+      .run = stream_create,
+      .details = "The command also succeeds if the stream already exists with the same settings."};
 }
 
 CommandSpec stream_close_command() {
   return CommandSpec{.path = "stream close",
-                     .summary = "End a stream: nothing can be appended any more",
+                     .summary = "Close a stream so that it accepts no more appends",
                      .arguments = {"NAME"},
                      .flags = with_endpoint({}),
-                     .examples = "  clouduler stream close orders\n",
-                     .run = stream_close};
+                     .examples =
+                         "  # Close a stream; its records remain readable\n"
+                         "  clouduler stream close orders\n",
+                     .run = stream_close,
+                     .details = "Closing a stream that is already closed succeeds."};
 }
 
 CommandSpec stream_delete_command() {
   return CommandSpec{.path = "stream delete",
-                     .summary = "Delete a stream and what is in it",
+                     .summary = "Delete a stream and its records",
                      .arguments = {"NAME"},
                      .flags = with_endpoint({}),
-                     .examples = "  clouduler stream delete orders\n",
+                     .examples =
+                         "  # Delete the stream orders\n"
+                         "  clouduler stream delete orders\n",
                      .run = stream_delete};
 }
 
 CommandSpec stream_trim_command() {
   return CommandSpec{
       .path = "stream trim",
-      .summary = "Forget the oldest records of a stream",
+      .summary = "Delete the records of a stream that precede an offset",
       .arguments = {"NAME"},
-      .flags = with_endpoint({{"before", "OFFSET", "", "Keep what is from here on"}}),
-      .examples = "  clouduler stream trim orders --before 0000000000001000_1000000000000000\n",
+      .flags = with_endpoint(
+          {{"before", "OFFSET", "", "Offset of the first record to keep (required)"}}),
+      .examples =
+          "  # Keep only the records from this offset on\n"
+          "  clouduler stream trim orders --before 0000000000001000_1000000000000000\n",
       .run = stream_trim};
 }
 

@@ -83,7 +83,8 @@ ports::Task<int> run_list(ports::asio::any_io_executor executor, ListWish wish) 
     if (answer->status != 200) co_return complain("stream ls", describe(*answer), kFailed);
     const auto body = nlohmann::ordered_json::parse(answer->body, nullptr, false);
     if (!body.is_object() || !body.contains("streams") || !body["streams"].is_array()) {
-      co_return complain("stream ls", "the answer is not a list of streams", kFailed);
+      co_return complain("stream ls", "the response is not a list of streams; check --endpoint",
+                         kFailed);
     }
     std::string text;
     for (const auto& stream : body["streams"]) {
@@ -106,14 +107,15 @@ int stream_ls(const Invocation& invocation) {
 }  // namespace
 
 CommandSpec stream_head_command() {
-  return CommandSpec{.path = "stream head",
-                     .summary = "Print the facts of a stream",
-                     .arguments = {"NAME"},
-                     .flags = with_endpoint({{"json", "", "", "As one JSON object"}}),
-                     .examples =
-                         "  clouduler stream head orders\n"
-                         "  clouduler stream head orders --json\n",
-                     .run = stream_head};
+  return CommandSpec{
+      .path = "stream head",
+      .summary = "Show a stream's content type, next offset and expiry",
+      .arguments = {"NAME"},
+      .flags = with_endpoint({{"json", "", "", "Print the metadata as one JSON object"}}),
+      .examples =
+          "  # Show the metadata of the stream orders\n"
+          "  clouduler stream head orders\n",
+      .run = stream_head};
 }
 
 CommandSpec stream_ls_command() {
@@ -122,14 +124,13 @@ CommandSpec stream_ls_command() {
       .summary = "List streams by name",
       .arguments = {},
       .flags = with_endpoint({
-          {"prefix", "PREFIX", "", "Only names that begin like this"},
-          {"limit", "N", "", "At most so many (default: all)"},
-          {"json", "", "", "One JSON object on each line, with the facts of each stream"},
+          {"prefix", "PREFIX", "", "List only streams whose names begin with this prefix"},
+          {"limit", "N", "", "Maximum number of streams to list (default: all)"},
+          {"json", "", "", "Print each stream's metadata as one JSON object per line"},
       }),
       .examples =
-          "  clouduler stream ls\n"
-          "  clouduler stream ls --prefix orders/\n"
-          "  clouduler stream ls --json --limit 10\n",
+          "  # List the streams under orders/\n"
+          "  clouduler stream ls --prefix orders/\n",
       .run = stream_ls};
 }
 

@@ -72,7 +72,7 @@ bool may_pass(const core::Error& error) {
 /// With where to go on, if something was printed before.
 core::Error rest_lacks(core::Error error, const StreamReader& reader, const std::string& from) {
   if (reader.offset() == from) return error;
-  error.context += fmt::format("; the rest follows with --offset {}", reader.offset());
+  error.context += fmt::format("; to read the rest, rerun with --offset {}", reader.offset());
   return error;
 }
 
@@ -143,7 +143,7 @@ core::Result<ReadWish> tail_wish(const Invocation& invocation) {
   TRY(const bool from_beginning, invocation.flags.on("from-beginning"));
   TRY(auto wish, read_wish(invocation, long_poll ? ReadMode::long_poll : ReadMode::sse));
   if (from_beginning && invocation.flags.is_set("offset")) {
-    return invocation.flags.refuse("offset", "says where to begin, and so does --from-beginning");
+    return invocation.flags.refuse("offset", "cannot be combined with --from-beginning");
   }
   if (from_beginning) wish.offset = "-1";
   if (invocation.flags.is_set("count")) {
@@ -163,38 +163,45 @@ int stream_tail(const Invocation& invocation) {
 CommandSpec stream_read_command() {
   return CommandSpec{
       .path = "stream read",
-      .summary = "Print what is in a stream, from an offset to its tail",
+      .summary = "Print a stream from an offset to its current end",
       .arguments = {"NAME"},
       .flags = with_endpoint({
           {"offset", "OFFSET", "-1",
-           "Where to begin: -1 is the beginning, or an offset that you "
-           "were told"},
+           "Offset to start from, as printed by an earlier command; -1 is the beginning"},
       }),
       .examples =
+          "  # Print the whole stream\n"
           "  clouduler stream read orders\n"
-          "  clouduler stream read orders --offset 0000000000000042_1000000000000000\n"
-          "A JSON stream is printed as one message on each line, others as they are.\n"
-          "The offset to go on from is printed on stderr.\n",
-      .run = stream_read};
+          "  # Continue from the offset that an earlier read printed\n"
+          "  clouduler stream read orders --offset 0000000000000042_1000000000000000\n",
+      .run = stream_read,
+      .details =
+          "JSON streams are printed as one message per line, and other streams unchanged. The next "
+          "offset is printed on stderr. If the node becomes unavailable during the read, the "
+          "command retries for 30 seconds."};
 }
 
 CommandSpec stream_tail_command() {
   return CommandSpec{
       .path = "stream tail",
-      .summary = "Print what is appended to a stream, as it happens",
+      .summary = "Follow a stream and print new records as they arrive",
       .arguments = {"NAME"},
       .flags = with_endpoint({
-          {"offset", "OFFSET", "now", "Where to begin"},
-          {"from-beginning", "", "", "Print first what is there already"},
-          {"count", "N", "", "Stop after N messages (of a JSON stream) or pieces"},
-          {"long-poll", "", "", "Ask again and again instead of holding an event stream"},
+          {"offset", "OFFSET", "now", "Offset to start from; now is the current end of the stream"},
+          {"from-beginning", "", "", "Print the existing records first"},
+          {"count", "N", "",
+           "Stop after this many JSON messages, or chunks of data for other content types"},
+          {"long-poll", "", "", "Use long polling instead of server-sent events"},
       }),
       .examples =
+          "  # Print new records until interrupted\n"
           "  clouduler stream tail orders\n"
-          "  clouduler stream tail orders --from-beginning --count 10\n"
-          "Survives restarts of the node: it goes on where it was. Ends when the stream is\n"
-          "closed.\n",
-      .run = stream_tail};
+          "  # Print the first ten messages of a JSON stream\n"
+          "  clouduler stream tail orders --from-beginning --count 10\n",
+      .run = stream_tail,
+      .details =
+          "The command reconnects after a node restarts and resumes at the same offset. It exits "
+          "when the stream is closed."};
 }
 
 }  // namespace app

@@ -42,7 +42,7 @@ ports::Task<core::Result<ReadChunk>> StreamReader::next_answer() {
   chunk.start = offset_;
   chunk.next = field_of(answer, "Stream-Next-Offset");
   if (chunk.next.empty()) {
-    co_return core::fail(core::Errc::corrupt, "the answer has no Stream-Next-Offset");
+    co_return core::fail(core::Errc::corrupt, "the response has no Stream-Next-Offset header");
   }
   chunk.up_to_date = is_true(answer, "Stream-Up-To-Date");
   chunk.closed = is_true(answer, "Stream-Closed");
@@ -82,7 +82,10 @@ core::Result<bool> StreamReader::take(const SseEvent& event, ReadChunk& chunk) {
       return false;
     }
     auto bytes = core::decode_base64(event.data);
-    if (!bytes) return core::fail(core::Errc::corrupt, "an event that is not base64");
+    if (!bytes) {
+      return core::fail(core::Errc::corrupt,
+                        "the server sent a data event that is not valid base64");
+    }
     chunk.pieces.push_back(std::move(*bytes));
     return false;
   }
@@ -90,7 +93,7 @@ core::Result<bool> StreamReader::take(const SseEvent& event, ReadChunk& chunk) {
   const auto control = nlohmann::json::parse(event.data, nullptr, false);
   if (!control.is_object() || !control.contains("streamNextOffset") ||
       !control["streamNextOffset"].is_string()) {
-    return core::fail(core::Errc::corrupt, "a control event without an offset");
+    return core::fail(core::Errc::corrupt, "the server sent a control event without an offset");
   }
   const auto flag = [&](const char* name) {
     return control.contains(name) && control[name].is_boolean() && control[name].get<bool>();

@@ -42,9 +42,10 @@ core::Result<std::uint64_t> number(const std::string& text, const char* what) {
     if (end == text.size() && value > 0) return value;
   } catch (const std::exception&) {
   }
-  return core::fail(
-      core::Errc::invalid,
-      fmt::format("{} {}: must be a number from 1 on, as the refused start named it", what, text));
+  return core::fail(core::Errc::invalid,
+                    fmt::format("{} {}: must be a positive integer; use the value from the error "
+                                "that reported the missing write-ahead log",
+                                what, text));
 }
 
 std::string name_of(core::Life life) {
@@ -58,14 +59,15 @@ std::string consequences(const stream::View& view, const cluster::LifeRow& row) 
   std::size_t streams = 0;
   for (const auto& [id, stream] : view.streams) {
     if (!stream.open || stream.owner.node != row.life.node) continue;
-    text += fmt::format("  {}: kept up to record {}, anything acknowledged after that is lost\n",
-                        stream.name, stream.end);
+    text +=
+        fmt::format("  {}: records before {} are kept; any later acknowledged records are lost\n",
+                    stream.name, stream.end);
     ++streams;
   }
   return text + fmt::format(
-                    "{} streams may have had records in it\n"
-                    "the process of {} must be gone for good: if it is only cut off, it may go on "
-                    "acknowledging what nobody will ever read\n",
+                    "{} streams may have had records in this write-ahead log\n"
+                    "make sure that the process of {} has stopped permanently: if it is only "
+                    "disconnected, it may keep acknowledging appends that can never be read\n",
                     streams, name_of(row.life));
 }
 
@@ -96,18 +98,18 @@ ports::Task<core::Result<void>> check_that_it_is_lost(core::ClusterIdentity clus
       fmt::format("the write-ahead log of {} in {}", name_of(row.life), row.wal.url);
   const drivers::WalLook seen = co_await look_where_it_was(cluster, row);
   if (seen.state == State::whole) {
-    co_return core::fail(core::Errc::conflict,
-                         log +
-                             " is there, and all of it can be read: nothing is lost. Start its "
-                             "node, or leave it to the nodes that run");
+    co_return core::fail(
+        core::Errc::conflict,
+        log +
+            " is intact, so nothing is lost. Start its node, or let the running nodes recover it");
   }
   if (seen.state == State::in_use) {
     co_return core::fail(core::Errc::conflict, log + " is in use: " + seen.why);
   }
   if (seen.state == State::unseen && !is_unreachable) {
     co_return core::fail(core::Errc::unavailable,
-                         log + " cannot be looked at from here: " + seen.why +
-                             ". If its place never answers again, add --unreachable");
+                         log + " cannot be read from this machine: " + seen.why +
+                             ". If its location is permanently unreachable, add --unreachable");
   }
   co_return core::Result<void>{};
 }
@@ -126,11 +128,12 @@ ports::Task<core::Result<void>> wait_for_its_end(drivers::Proposer& proposer, po
   const stream::ViewPtr before = proposer.view();
   const core::Time until = timers.now() + node_timeout;
   const auto refusal = [life](const std::string& why) {
-    return core::fail(core::Errc::conflict, fmt::format("{} is live: {}", name_of(life), why));
+    return core::fail(core::Errc::conflict,
+                      fmt::format("{} is still live: {}", name_of(life), why));
   };
   while (proposer.view()->nodes.is_live(life)) {
     if (has_beaten(proposer.view()->nodes, before->nodes, life.node)) {
-      co_return refusal("its node runs and uses that log; stop it first");
+      co_return refusal("the node is running and using this write-ahead log; stop the node first");
     }
     if (timers.now() >= until) break;
     co_await timers.sleep_until(timers.now() + kLookAgain);
@@ -139,7 +142,8 @@ ports::Task<core::Result<void>> wait_for_its_end(drivers::Proposer& proposer, po
   if (!now->nodes.is_live(life)) co_return core::Result<void>{};
   for (const auto& [id, row] : before->nodes.rows) {
     if (!has_beaten(now->nodes, before->nodes, id)) continue;
-    co_return refusal(fmt::format("node {} runs and will fence it; try again then", raw(id)));
+    co_return refusal(
+        fmt::format("node {} is running and will fence it; retry after that", raw(id)));
   }
   co_return core::Result<void>{};
 }
@@ -149,7 +153,10 @@ ports::Task<core::Result<void>> prepare(drivers::Proposer& proposer, ports::Time
                                         Abandonment what) {
   const stream::ViewPtr before = proposer.view();
   const cluster::LifeRow* found = before->nodes.find(what.life);
-  if (found == nullptr) co_return core::fail(core::Errc::conflict, "it is recovered by now");
+  if (found == nullptr) {
+    co_return core::fail(core::Errc::conflict,
+                         "the write-ahead log has been recovered in the meantime");
+  }
   const cluster::LifeRow row = *found;
   if (what.meta.postgres) {  // Nobody else has one in a file open, so that life's process is gone.
     CO_TRY_VOID(co_await wait_for_its_end(proposer, timers, what.life, what.node_timeout));
@@ -161,9 +168,10 @@ ports::Task<core::Result<void>> prepare(drivers::Proposer& proposer, ports::Time
   CO_TRY_VOID(co_await proposer.propose(fence));
   const cluster::NodeRow* node = proposer.view()->nodes.find(what.life.node);
   if (node->beats == before->nodes.find(what.life.node)->beats) co_return core::Result<void>{};
-  co_return core::fail(core::Errc::conflict, name_of(what.life) +
-                                                 " was running after all, and is fenced now: what "
-                                                 "it left is recovered, nothing is given up");
+  co_return core::fail(core::Errc::conflict,
+                       name_of(what.life) +
+                           " was still running and is now fenced; its write-ahead log will be "
+                           "recovered and was not abandoned");
 }
 
 /// Needs a proposer that runs.
@@ -172,17 +180,18 @@ ports::Task<int> abandon(drivers::Proposer& proposer, ports::Timers& timers, Aba
   if (row == nullptr) {
     std::string known;
     for (const auto& other : proposer.view()->nodes.lives) known += ", " + name_of(other.life);
-    co_return complain(kCommand,
-                       fmt::format("{} has no write-ahead log that is not recovered; there is: {}",
-                                   name_of(what.life), known.empty() ? "none" : known.substr(2)),
-                       kUsage);
+    co_return complain(
+        kCommand,
+        fmt::format("{} has no unrecovered write-ahead log; the known write-ahead logs are: {}",
+                    name_of(what.life), known.empty() ? "none" : known.substr(2)),
+        kUsage);
   }
   // What nobody could see is not accepted.
   if (const auto shown = print(consequences(*proposer.view(), *row)); !shown) {
     co_return complain(kCommand, shown.error().context, kFailed);
   }
   if (!what.is_accepted) {
-    co_return complain(kCommand, "nothing was changed; to accept that, add --i-accept-loss",
+    co_return complain(kCommand, "nothing was changed; to accept this loss, add --i-accept-loss",
                        kUsage);
   }
   const core::Life life = what.life;
@@ -193,15 +202,16 @@ ports::Task<int> abandon(drivers::Proposer& proposer, ports::Timers& timers, Aba
   if (!outcome) co_return complain(kCommand, outcome.error().context, kFailed);
   if (!outcome->holds()) {
     co_return complain(kCommand,
-                       fmt::format("the command log refuses it: {}; look again",
+                       fmt::format("the command log rejected the change ({}); run the command "
+                                   "again to see the current state",
                                    cmdlog::name_of(outcome->verdict)),
                        kFailed);
   }
   co_return finish(
       kCommand,
       print(fmt::format(
-          "given up: {} streams are marked, see `clouduler admin stream NAME`. What is left "
-          "of the log stays where it is\n",
+          "abandoned the write-ahead log: {} streams are marked as possibly incomplete (see "
+          "`clouduler admin stream NAME`). Any remaining WAL files were not deleted\n",
           outcome->value)));
 }
 
@@ -234,8 +244,8 @@ core::Result<Abandonment> parse(const Invocation& invocation) {
   TRY(const MetaUrl meta, parse_meta_url(invocation.flags));
   if (!meta.postgres && (meta.in_memory || !std::filesystem::exists(meta.path))) {
     return core::fail(core::Errc::invalid,
-                      fmt::format("there is no command log {}: name it by --data-dir or --meta-url",
-                                  meta.in_memory ? "in memory" : meta.path));
+                      fmt::format("command log {} does not exist; check --data-dir or --meta-url",
+                                  meta.in_memory ? "sqlite::memory:" : meta.path));
   }
   what.meta = meta;
   TRY(what.is_accepted, invocation.flags.on("i-accept-loss"));
@@ -262,23 +272,29 @@ int run(const Invocation& invocation) {
 
 CommandSpec abandon_wal_command() {
   return {.path = kCommand,
-          .summary = "Give up a write-ahead log that is lost, so that its node can start",
+          .summary = "Abandon a lost write-ahead log so that its streams can be used again",
           .arguments = {"NODE", "EPOCH"},
-          .flags = {{"data-dir", "DIR", "./data", "Where meta.db lies unless --meta-url says so"},
-                    {"meta-url", "URL", "", "The command log: sqlite:PATH or postgres://..."},
-                    {"i-accept-loss", "", "", "What was acknowledged and is only there is lost"},
-                    {"unreachable", "", "", "The place of the log will never answer again"},
+          .flags = {{"data-dir", "DIR", "./data",
+                     "Directory that contains the command log (meta.db), unless --meta-url is set"},
+                    {"meta-url", "URL", "", "Command log location: sqlite:PATH or postgres://..."},
+                    {"i-accept-loss", "", "",
+                     "Abandon the WAL and lose the acknowledged records that exist only there"},
+                    {"unreachable", "", "",
+                     "Proceed although the WAL's location cannot be reached, because it is "
+                     "permanently gone"},
                     {"node-timeout-sec", "SECONDS", "30",
-                     "With a log in PostgreSQL: silence after which the node counts as gone, if no "
-                     "other one runs that would say so"}},
+                     "With PostgreSQL and no running node: time without a heartbeat before this "
+                     "command fences NODE"}},
           .examples =
+              "  # Show what abandoning the WAL of node 1, epoch 7 would lose\n"
               "  clouduler admin abandon-wal 1 7\n"
-              "      shows what would be given up and changes nothing\n"
-              "  clouduler admin abandon-wal 1 7 --i-accept-loss\n"
-              "The node must not be running. A log that is there and can be read is not given up: "
-              "start the\n"
-              "node instead. Bring a lost one back, if you can.\n",
-          .run = run};
+              "  # Abandon that WAL\n"
+              "  clouduler admin abandon-wal 1 7 --i-accept-loss\n",
+          .run = run,
+          .details =
+              "Use this command only if the write-ahead log (WAL) cannot be restored. The node's "
+              "process must have stopped permanently. The command refuses to abandon a WAL that is "
+              "fully readable, and changes nothing without --i-accept-loss."};
 }
 
 }  // namespace app

@@ -75,13 +75,16 @@ ports::Task<core::Result<Json>> await_transfer(StreamClient& client, TransferWis
     const bool is_pending = !place.value("pending_transfer", Json()).is_null();
     if (!is_pending && place.value("owner", Json()) == moving.to) co_return place;
     if (!is_pending) {
-      co_return core::fail(core::Errc::conflict,
-                           fmt::format("the stream is node {}'s: something else moved it",
-                                       place.value("owner", Json()).dump()));
+      co_return core::fail(
+          core::Errc::conflict,
+          fmt::format(
+              "the stream is now owned by node {} because another transfer or a failover moved it",
+              place.value("owner", Json()).dump()));
     }
     if (std::chrono::steady_clock::now() >= give_up_at) {
-      co_return core::fail(core::Errc::unavailable,
-                           "the transfer is under way, and --patience is over; it goes on");
+      co_return core::fail(
+          core::Errc::unavailable,
+          "the transfer did not finish within --timeout and continues in the background");
     }
     co_await pause_for(kPollPause);
   }
@@ -103,10 +106,13 @@ core::Result<TransferWish> transfer_wish(const Invocation& invocation) {
   TransferWish moving;
   TRY(moving.wish, wish_of("admin transfer", flags));
   moving.name = invocation.arguments.at(0);
-  if (!flags.is_set("to-node")) return core::fail(core::Errc::invalid, "--to-node: which node?");
+  if (!flags.is_set("to-node")) {
+    return core::fail(core::Errc::invalid,
+                      "--to-node is required: specify the ID of the target node");
+  }
   TRY(moving.to, flags.count("to-node", 1, std::numeric_limits<std::uint32_t>::max()));
   TRY(moving.waits, flags.on("wait"));
-  TRY(moving.patience, flags.seconds("patience", core::Time(0)));
+  TRY(moving.patience, flags.seconds("timeout", core::Time(0)));
   return moving;
 }
 
@@ -120,10 +126,12 @@ int set_slots(const Invocation& invocation) {
   const std::string command = "admin set-slots";
   const auto node = parse_count(invocation.arguments.at(0));
   if (!node) {
-    return complain(command, invocation.arguments.at(0) + ": a node's id " + node.error().context,
+    return complain(command, invocation.arguments.at(0) + ": the node ID " + node.error().context,
                     kUsage);
   }
-  if (!invocation.flags.is_set("slots")) return complain(command, "--slots: how many?", kUsage);
+  if (!invocation.flags.is_set("slots")) {
+    return complain(command, "--slots is required: specify the node's new number of slots", kUsage);
+  }
   const auto slots = invocation.flags.count("slots", 1, 1'000'000);
   if (!slots) return complain(command, slots.error());
   return answer(invocation, command,
@@ -146,10 +154,12 @@ CommandSpec question_command(std::string path, std::string summary, std::string 
 
 CommandSpec stream_command() {
   return {.path = "admin stream",
-          .summary = "Print who owns a stream, its state and its offsets",
+          .summary = "Show a stream's owner, state and offsets",
           .arguments = {"NAME"},
           .flags = admin_flags(),
-          .examples = "  clouduler admin stream orders/eu\n",
+          .examples =
+              "  # Find out which node owns orders/eu\n"
+              "  clouduler admin stream orders/eu\n",
           .run = [](const Invocation& invocation) {
             return answer(invocation, "admin stream",
                           {.target = stream_question(invocation.arguments.at(0))});
@@ -158,22 +168,31 @@ CommandSpec stream_command() {
 
 CommandSpec transfer_command() {
   return {.path = "admin transfer",
-          .summary = "Hand a stream over to another node",
+          .summary = "Move a stream to another node",
           .arguments = {"NAME"},
-          .flags = admin_flags({{"to-node", "N", "", "Whose it is to be"},
-                                {"wait", "", "", "Return when it is that node's"},
-                                {"patience", "SECONDS", "30", "With --wait: how long at most"}}),
-          .examples = "  clouduler admin transfer orders/eu --to-node 2 --wait\n",
+          .flags = admin_flags(
+              {{"to-node", "N", "", "ID of the node that receives the stream (required)"},
+               {"wait", "", "", "Wait until the target node owns the stream"},
+               timeout_flag("30", "Maximum time that --wait waits for the transfer")}),
+          .examples =
+              "  # Move orders/eu to node 2 and wait until the move is complete\n"
+              "  clouduler admin transfer orders/eu --to-node 2 --wait\n",
           .run = transfer};
 }
 
 CommandSpec slots_command() {
   return {.path = "admin set-slots",
-          .summary = "Change a node's share of the streams that will be placed",
+          .summary = "Change a node's weight for placing new streams",
           .arguments = {"NODE"},
-          .flags = admin_flags({{"slots", "N", "", "Its share, relative to other nodes'"}}),
-          .examples = "  clouduler admin set-slots 2 --slots 4\n",
-          .run = set_slots};
+          .flags = admin_flags(
+              {{"slots", "N", "", "New weight of the node, relative to other nodes (required)"}}),
+          .examples =
+              "  # Give node 2 four times the default share of new streams\n"
+              "  clouduler admin set-slots 2 --slots 4\n",
+          .run = set_slots,
+          .details =
+              "Existing streams do not move. When the node restarts, its own --slots flag replaces "
+              "this value."};
 }
 
 /// A command that has the node do something and takes no more words.
@@ -194,24 +213,41 @@ CommandSpec order_command(std::string path, std::string summary, std::string tar
 
 std::vector<CommandSpec> admin_commands() {
   std::vector<CommandSpec> commands;
-  commands.push_back(
-      question_command("admin cluster", "Print what a node knows of its cluster", "/admin/cluster",
-                       "  clouduler admin cluster\n  clouduler admin cluster --json\n"));
-  commands.push_back(question_command("admin nodes",
-                                      "List the nodes: epochs, addresses, heartbeats, streams",
-                                      "/admin/nodes", "  clouduler admin nodes\n"));
+  commands.push_back(question_command("admin cluster",
+                                      "Show the cluster's status, format level and any data loss",
+                                      "/admin/cluster",
+                                      "  # Show the cluster as the local node sees it\n"
+                                      "  clouduler admin cluster\n"));
+  commands.push_back(question_command(
+      "admin nodes", "List nodes with their epochs, addresses, heartbeats and streams",
+      "/admin/nodes",
+      "  # List the nodes of the stream cluster\n"
+      "  clouduler admin nodes\n"));
   commands.push_back(stream_command());
   commands.push_back(transfer_command());
   commands.push_back(slots_command());
+  commands.push_back(order_command("admin finalize-upgrade",
+                                   "Switch the cluster to the newest storage format",
+                                   "/admin/finalize-upgrade",
+                                   "  # Finalize after every node runs the new release\n"
+                                   "  clouduler admin finalize-upgrade\n"));
+  commands.back().details =
+      "This step cannot be undone: afterwards, releases that cannot read the new format refuse to "
+      "start.";
   commands.push_back(order_command(
-      "admin finalize-upgrade", "Write the newest formats from now on: no way back to older builds",
-      "/admin/finalize-upgrade", "  clouduler admin finalize-upgrade\n"));
-  commands.push_back(order_command(
-      "admin believe-clock", "Let streams expire by a wall clock that jumped and is right now",
-      "/admin/believe-clock", "  clouduler admin believe-clock\n"));
+      "admin believe-clock", "Accept a jump of the node's wall clock and resume stream expiry",
+      "/admin/believe-clock",
+      "  # Resume expiry after checking that the system time is correct\n"
+      "  clouduler admin believe-clock\n"));
+  commands.back().details =
+      "When it expires streams, a node ignores a jump of its wall clock for an hour. This command "
+      "makes one node use the new time immediately.";
   commands.push_back(question_command(
-      "admin failovers", "List the last failovers that this node carried out, phase by phase",
-      "/admin/failovers", "  clouduler admin failovers --json\n"));
+      "admin failovers", "List recent failovers and the duration of each phase", "/admin/failovers",
+      "  # List the failovers that the local node ran\n"
+      "  clouduler admin failovers\n"));
+  commands.back().details =
+      "A node lists only the failovers that it has run since it started, so query every node.";
   return commands;
 }
 

@@ -29,7 +29,7 @@ constexpr auto kFsckPollPause = std::chrono::milliseconds(100);
 /// The status of a check that came to its end, or what kept it from that.
 int conclude(drivers::FindingSink& sink, const core::Result<void>& checked) {
   if (sink.written() && !checked) {
-    return complain(kFsckCommand, "cannot look: " + checked.error().context, kUsage);
+    return complain(kFsckCommand, "cannot run the check: " + checked.error().context, kUsage);
   }
   const int printed =
       finish(kFsckCommand, sink.written() ? print(line_of(sink.counts())) : sink.written());
@@ -70,7 +70,9 @@ ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpo
   }
   if (!told) co_return complain(kFsckCommand, told.error().context, kUsage);
   const std::string failure = told->value("failure", std::string());
-  if (!failure.empty()) co_return complain(kFsckCommand, "cannot look: " + failure, kUsage);
+  if (!failure.empty()) {
+    co_return complain(kFsckCommand, "cannot run the check: " + failure, kUsage);
+  }
   std::string lines;
   for (const Json& line : told->value("findings", Json::array())) {
     lines += line.get<std::string>() + "\n";
@@ -95,15 +97,16 @@ int run_fsck(const Invocation& invocation) {
   const auto options = parse_store_places(invocation.flags);
   if (!options) return complain(kFsckCommand, options.error());
   if (options->meta.postgres) {
-    return complain(
-        kFsckCommand,
-        "a command log in PostgreSQL is not looked at from here: nodes elsewhere may be "
-        "writing to it and to all that it names. Ask one of them with --online",
-        kUsage);
+    return complain(kFsckCommand,
+                    "a command log in PostgreSQL cannot be checked offline because other nodes may "
+                    "be writing to it; use --online to run the check on a node",
+                    kUsage);
   }
   if (options->meta.in_memory) {
     return complain(kFsckCommand,
-                    "a command log in memory ends with its node; there is nothing to see", kUsage);
+                    "an in-memory command log cannot be checked offline; use --online while the "
+                    "node is running",
+                    kUsage);
   }
   const auto folder = std::filesystem::path(options->meta.path).parent_path();
   const auto lock = adapters::DirectoryLock::take_as_found(folder.empty() ? "." : folder.string());
@@ -113,8 +116,10 @@ int run_fsck(const Invocation& invocation) {
 
 std::vector<FlagSpec> fsck_flags() {
   std::vector<FlagSpec> flags{
-      {"online", "", "", "Have a running node look at all that it has stored, while it works"},
-      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "With --online: its admin listener"}};
+      {"online", "", "",
+       "Run the check on a running node; required if the command log is in PostgreSQL"},
+      {"admin-endpoint", "URL", "http://127.0.0.1:9090",
+       "URL of the node's admin listener, for --online"}};
   for (const FlagSpec& flag : serve_flags()) {
     const bool is_place = flag.name == "data-dir" || flag.name == "meta-url" ||
                           flag.name == "storage" || flag.name == "wal";
@@ -127,15 +132,23 @@ std::vector<FlagSpec> fsck_flags() {
 
 CommandSpec fsck_command() {
   return {.path = kFsckCommand,
-          .summary = "Name every damaged thing that a node has stored; changes nothing",
+          .summary = "Check a stream node's stored data for corruption",
           .arguments = {},
           .flags = fsck_flags(),
           .examples =
+              "  # Check the data directory of a stopped node\n"
               "  clouduler fsck --data-dir /var/lib/clouduler\n"
-              "  clouduler fsck --online\n"
-              "Without --online the node must not be running. Exit status: 0 nothing is damaged, "
-              "1 something is, 2 it cannot look.\n",
-          .run = run_fsck};
+              "  # Check a running node\n"
+              "  clouduler fsck --online\n",
+          .run = run_fsck,
+          .details =
+              "The check reads the command log, write-ahead logs, data objects and store markers, "
+              "and changes nothing. Lines that begin with `damage:` report corrupt or missing "
+              "data; `note:` lines need no action. Without --online, the node must be stopped, and "
+              "the command log is copied to TMPDIR. With --online, the node checks all data "
+              "objects and the write-ahead logs in its own --wal location, and reports up to 1000 "
+              "lines. The exit status is 0 if the data is intact, 1 if it is corrupt, and 2 if the "
+              "check could not run."};
 }
 
 }  // namespace app

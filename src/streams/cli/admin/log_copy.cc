@@ -17,9 +17,10 @@ core::Result<void> copy(const std::string& from, const std::string& to) {
   std::error_code error;
   files::copy_file(from, to, error);
   if (!error) return {};
-  return core::fail(core::Errc::unavailable,
-                    fmt::format("cannot copy {} to {}: {} (TMPDIR says where copies go)", from, to,
-                                error.message()));
+  return core::fail(
+      core::Errc::unavailable,
+      fmt::format("cannot copy {} to {}: {}; set TMPDIR to use another temporary directory", from,
+                  to, error.message()));
 }
 
 }  // namespace
@@ -29,13 +30,13 @@ core::Result<LogCopy> LogCopy::make(const std::string& path) {
   if (!files::exists(path, error)) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("there is no command log {}: name it by --data-dir or --meta-url", path));
+        fmt::format("command log {} does not exist; check --data-dir or --meta-url", path));
   }
   std::string folder = (files::temp_directory_path(error) / "clouduler-fsck-XXXXXX").string();
   if (error || ::mkdtemp(folder.data()) == nullptr) {
-    return core::fail(
-        core::Errc::unavailable,
-        fmt::format("cannot make {}: {}", folder, error ? error.message() : std::strerror(errno)));
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot create {}: {}", folder,
+                                  error ? error.message() : std::strerror(errno)));
   }
   LogCopy made(std::move(folder));
   TRY_VOID(copy(path, made.path()));

@@ -25,8 +25,8 @@ ports::Task<LossList> losses_in(stream::ViewPtr view, ports::asio::any_io_execut
     found.streams += 1;
     if (found.lines.size() >= kMostLines) continue;
     found.lines.push_back(fmt::format(
-        "stream {}: what was acknowledged from record {} on, if anything was, went with the "
-        "write-ahead log of node {} epoch {}, which was given up",
+        "stream {}: any acknowledged records from record {} on were lost when the write-ahead log "
+        "of node {} epoch {} was abandoned",
         row.name, row.loss->offset, raw(row.loss->life.node), raw(row.loss->life.epoch)));
   }
   co_return found;

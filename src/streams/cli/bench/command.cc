@@ -29,7 +29,7 @@ std::string text_result(const Result& result) {
       per_second(result, result.requests), per_second(result, result.bytes) / 1e6, latency.at(0.5),
       latency.at(0.9), latency.at(0.99), latency.at(0.999), latency.max(), latency.mean());
   if (result.errors > 0) {
-    text += fmt::format("{} errors, the first: {}\n", result.errors, result.first_error);
+    text += fmt::format("{} errors; the first was: {}\n", result.errors, result.first_error);
   }
   return text;
 }
@@ -98,16 +98,21 @@ int bench_main(const Invocation& invocation) {
 CommandSpec bench_command() {
   return CommandSpec{
       .path = "bench",
-      .summary = "Measure appends, reads or live deliveries against a node",
+      .summary = "Measure the throughput and latency of a Durable Streams server",
       .arguments = {"MODE"},
       .flags = bench::bench_flags(),
       .examples =
+          "  # Measure appends from 32 connections\n"
           "  clouduler bench append --connections 32 --streams 16\n"
-          "  clouduler bench append --batch 1000 --duration 30 --json\n"
-          "  clouduler bench read --connections 16 --streams 1 --fill 100MiB\n"
-          "  clouduler bench sse --connections 1000 --rate 100\n"
-          "MODE is append, read or sse. The result goes to stdout, a line a second to stderr.\n",
-      .run = bench_main};
+          "  # Measure repeated reads of one 100 MiB stream\n"
+          "  clouduler bench read --streams 1 --fill 100MiB\n"
+          "  # Measure the time from an append to its delivery to 1000 live readers\n"
+          "  clouduler bench sse --connections 1000 --rate 100\n",
+      .run = bench_main,
+      .details =
+          "MODE is append, read or sse. The result goes to stdout and progress to stderr. Latency "
+          "percentiles are accurate to about 3%. The client uses one thread, so run several "
+          "clients to saturate a fast node."};
 }
 
 }  // namespace app

@@ -15,18 +15,20 @@ const char* name_of(Mode mode) {
 
 std::vector<FlagSpec> bench_flags() {
   return with_endpoint({
-      {"connections", "N", "16", "So many at once"},
-      {"streams", "N", "16", "Spread over so many streams (sse: 1)"},
-      {"size", "BYTES", "100", "Of one record"},
-      {"batch", "N", "1", "Records in one append; more than 1 makes them JSON messages"},
-      {"json-streams", "", "", "JSON streams even for single records"},
-      {"duration", "SECONDS", "10", "How long to measure"},
-      {"records", "N", "", "Measure until so many records instead"},
-      {"fill", "BYTES", "16MiB", "read: how much is in each stream"},
-      {"rate", "N", "", "sse: appends a second (default: as fast as they are acknowledged)"},
-      {"stream", "NAME", "", "read: this stream instead of new ones"},
-      {"prefix", "NAME", "bench", "The streams are named NAME/RUN/0, NAME/RUN/1 ..."},
-      {"keep", "", "", "Leave the streams there"},
+      {"connections", "N", "16", "Number of concurrent connections"},
+      {"streams", "N", "16", "Number of streams to spread the load over; sse mode defaults to 1"},
+      {"size", "BYTES", "100", "Size of each record"},
+      {"batch", "N", "1", "Number of records per append; more than 1 uses JSON streams"},
+      {"json-streams", "", "", "Use JSON streams even with --batch 1"},
+      {"duration", "SECONDS", "10", "Time to run the measurement"},
+      {"records", "N", "", "Stop after this many records instead of after --duration"},
+      {"fill", "BYTES", "16MiB", "In read mode, amount of data to write to each stream first"},
+      {"rate", "N", "",
+       "In sse mode, appends per second (default: as fast as they are acknowledged)"},
+      {"stream", "NAME", "", "In read mode, read this existing stream instead of creating streams"},
+      {"prefix", "NAME", "bench",
+       "Name prefix of the test streams, which are called NAME/RUN/0, NAME/RUN/1 and so on"},
+      {"keep", "", "", "Keep the test streams after the run"},
       {"json", "", "", "Print the result as one JSON object"},
   });
 }
@@ -40,7 +42,7 @@ core::Result<BenchOptions> parse_bench_options(const Invocation& invocation) {
   else if (mode == "sse")
     options.mode = Mode::sse;
   else if (mode != "append") {
-    return core::fail(core::Errc::invalid, mode + ": must be append, read or sse");
+    return core::fail(core::Errc::invalid, mode + ": the mode must be append, read or sse");
   }
   TRY(options.endpoints, endpoints_of(flags, "endpoint"));
   TRY(const auto connections, flags.count("connections", 1, 100'000));
@@ -61,7 +63,8 @@ core::Result<BenchOptions> parse_bench_options(const Invocation& invocation) {
   TRY(options.fill, flags.bytes("fill", 1, 1ULL << 40));
   options.stream = flags.text("stream");
   if (!options.stream.empty() && options.mode != Mode::read) {
-    return flags.refuse("stream", "is for `bench read`; the others append to new streams");
+    return flags.refuse("stream",
+                        "applies only to `bench read`; the other modes append to new streams");
   }
   options.prefix = flags.text("prefix");
   TRY(options.json_streams, flags.on("json-streams"));

@@ -213,8 +213,8 @@ ports::Task<core::Result<void>> measure(asio::any_io_executor executor, Run& run
     co_await pause_for(std::chrono::milliseconds(5));
     const double passed = seconds_since(run.begun);
     if (passed >= tell_at) {
-      tell("{:.0f} s: {} records a second, p99 {} us, {} errors\n", passed,
-           run.result.records - told, run.result.latency_us.at(0.99), run.result.errors);
+      tell("{:.0f} s: {} records/s, p99 {} us, {} errors\n", passed, run.result.records - told,
+           run.result.latency_us.at(0.99), run.result.errors);
       told = run.result.records;
       tell_at += 1;
     }

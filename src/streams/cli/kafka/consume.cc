@@ -71,8 +71,9 @@ class TopicFollower {
       if (i < ends.size()) position.stop = ends[i];
     }
     if (!positions_.empty()) co_return core::Result<void>{};
-    co_return core::fail(core::Errc::not_found,
-                         fmt::format("it has partitions 0 to {}", starts.size() - 1));
+    co_return core::fail(
+        core::Errc::not_found,
+        fmt::format("invalid --partition: the topic has partitions 0 to {}", starts.size() - 1));
   }
 
   ports::Task<core::Result<void>> find_leaders() {
@@ -83,7 +84,7 @@ class TopicFollower {
   /// After a failure that may pass: a node that is started again, or whose partitions go to another
   /// one, is gone for a while. Positions stay as they are.
   ports::Task<core::Result<void>> come_back(core::Error why) {
-    fmt::print(stderr, "{}: {}; trying again\n", wish_.topic, why.context);
+    fmt::print(stderr, "{}: {}; retrying\n", wish_.topic, why.context);
     Patience patience(kLongestOutage);
     while (co_await patience.wait()) {
       auto found = co_await find_leaders();
@@ -132,8 +133,8 @@ class TopicFollower {
     if (found == positions_.end()) return {};
     Position& position = found->second;
     if (fetched.error == ErrorCode::offset_out_of_range && fetched.log_start > position.next) {
-      tell("{}/{}: what was from {} to {} is gone\n", wish_.topic, fetched.partition, position.next,
-           fetched.log_start);
+      tell("{}/{}: the records at offset {} were deleted; skipping to offset {}\n", wish_.topic,
+           fetched.partition, position.next, fetched.log_start);
       position.next = fetched.log_start;
       return {};
     }
@@ -189,23 +190,30 @@ int consume(const Invocation& invocation) {
 CommandSpec consume_command() {
   return CommandSpec{
       .path = "consume",
-      .summary = "Print what is produced to a topic, as it happens",
+      .summary = "Print the records of a Kafka topic as they arrive",
       .arguments = {"TOPIC"},
       .flags = with_kafka({
-          {"offset", "PLACE", "latest", "Where to begin: earliest, latest, or an offset"},
-          {"ago", "SECONDS", "", "Begin with what was produced so long ago"},
-          {"partition", "N", "", "Only this one (default: all)"},
-          {"until-end", "", "", "Stop at what was the end when it began"},
-          {"count", "N", "", "Stop after N records"},
-          {"keys", "", "", "Print a key, a tab and a value on each line"},
-          {"json", "", "", "Print partition, offset, time, key, value and headers as JSON"},
+          {"offset", "PLACE", "latest",
+           "Position to start from: earliest, latest or a numeric offset"},
+          {"ago", "SECONDS", "",
+           "Start with the records produced this many seconds ago, instead of --offset"},
+          {"partition", "N", "", "Read only this partition (default: all partitions)"},
+          {"until-end", "", "",
+           "Stop at the end offsets that the topic had when the command started"},
+          {"count", "N", "", "Stop after this many records"},
+          {"keys", "", "", "Print each record as its key, a tab and its value"},
+          {"json", "", "",
+           "Print each record as JSON, with partition, offset, time, key, value and headers"},
       }),
       .examples =
-          "  clouduler consume orders\n"
+          "  # Print all existing records with their keys, then exit\n"
           "  clouduler consume orders --offset earliest --until-end --keys\n"
-          "  clouduler consume orders --ago 600 --json\n"
-          "Each value is one line. It belongs to no group: nothing is committed.\n",
-      .run = consume};
+          "  # Follow the topic, starting ten minutes ago\n"
+          "  clouduler consume orders --ago 600\n",
+      .run = consume,
+      .details =
+          "The command prints one value per line. It joins no consumer group and commits no "
+          "offsets. If a node becomes unavailable, the command retries for up to ten minutes."};
 }
 
 }  // namespace app

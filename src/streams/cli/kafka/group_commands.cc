@@ -132,7 +132,7 @@ ports::Task<core::Result<Json>> members_of(KafkaClient& client, std::string name
   const auto group = co_await ask_of_group(client, name, kafka::ask_describe_consumers(name),
                                            kafka::hear_describe_consumers);
   if (!group && group.error().code == core::Errc::conflict) {
-    co_return core::fail(core::Errc::not_found, "there is no such group");
+    co_return core::fail(core::Errc::not_found, "the consumer group does not exist");
   }
   if (!group) co_return tl::unexpected<core::Error>(group.error());
   co_return group_row(*group, group->assignor,
@@ -181,10 +181,10 @@ ports::Task<core::Result<std::string>> reset(KafkaClient& client, std::string na
   }
   const auto done =
       co_await ask_of_group(client, name, kafka::ask_commit(request), kafka::hear_commit);
-  if (done) co_return "goes on from" + told;
+  if (done) co_return "committed offsets reset:" + told;
   core::Error why = done.error();
   if (why.context == kafka::name_of(ErrorCode::unknown_member_id)) {
-    why.context = "it has members, who would not notice: stop them first";
+    why.context = "the consumer group has active members; stop them before resetting its offsets";
   }
   co_return tl::unexpected<core::Error>(std::move(why));
 }
@@ -193,7 +193,10 @@ int group_reset(const Invocation& invocation) {
   const std::string command = "group reset";
   Reset to;
   to.topic = invocation.flags.text("topic");
-  if (to.topic.empty()) return complain(command, "--topic NAME: must say of which topic", kUsage);
+  if (to.topic.empty()) {
+    return complain(command, "--topic is required: specify the topic whose offsets to reset",
+                    kUsage);
+  }
   const auto place = place_of(invocation.flags, "to");
   if (!place) return complain(command, place.error());
   to.place = *place;
@@ -207,37 +210,46 @@ int group_reset(const Invocation& invocation) {
 std::vector<CommandSpec> group_commands() {
   return {
       CommandSpec{.path = "group ls",
-                  .summary = "List groups of consumers",
+                  .summary = "List Kafka consumer groups",
                   .arguments = {},
                   .flags = with_kafka({json_flag()}),
-                  .examples = "  clouduler group ls\n",
+                  .examples = "  # List all consumer groups with their states\n"
+                              "  clouduler group ls\n",
                   .run = group_ls},
       CommandSpec{.path = "group describe",
-                  .summary = "Show a group's members, and how far it is behind",
+                  .summary = "Show a consumer group's members, committed offsets and lag",
                   .arguments = {"NAME"},
                   .flags = with_kafka({json_flag()}),
-                  .examples = "  clouduler group describe workers\n"
-                              "  clouduler group describe workers --json | jq '[.offsets[].lag] | "
-                              "add'\n",
+                  .examples =
+                      "  # Show the members of the group workers and the lag of each partition\n"
+                      "  clouduler group describe workers\n"
+                      "  # Print the total lag\n"
+                      "  clouduler group describe workers --json | jq '[.offsets[].lag] | add'\n",
                   .run = group_describe},
-      CommandSpec{
-          .path = "group reset",
-          .summary = "Have a group without members go on from another place",
-          .arguments = {"NAME"},
-          .flags = with_kafka({
-              {"topic", "NAME", "", "Which of its topics"},
-              {"to", "PLACE", "earliest", "earliest, latest, or an offset in every partition"},
-              {"ago", "SECONDS", "", "To what was produced so long ago"},
-          }),
-          .examples = "  clouduler group reset workers --topic orders --to latest\n"
-                      "  clouduler group reset workers --topic orders --ago 3600\n",
-          .run = group_reset},
+      CommandSpec{.path = "group reset",
+                  .summary = "Reset a consumer group's committed offsets for one topic",
+                  .arguments = {"NAME"},
+                  .flags = with_kafka({
+                      {"topic", "NAME", "", "Topic whose committed offsets to reset (required)"},
+                      {"to", "PLACE", "earliest",
+                       "New offset for every partition: earliest, latest or a number"},
+                      {"ago", "SECONDS", "",
+                       "Reset to the records produced this many seconds ago, instead of --to"},
+                  }),
+                  .examples = "  # Skip all existing records\n"
+                              "  clouduler group reset workers --topic orders --to latest\n"
+                              "  # Consume the last hour again\n"
+                              "  clouduler group reset workers --topic orders --ago 3600\n",
+                  .run = group_reset,
+                  .details = "The group must have no active members."},
       CommandSpec{.path = "group delete",
-                  .summary = "Forget a group without members, and its offsets",
+                  .summary = "Delete a consumer group and its committed offsets",
                   .arguments = {"NAME"},
                   .flags = with_kafka({}),
-                  .examples = "  clouduler group delete workers\n",
-                  .run = group_delete},
+                  .examples = "  # Delete the group workers\n"
+                              "  clouduler group delete workers\n",
+                  .run = group_delete,
+                  .details = "The group must have no active members."},
   };
 }
 

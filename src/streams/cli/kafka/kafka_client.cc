@@ -75,13 +75,16 @@ core::Result<adapters::FrameClient*> KafkaClient::connection(const HostPort& to)
   options.tls = servers_.tls;
   if (!servers_.token.empty()) {
     if (!servers_.tls && !to.is_loopback()) {
-      return core::fail(core::Errc::invalid,
-                        to.text() +
-                            ": the token would be there for all on the way to read; it is "
-                            "sent with --kafka-tls alone");
+      return core::fail(
+          core::Errc::invalid,
+          to.text() + ": refusing to send the access token unencrypted; add --kafka-tls");
     }
     const auto claim = permit::parse_claim(servers_.token);
-    if (!claim) return core::fail(core::Errc::invalid, "--token-file: must hold NAME.SECRET");
+    if (!claim) {
+      return core::fail(
+          core::Errc::invalid,
+          "--token-file: the file must contain an access token of the form NAME.SECRET");
+    }
     options.greeting = kafka::greeting_of(claim->name, claim->secret);
     options.hears = kafka::hear_greeting;
   }
@@ -134,7 +137,8 @@ ports::Task<core::Result<kafka::MetadataAnswer>> KafkaClient::topic(std::string 
     std::vector<std::string> names(1, name);
     CO_TRY(kafka::MetadataAnswer found, co_await metadata(std::move(names)));
     if (found.topics.size() != 1) {
-      co_return core::fail(core::Errc::invalid, "the answer is not about the topic asked for");
+      co_return core::fail(core::Errc::invalid,
+                           "the broker's response does not match the requested topic");
     }
     auto& topic = found.topics.front();
     kafka::ErrorCode error = topic.error;
@@ -147,7 +151,7 @@ ports::Task<core::Result<kafka::MetadataAnswer>> KafkaClient::topic(std::string 
       co_return found;
     }
     if (error == kafka::ErrorCode::unknown_topic_or_partition) {
-      co_return core::fail(core::Errc::not_found, "there is no such topic");
+      co_return core::fail(core::Errc::not_found, "the topic does not exist");
     }
     if (!kafka::may_pass(error) || !co_await patience.wait()) {
       co_return tl::unexpected<core::Error>(kafka::refusal(error));
@@ -162,9 +166,9 @@ core::Result<kafka::Broker> KafkaClient::leader_of(const kafka::MetadataAnswer& 
     for (const kafka::Broker& broker : metadata.brokers) {
       if (broker.id == one.leader) return broker;
     }
-    return core::fail(core::Errc::unavailable, "the partition has no leader that is known");
+    return core::fail(core::Errc::unavailable, "the partition has no known leader");
   }
-  return core::fail(core::Errc::not_found, fmt::format("there is no partition {}", partition));
+  return core::fail(core::Errc::not_found, fmt::format("partition {} does not exist", partition));
 }
 
 ports::Task<core::Result<kafka::Broker>> KafkaClient::coordinator(std::string name,

@@ -65,8 +65,8 @@ ports::Task<int> carry_out(ports::asio::any_io_executor executor, ChangeRequest 
 std::vector<FlagSpec> kafka_endpoint_flags() {
   return {
       {"kafka-endpoint", "HOST:PORT", "127.0.0.1:9092",
-       "Where a node speaks Kafka's protocol; or several, with commas: any that answers"},
-      {"kafka-tls", "", "", "Speak TLS there, as nodes on other machines do"},
+       "Address of a node's Kafka listener or a Kafka 3.0+ broker, or a comma-separated list"},
+      {"kafka-tls", "", "", "Use TLS for Kafka connections, as non-loopback listeners require"},
   };
 }
 
@@ -77,7 +77,7 @@ std::vector<FlagSpec> with_kafka(std::vector<FlagSpec> own) {
 }
 
 FlagSpec json_flag() {
-  return {"json", "", "", "As JSON"};
+  return {"json", "", "", "Print the result as JSON"};
 }
 
 core::Result<KafkaServers> kafka_servers(const Flags& flags) {

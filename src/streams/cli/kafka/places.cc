@@ -47,7 +47,7 @@ ports::Task<core::Result<Offsets>> ask_leaders(KafkaClient& client, std::string 
 
 core::Result<Place> place_of(const Flags& flags, const std::string& name) {
   if (flags.is_set("ago")) {
-    if (flags.is_set(name)) return flags.refuse("ago", "excludes --" + name);
+    if (flags.is_set(name)) return flags.refuse("ago", "cannot be combined with --" + name);
     TRY(const core::Time ago, flags.seconds("ago", core::Time(0)));
     const auto since = std::chrono::system_clock::now().time_since_epoch() - ago;
     return Place{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};

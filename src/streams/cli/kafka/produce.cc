@@ -51,7 +51,8 @@ class LineProducer {
     options.partitions = static_cast<std::int32_t>(metadata_.topics.front().partitions.size());
     if (options.partition >= options.partitions) {
       co_return core::fail(core::Errc::invalid,
-                           fmt::format("it has partitions 0 to {}", options.partitions - 1));
+                           fmt::format("invalid --partition: the topic has partitions 0 to {}",
+                                       options.partitions - 1));
     }
     const kafka::Question question = kafka::ask_producer_id({});
     Patience patience;
@@ -163,18 +164,23 @@ int produce(const Invocation& invocation) {
 CommandSpec produce_command() {
   return CommandSpec{
       .path = "produce",
-      .summary = "Produce lines from stdin to a topic",
+      .summary = "Write lines from stdin to a Kafka topic",
       .arguments = {"TOPIC"},
       .flags = with_kafka({
-          {"keys", "", "", "Lines are a key, a tab and a value"},
-          {"partition", "N", "", "Where to (default: by key as Java's client does, else in turn)"},
+          {"keys", "", "", "Read each line as a key, a tab and a value"},
+          {"partition", "N", "",
+           "Partition to write to (default: by key hash as in the Java client, or round-robin "
+           "without keys)"},
       }),
       .examples =
-          "  echo hello | clouduler produce greetings\n"
-          "  printf 'eu\\t{\"n\":1}\\n' | clouduler produce orders --keys\n"
-          "Each line, without its newline, is one record. What is sent again because an answer\n"
-          "was lost is there once.\n",
-      .run = produce};
+          "  # Write one record\n"
+          "  echo hello | clouduler produce orders\n"
+          "  # Write a record with the key eu\n"
+          "  printf 'eu\\t{\"n\":1}\\n' | clouduler produce orders --keys\n",
+      .run = produce,
+      .details =
+          "Each line, without its newline, is one record. The command is an idempotent producer: "
+          "it retries for up to ten minutes without writing duplicates."};
 }
 
 }  // namespace app

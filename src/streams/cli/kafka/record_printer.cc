@@ -51,7 +51,9 @@ core::Result<void> RecordPrinter::print_batch(std::int32_t partition, std::strin
     text += line_of(partition, record, options_);
     --left_;
   }
-  if (!reader.ok()) return core::fail(core::Errc::corrupt, "a record makes no sense");
+  if (!reader.ok()) {
+    return core::fail(core::Errc::corrupt, "the broker returned a malformed record");
+  }
   const auto printed = print(text);
   is_closed_ = !printed && printed.error().code == core::Errc::conflict;
   return printed;

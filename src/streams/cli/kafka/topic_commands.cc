@@ -19,7 +19,8 @@ core::Result<kafka::TopicOutcome> outcome_in(
     const core::Result<std::vector<kafka::TopicOutcome>>& outcomes) {
   if (!outcomes) return tl::unexpected<core::Error>(outcomes.error());
   if (outcomes->size() != 1) {
-    return core::fail(core::Errc::invalid, "the answer is not about the topic asked for");
+    return core::fail(core::Errc::invalid,
+                      "the broker's response does not match the requested topic");
   }
   const kafka::TopicOutcome& one = outcomes->front();
   if (one.error == kafka::ErrorCode::none) return one;
@@ -185,44 +186,54 @@ int topic_describe(const Invocation& invocation) {
 
 std::vector<CommandSpec> topic_commands() {
   return {
-      CommandSpec{.path = "topic create",
-                  .summary = "Create a topic",
-                  .arguments = {"NAME"},
-                  .flags = with_kafka({
-                      {"partitions", "N", "", "How many (default: what the node thinks, 1)"},
-                      {"config", "NAME=VALUE", "",
-                       "A configuration, as Kafka calls it; repeat it for more", true},
-                  }),
-                  .examples =
+      CommandSpec{
+          .path = "topic create",
+          .summary = "Create a Kafka topic",
+          .arguments = {"NAME"},
+          .flags = with_kafka({
+              {"partitions", "N", "",
+               "Number of partitions (default: the node's --kafka-partitions)"},
+              {"config", "NAME=VALUE", "",
+               "Kafka topic setting, such as retention.ms=86400000 (repeatable)", true},
+          }),
+          .examples = "  # Create a topic with six partitions\n"
                       "  clouduler topic create orders --partitions 6\n"
-                      "  clouduler topic create clicks --config retention.ms=86400000\n"
-                      "Over HTTP its partitions are the streams orders/0, orders/1 and so on.\n",
-                  .run = topic_create},
+                      "  # Create a topic that keeps records for one day\n"
+                      "  clouduler topic create clicks --config retention.ms=86400000\n",
+          .run = topic_create,
+          .details =
+              "Over HTTP, the partitions of a topic are the streams NAME/0, NAME/1 and so on."},
       CommandSpec{.path = "topic ls",
-                  .summary = "List topics",
+                  .summary = "List Kafka topics",
                   .arguments = {},
                   .flags = with_kafka({json_flag()}),
-                  .examples = "  clouduler topic ls\n",
+                  .examples = "  # List all topics with their partition counts\n"
+                              "  clouduler topic ls\n",
                   .run = topic_ls},
       CommandSpec{.path = "topic describe",
-                  .summary = "Show a topic's configuration, and who leads its partitions",
+                  .summary = "Show a topic's settings, partition leaders and offsets",
                   .arguments = {"NAME"},
                   .flags = with_kafka({json_flag()}),
-                  .examples = "  clouduler topic describe orders\n",
+                  .examples = "  # Show the partitions and non-default settings of orders\n"
+                              "  clouduler topic describe orders\n",
                   .run = topic_describe},
-      CommandSpec{.path = "topic configure",
-                  .summary = "Change a topic's configuration",
-                  .arguments = {"NAME", "SETTING..."},
-                  .flags = with_kafka({}),
-                  .examples = "  clouduler topic configure clicks retention.ms=86400000\n"
-                              "  clouduler topic configure clicks retention.ms=   back to the "
-                              "default: kept for ever\n",
-                  .run = topic_configure},
+      CommandSpec{
+          .path = "topic configure",
+          .summary = "Change a topic's settings",
+          .arguments = {"NAME", "SETTING..."},
+          .flags = with_kafka({}),
+          .examples = "  # Keep records for one day\n"
+                      "  clouduler topic configure clicks retention.ms=86400000\n"
+                      "  # Restore the default, which keeps records forever\n"
+                      "  clouduler topic configure clicks retention.ms=\n",
+          .run = topic_configure,
+          .details = "Each SETTING has the form KEY=VALUE. An empty value restores the default."},
       CommandSpec{.path = "topic delete",
-                  .summary = "Delete a topic and what is in it",
+                  .summary = "Delete a topic and its records",
                   .arguments = {"NAME"},
                   .flags = with_kafka({}),
-                  .examples = "  clouduler topic delete orders\n",
+                  .examples = "  # Delete the topic orders\n"
+                              "  clouduler topic delete orders\n",
                   .run = topic_delete},
   };
 }

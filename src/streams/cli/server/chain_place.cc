@@ -47,11 +47,11 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
   const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
   std::error_code ignored;
   if (is_directory && !std::filesystem::is_directory(place, ignored)) {
-    return core::fail(core::Errc::unavailable,
-                      "its write-ahead log is at " + url + ", which is no directory here");
+    return core::fail(core::Errc::unavailable, "the write-ahead log is at " + url +
+                                                   ", which is not a directory on this machine");
   }
   if (!is_directory && !is_s3(url) && !is_postgres(url)) {
-    return core::fail(core::Errc::unavailable, "its write-ahead log is at " + url +
+    return core::fail(core::Errc::unavailable, "the write-ahead log is at " + url +
                                                    ", where no other node can take it over");
   }
   auto opened = std::make_shared<OpenedChain>();

@@ -34,11 +34,10 @@ core::Result<DescriptorPlan> plan_descriptors(std::size_t limit, std::size_t thr
   const std::size_t turning_away = 2 * adapters::HttpServer::kTurningAway;
   const std::size_t kept = kFiles + kEachThread * (threads + 1) + kAdmin + turning_away;
   if (limit < kept + kFewestStreams) {
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format("this process may have {} files open (ulimit -Hn); a node needs {} "
-                    "for itself and at least {} for its clients' connections",
-                    limit, kept, kFewestStreams));
+    return core::fail(core::Errc::invalid,
+                      fmt::format("the open file limit of {} is too low (ulimit -Hn): a node needs "
+                                  "{} files for itself and at least {} for client connections",
+                                  limit, kept, kFewestStreams));
   }
   return DescriptorPlan{
       .limit = limit, .streams = std::min(limit - kept, kMostStreams), .admin = kAdmin};

@@ -33,8 +33,8 @@ core::Result<permit::Token> read_first_token(const std::string& path) {
                        claim->secret.size() >= kLeastSecret;
   if (!is_good) {
     return core::fail(core::Errc::invalid,
-                      "must hold NAME.SECRET, the secret of 32 letters or more; or not be there, "
-                      "then it is made");
+                      "the file must contain NAME.SECRET with a secret of at least 32 characters; "
+                      "delete the file to have a new token generated");
   }
   return permit::make_token(claim->name, {{permit::Right::admin}}, claim->secret,
                             adapters::make_secret().substr(0, kSalt));

@@ -23,7 +23,9 @@ core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
   TRY(const bool is_off, flags.on("no-kafka"));
   for (const auto* name :
        {"kafka-listen", "kafka-advertise", "kafka-partitions", "no-auto-topics"}) {
-    if (is_off && flags.is_set(name)) return flags.refuse(name, "--no-kafka says the opposite");
+    if (is_off && flags.is_set(name)) {
+      return flags.refuse(name, "cannot be combined with --no-kafka");
+    }
   }
   if (is_off) return {};
   TRY(options.kafka_listen, flags.listener("kafka-listen"));
@@ -58,15 +60,15 @@ core::Result<void> parse_access(const Flags& flags, ServeOptions& options) {
   TRY(options.trusts_everybody, flags.on("insecure-allow-remote"));
   TRY(options.asks_everybody, flags.on("require-token"));
   if (options.trusts_everybody && options.asks_everybody) {
-    return flags.refuse("require-token", "--insecure-allow-remote says the opposite");
+    return flags.refuse("require-token", "cannot be combined with --insecure-allow-remote");
   }
   options.first_token_file = flags.text("bootstrap-token-file");
   const char* remote = remote_listener(options);
   if (remote == nullptr || options.trusts_everybody || flags.is_set("tls-cert")) return {};
-  return flags.refuse(remote,
-                      "reaches beyond this machine, where clients show tokens, which others could "
-                      "read on the way: it needs --tls-cert and --tls-key. "
-                      "--insecure-allow-remote permits everybody everything instead");
+  return flags.refuse(
+      remote,
+      "a non-loopback listener requires --tls-cert and --tls-key to protect access tokens. To "
+      "allow full access without TLS or tokens, pass --insecure-allow-remote");
 }
 
 core::Result<void> parse_tls(const Flags& flags, ServeOptions& options) {
@@ -76,12 +78,12 @@ core::Result<void> parse_tls(const Flags& flags, ServeOptions& options) {
   const bool has_certificate = !options.tls_certificate.empty();
   if (has_certificate != !options.tls_key.empty()) {
     return flags.refuse(has_certificate ? "tls-cert" : "tls-key",
-                        "a certificate and its key come together: --tls-cert and --tls-key");
+                        "--tls-cert and --tls-key must be used together");
   }
   if (has_certificate && remote_listener(options) == nullptr) {
     return flags.refuse("tls-cert",
-                        "no listener would use it: all are on loopback, where nothing is "
-                        "encrypted; --listen 0.0.0.0:4437 is one that other machines reach");
+                        "TLS applies only to non-loopback listeners, and all listeners are on "
+                        "loopback; add one, for example --listen 0.0.0.0:4437");
   }
   if (options.tls_authorities.empty()) return {};
   const auto read = adapters::TlsTrust(options.tls_authorities).context();
@@ -109,7 +111,8 @@ core::Result<void> parse_listeners(const Flags& flags, ServeOptions& options) {
   options.admin_origins = flags.list("admin-origin");
   for (const std::string& origin : options.admin_origins) {
     if (origin == "*" || is_origin(origin)) continue;
-    return flags.refuse("admin-origin", "must be http://HOST, https://HOST:PORT or the like, or *");
+    return flags.refuse("admin-origin",
+                        "must be * or an origin such as http://HOST or https://HOST:PORT");
   }
   if (flags.is_set("http-address")) {
     TRY(options.http_address, flags.http_url("http-address"));

@@ -184,12 +184,14 @@ std::vector<drivers::FailoverFacts> NodeAdmin::failovers() {
 void NodeAdmin::add_cluster(std::vector<Sample>& samples) const {
   if (node_.failover() == nullptr) return;
   const stream::ViewPtr view = context().view();
-  samples.push_back(gauge("lease_held", "1 if this node holds the cluster's lease",
+  samples.push_back(gauge("lease_held",
+                          "1 if this node holds the cluster lease and runs failovers, otherwise 0",
                           node_.lease()->is_held() ? 1 : 0));
-  samples.push_back(
-      gauge("pending_transfers", "Streams that are being handed over", view->transfers.size()));
+  samples.push_back(gauge("pending_transfers", "Streams that are being transferred between nodes",
+                          view->transfers.size()));
   samples.push_back(gauge(
-      "wal_stuck_milliseconds", "How long the oldest write-ahead log write has waited",
+      "wal_stuck_milliseconds",
+      "Age of the oldest pending write to the write-ahead log, in milliseconds",
       static_cast<std::uint64_t>(
           std::chrono::duration_cast<std::chrono::milliseconds>(engine_.wal_stuck_for()).count())));
   const drivers::TakeoverTotals& totals = node_.failover()->totals();
@@ -197,22 +199,30 @@ void NodeAdmin::add_cluster(std::vector<Sample>& samples) const {
     return static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
   };
-  samples.push_back(counter("takeovers_total", "Takeovers that this node has ended", totals.count));
+  samples.push_back(counter(
+      "takeovers_total", "Takeovers of failed nodes that this node has completed", totals.count));
+  samples.push_back(counter("takeover_streams_total", "Streams recovered by this node's takeovers",
+                            totals.streams));
+  samples.push_back(counter("takeover_bytes_total",
+                            "Bytes of write-ahead logs replayed by this node's takeovers",
+                            totals.bytes));
   samples.push_back(
-      counter("takeover_streams_total", "Streams that were open then", totals.streams));
+      counter("takeover_replay_milliseconds_total",
+              "Time that takeovers spent sealing and replaying write-ahead logs, in milliseconds",
+              ms(totals.replaying)));
   samples.push_back(
-      counter("takeover_bytes_total", "Bytes of write-ahead logs in them", totals.bytes));
-  samples.push_back(counter("takeover_replay_milliseconds_total",
-                            "Time of them until the logs were sealed and replayed",
-                            ms(totals.replaying)));
-  samples.push_back(counter("takeover_store_milliseconds_total",
-                            "Time until what was in them was stored", ms(totals.storing)));
-  samples.push_back(counter("takeover_release_milliseconds_total",
-                            "Time until the streams were closed", ms(totals.releasing)));
+      counter("takeover_store_milliseconds_total",
+              "Time that takeovers spent uploading recovered records, in milliseconds",
+              ms(totals.storing)));
+  samples.push_back(
+      counter("takeover_release_milliseconds_total",
+              "Time that takeovers spent releasing streams to new owners, in milliseconds",
+              ms(totals.releasing)));
   for (const auto& [id, row] : view->nodes.rows) {
-    samples.push_back(gauge("node_silence_heartbeats",
-                            "Heartbeats of this node since it last saw one of that node",
-                            node_.failover()->clock().silence(id)));
+    samples.push_back(gauge(
+        "node_silence_heartbeats",
+        "Heartbeats that this node has sent since it last saw a heartbeat from the labelled node",
+        node_.failover()->clock().silence(id)));
     samples.back().labels = {{"node", std::to_string(raw(id))}};
   }
 }
@@ -228,45 +238,59 @@ std::vector<Sample> NodeAdmin::samples() {
       static_cast<std::uint64_t>(std::count_if(lives.begin(), lives.end(), is_over));
   std::vector<Sample> samples{
       counter("appends_total", "Appends acknowledged", stats.appends),
-      counter("append_records_total", "Records in them", stats.append_records),
-      counter("append_bytes_total", "Bytes of their batches", stats.append_bytes),
-      counter("append_failures_total", "Appends that failed for the node's sake",
+      counter("append_records_total", "Records in acknowledged appends", stats.append_records),
+      counter("append_bytes_total", "Bytes of record batches in acknowledged appends",
+              stats.append_bytes),
+      counter("append_failures_total", "Appends that failed because of a server-side error",
               stats.append_failures),
       counter("reads_total", "Reads served", stats.reads),
       counter("uploads_total", "Data objects uploaded and committed", stats.uploads),
-      counter("upload_bytes_total", "Bytes of them", stats.upload_bytes),
-      counter("upload_failures_total", "Uploads that must be tried again", stats.upload_failures),
+      counter("upload_bytes_total", "Bytes of data objects uploaded and committed",
+              stats.upload_bytes),
+      counter("upload_failures_total", "Failed uploads of data objects, which are retried",
+              stats.upload_failures),
       counter("wal_trim_failures_total", "Failed attempts to delete from a write-ahead log",
               stats.wal_trim_failures),
-      counter("compactions_total", "Merges of small data objects", stats.compactions),
+      counter("compactions_total", "Compactions that merged small data objects", stats.compactions),
       counter("replayed_records_total", "Write-ahead log records replayed at start",
               stats.replayed_records),
-      counter("replayed_bytes_total", "Bytes of them", stats.replayed_bytes),
-      counter("block_hits_total", "Blocks of data objects found in memory", blocks.block_hits),
+      counter("replayed_bytes_total", "Bytes of write-ahead log records replayed at start",
+              stats.replayed_bytes),
+      counter("block_hits_total",
+              "Reads of data object blocks that were served from the block cache",
+              blocks.block_hits),
       counter("block_misses_total", "Blocks fetched from the object store", blocks.block_misses),
       counter("block_fetched_bytes_total", "Bytes fetched from the object store",
               blocks.bytes_fetched),
-      gauge("applied_index", "Last command applied", core::raw(view->applied)),
-      gauge("streams", "Streams that exist", streams_of_users(*view)),
-      gauge("active_streams", "Streams in memory", context().active.size()),
-      gauge("damaged_streams", "Streams that lost records to damage", stats.damaged_streams),
-      gauge("damaged_objects", "Data objects that were asked for and are missing or damaged",
+      gauge("applied_index", "Index of the last command log entry that this node applied",
+            core::raw(view->applied)),
+      gauge("streams", "Streams in the cluster", streams_of_users(*view)),
+      gauge("active_streams", "Streams that are active in this node's memory",
+            context().active.size()),
+      gauge("damaged_streams", "Streams that lost records because of corruption",
+            stats.damaged_streams),
+      gauge("damaged_objects", "Data objects that this node found missing or corrupt when reading",
             damaged),
-      gauge("unrecovered_logs", "Write-ahead logs of lives that are over and not recovered",
-            unrecovered),
-      gauge("abandoned_logs", "Write-ahead logs that an operator gave up",
+      gauge("unrecovered_logs",
+            "Write-ahead logs of fenced node incarnations that are not yet recovered", unrecovered),
+      gauge("abandoned_logs", "Write-ahead logs that an operator abandoned with admin abandon-wal",
             view->nodes.abandoned.size()),
-      gauge("objects", "Data objects known", view->objects.size()),
-      gauge("backlog_bytes", "Bytes that are only in the write-ahead log",
+      gauge("objects", "Data objects in the cluster", view->objects.size()),
+      gauge("backlog_bytes",
+            "Bytes in the write-ahead log that are not yet uploaded to the object store",
             context().active.dirty_bytes()),
-      gauge("log_cache_bytes", "Bytes of batches in memory", context().active.cached_bytes()),
-      gauge("block_cache_bytes", "Bytes of blocks in memory", context().blocks.cached_bytes()),
-      gauge("epoch", "Epoch of this node's life", core::raw(context().life.epoch)),
-      gauge("fenced", "1 if this life is over", is_fenced() ? 1 : 0),
+      gauge("log_cache_bytes", "Bytes of record batches in the log cache",
+            context().active.cached_bytes()),
+      gauge("block_cache_bytes", "Bytes of data object blocks in the block cache",
+            context().blocks.cached_bytes()),
+      gauge("epoch", "Epoch of this node, which increases with each start",
+            core::raw(context().life.epoch)),
+      gauge("fenced", "1 if this node is fenced and about to exit, otherwise 0",
+            is_fenced() ? 1 : 0),
   };
   if (const auto lost = losses_.get(view, context().ports.executor)) {
     samples.push_back(gauge("given_up_streams",
-                            "Streams that may have lost records with a log that was given up",
+                            "Streams that may have lost records in an abandoned write-ahead log",
                             *lost));
   }
   for (Sample& one : process_samples()) samples.push_back(std::move(one));
@@ -275,9 +299,9 @@ std::vector<Sample> NodeAdmin::samples() {
   for (Sample& one : access_samples(tokens_, certificate_)) samples.push_back(std::move(one));
   add_kafka(samples);
   if (const drivers::Histogram* times = engine_.flush_times()) {
-    samples.push_back(
-        drivers::sample_of("clouduler_wal_flush_seconds",
-                           "How long the write-ahead log took to make appends durable", *times));
+    samples.push_back(drivers::sample_of(
+        "clouduler_wal_flush_seconds",
+        "Time that the write-ahead log took to make appends durable, in seconds", *times));
   }
   return samples;
 }
@@ -285,19 +309,20 @@ std::vector<Sample> NodeAdmin::samples() {
 void NodeAdmin::add_kafka(std::vector<Sample>& samples) const {
   if (kafka_ == nullptr) return;
   const adapters::FrameServerStats stats = kafka_server_->stats();
-  samples.push_back(
-      gauge("kafka_connections", "Open connections of Kafka's clients", stats.connections));
+  samples.push_back(gauge("kafka_connections", "Open Kafka client connections", stats.connections));
   samples.push_back(counter("kafka_connections_turned_away_total",
-                            "New connections that found no room", stats.turned_away));
+                            "New connections rejected because the connection limit was reached",
+                            stats.turned_away));
   samples.push_back(counter("kafka_connections_cut_total",
-                            "Those whose frame was too large or too slow", stats.cut));
+                            "Kafka connections closed because a request was too large or too slow",
+                            stats.cut));
   for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
-    samples.push_back(counter("kafka_requests_total", "Requests of Kafka's clients",
+    samples.push_back(counter("kafka_requests_total", "Kafka requests received",
                               kafka_->meter(i).requests.load()));
     samples.back().labels = {{"api", kafka::apis()[i].name}};
   }
   for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
-    samples.push_back(counter("kafka_malformed_total", "Those of them that made no sense",
+    samples.push_back(counter("kafka_malformed_total", "Malformed Kafka requests received",
                               kafka_->meter(i).malformed.load()));
     samples.back().labels = {{"api", kafka::apis()[i].name}};
   }
@@ -307,14 +332,16 @@ void NodeAdmin::add_kafka(std::vector<Sample>& samples) const {
       const std::uint64_t count = errors[place].load();
       if (count == 0) continue;  // Most errors are none of most requests.
       samples.push_back(
-          counter("kafka_errors_total", "Errors in answers to Kafka's clients", count));
+          counter("kafka_errors_total", "Error codes returned in Kafka responses", count));
       samples.back().labels = {{"api", kafka::apis()[i].name},
                                {"error", kafka::name_of(drivers::KafkaApiMeter::code_at(place))}};
     }
   }
   for (const drivers::GroupLag& lag : kafka_->groups().lags(kMostLags)) {
     samples.push_back(
-        gauge("kafka_group_lag", "Records that a group has yet to commit", lag.records));
+        gauge("kafka_group_lag",
+              "Records between a consumer group's committed offset and the end of the partition",
+              lag.records));
     samples.back().labels = {
         {"group", lag.group}, {"topic", lag.topic}, {"partition", std::to_string(lag.partition)}};
   }
@@ -330,18 +357,23 @@ void NodeAdmin::add_connections(std::vector<Sample>& samples) const {
     }
   };
   using Stats = adapters::HttpListenerStats;
-  add(gauge, "connections", "Open connections", [](const Stats& s) { return s.connections; });
-  add(gauge, "connections_idle", "Those between two requests",
+  add(gauge, "connections", "Open HTTP connections", [](const Stats& s) { return s.connections; });
+  add(gauge, "connections_idle", "Open HTTP connections that are idle between requests",
       [](const Stats& s) { return s.idle; });
-  add(gauge, "connections_max", "As many as may be open, by the limit on open files",
+  add(gauge, "connections_max",
+      "Maximum number of HTTP connections, derived from the open file limit",
       [](const Stats& s) { return s.max_connections; });
-  add(counter, "connections_closed_idle_total", "Idle connections closed to make room for new ones",
+  add(counter, "connections_closed_idle_total",
+      "Idle HTTP connections closed to admit new connections",
       [](const Stats& s) { return s.closed_idle; });
-  add(counter, "connections_turned_away_total", "New connections that found no room",
+  add(counter, "connections_turned_away_total",
+      "New connections rejected because the connection limit was reached",
       [](const Stats& s) { return s.turned_away; });
-  add(counter, "http_refusals_total", "Answers to what never became a request: 400 to 505",
+  add(counter, "http_refusals_total",
+      "HTTP requests rejected before routing, with a status from 400 to 505",
       [](const Stats& s) { return s.refused; });
-  samples.push_back(gauge("request_buffer_bytes", "Memory of requests that are being received",
+  samples.push_back(gauge("request_buffer_bytes",
+                          "Bytes of memory used by HTTP requests that are being received",
                           server_.buffered()));
 }
 

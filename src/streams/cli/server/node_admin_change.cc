@@ -27,10 +27,12 @@ ports::Task<core::Result<void>> NodeAdmin::transfer(std::string name, core::Node
     co_return core::fail(core::Errc::not_found, "there is no " + target);
   }
   if (outcome.verdict == Verdict::not_live) {
-    co_return core::fail(core::Errc::unavailable, target + ", or this node, is fenced");
+    co_return core::fail(core::Errc::unavailable,
+                         target + " or this node is fenced; check `clouduler admin nodes`");
   }
   co_return core::fail(core::Errc::unavailable,
-                       "the stream's owner is fenced: it is placed once it is recovered");
+                       "the stream's owner is fenced; the stream gets a new owner after its "
+                       "write-ahead log is recovered");
 }
 
 ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uint32_t slots) {
@@ -42,8 +44,9 @@ ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uin
     co_return core::fail(core::Errc::not_found, "there is no node " + std::to_string(raw(node)));
   }
   const bool is_invalid = outcome.verdict == cmdlog::Verdict::invalid;
-  co_return core::fail(is_invalid ? core::Errc::invalid : core::Errc::unavailable,
-                       std::string("the log refuses it: ") + cmdlog::name_of(outcome.verdict));
+  co_return core::fail(
+      is_invalid ? core::Errc::invalid : core::Errc::unavailable,
+      std::string("the command log rejected the change: ") + cmdlog::name_of(outcome.verdict));
 }
 
 ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
@@ -61,15 +64,17 @@ ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
     old += fmt::format("{}node {} ({})", old.empty() ? "" : ", ", raw(id), row.build);
   }
   if (!old.empty()) {
-    co_return core::fail(core::Errc::unavailable, "older builds are still running: " + old);
+    co_return core::fail(core::Errc::unavailable,
+                         "upgrade these nodes first, which still run an older release: " + old);
   }
   for (const cluster::LifeRow& row : view->nodes.lives) {
     if (row.newest_format >= level) continue;
     old += fmt::format("{}node {}, epoch {}", old.empty() ? "" : "; ", raw(row.life.node),
                        raw(row.life.epoch));
   }
-  co_return core::fail(core::Errc::unavailable,
-                       "a write-ahead log of an older build is not recovered yet: " + old);
+  co_return core::fail(
+      core::Errc::unavailable,
+      "a write-ahead log written by an older release is not recovered yet: " + old);
 }
 
 core::WallMs NodeAdmin::believe_clock() {

@@ -81,9 +81,9 @@ ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& 
   }
   const auto aborted = co_await store->abort_abandoned();
   if (!aborted) {
-    spdlog::warn("uploads in parts that died were not looked for: {}", aborted.error().context);
+    spdlog::warn("could not clean up abandoned multipart uploads: {}", aborted.error().context);
   } else if (*aborted > 0) {
-    spdlog::info("aborted {} uploads in parts that were begun a day ago or more", *aborted);
+    spdlog::info("aborted {} incomplete multipart uploads that were at least a day old", *aborted);
   }
   co_return core::Result<void>();
 }

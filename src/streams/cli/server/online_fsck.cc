@@ -46,7 +46,7 @@ class LogOfLogicThread final : public ports::CommandLog {
 
  private:
   static tl::unexpected<core::Error> only_read() {
-    return core::fail(core::Errc::invalid, "this command log is only looked at");
+    return core::fail(core::Errc::invalid, "the command log is read-only during fsck");
   }
 
   asio::any_io_executor logic_;

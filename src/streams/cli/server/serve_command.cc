@@ -20,15 +20,16 @@ CommandSpec serve_command() {
       .arguments = {},
       .flags = serve_flags(),
       .examples =
+          "  # Run a single node that stores everything in ./data\n"
           "  clouduler serve\n"
-          "      a complete node; everything it keeps is below ./data\n"
-          "  clouduler serve --data-dir /var/lib/clouduler --listen 127.0.0.1:8080\n"
-          "  clouduler serve --wal chain+file:///mnt/shared/wal\n"
-          "      the write-ahead log as numbered objects that another life can take over\n"
-          "  CLOUDULER_LISTEN=127.0.0.1:8080 clouduler serve\n"
-          "      every flag has its variable; a flag wins over it\n"
-          "SIGTERM or Ctrl-C stops it cleanly: the next start has nothing to replay.\n",
-      .run = run_serve};
+          "  # Use another data directory and port\n"
+          "  clouduler serve --data-dir /var/lib/clouduler --listen 127.0.0.1:8080\n",
+      .run = run_serve,
+      .details =
+          "SIGTERM or Ctrl-C shuts the node down cleanly, with exit status 0. The status is 1 if "
+          "the node was fenced, the shutdown timed out or a second signal interrupted it. All "
+          "nodes of a cluster need the same --cluster-id, storage locations and heartbeat, node "
+          "timeout and lease settings."};
 }
 
 }  // namespace app

@@ -36,7 +36,7 @@ core::Result<std::string> path_of(const Flags& flags, const std::string& name,
   for (const char letter : path) {
     const auto c = static_cast<unsigned char>(letter);
     if (std::iscntrl(c) != 0 || c == '?' || c == '#') {
-      return flags.refuse(name, "a path takes no ?options, #fragment or control characters");
+      return flags.refuse(name, "the path must not contain ?, # or control characters");
     }
   }
   return path;
@@ -113,20 +113,20 @@ core::Result<void> parse_stores(const Flags& flags, ServeOptions& options) {
   if (options.meta.postgres && options.wal.kind == WalKind::local) {
     return flags.refuse(
         "wal",
-        fmt::format("with the command log in PostgreSQL, others take this node's streams "
-                    "over when it is gone, and nobody else reads files of this machine{}; "
-                    "use chain+file://DIR in a directory that all nodes share, or s3://BUCKET",
+        fmt::format("with the command log in PostgreSQL, other nodes must be able to read this "
+                    "node's write-ahead log for failover, but a file:// WAL is local{}; use "
+                    "s3://BUCKET, or chain+file://DIR on a directory that all nodes share",
                     flags.is_set("wal") ? "" : " (the default, " + options.wal.path + ")"));
   }
   if (options.meta.postgres && is_postgres(options.wal.path)) {
     // An outage of the one would be an outage of the other: S36 and S37 say that it is not.
     const auto wal = adapters::parse_postgres_url(options.wal.path);
     if (wal && wal->name == options.meta.postgres->name) {
-      return flags.refuse("wal",
-                          fmt::format("the command log is in PostgreSQL {} too; a write-ahead log "
-                                      "there needs a database of its own, best on a server of its "
-                                      "own, so that appends go on while the command log is away",
-                                      wal->name));
+      return flags.refuse(
+          "wal", fmt::format("the command log is also in PostgreSQL {}; give the write-ahead log a "
+                             "separate database, ideally on a separate server, so that appends "
+                             "continue while the command log is unavailable",
+                             wal->name));
     }
   }
   const bool is_bucket = has_scheme(options.wal.path, "s3://");  // Where names keep them apart.
@@ -167,8 +167,8 @@ core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
   if (options.max_body_bytes > durable::kLargestBody) {
     return flags.refuse(
         "max-body-bytes",
-        fmt::format("must be at most {} bytes: a body of small JSON messages grows "
-                    "sixfold as it is stored, and one append is at most 1 GiB there",
+        fmt::format("must be at most {} bytes, because small JSON messages can grow sixfold when "
+                    "stored and a stored append is limited to 1 GiB",
                     durable::kLargestBody));
   }
   if (!flags.text("max-answer-bytes").empty()) {
@@ -187,9 +187,9 @@ core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
     options.backlog_bytes = std::max<std::uint64_t>(options.backlog_bytes, options.upload_bytes);
   }
   if (options.backlog_bytes < options.upload_bytes) {
-    return flags.refuse("backlog-bytes", "must be at least --upload-bytes (" +
-                                             flags.text("upload-bytes") +
-                                             "), or nothing would be uploaded before it");
+    return flags.refuse("backlog-bytes",
+                        "must be at least --upload-bytes (" + flags.text("upload-bytes") +
+                            "), or appends would be rejected before an upload starts");
   }
   TRY(options.producer_expiry, flags.seconds("producer-expiry-sec", 1s));
   TRY(options.snapshot_entries, flags.count("snapshot-entries", 10, kMost));
@@ -219,106 +219,13 @@ core::Result<std::string> parse_cluster_id(const Flags& flags) {
     return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
   });
   if (id.empty() || id.size() > 64 || !plain) {
-    return flags.refuse("cluster-id", "must be 1 to 64 letters, digits, dots, dashes, underscores");
+    return flags.refuse("cluster-id",
+                        "must be 1 to 64 letters, digits, dots, dashes or underscores");
   }
   return id;
 }
 
 }  // namespace
-
-const std::vector<FlagSpec>& serve_flags() {
-  static const std::vector<FlagSpec> flags{
-      {"node-id", "N", "1", "Which node this is; unique in the cluster"},
-      {"cluster-id", "NAME", "clouduler", "Names the cluster; a node refuses another one's data"},
-      {"slots", "N", "1", "This node's share of the streams, relative to others"},
-      {"listen", "ADDRESS:PORT", "127.0.0.1:4437", "Where clients reach the streams over HTTP"},
-      {"admin-listen", "ADDRESS:PORT", "127.0.0.1:9090", "Where /health, /metrics and /admin are"},
-      {"admin-origin", "ORIGIN", "",
-       "A web page from elsewhere may read administration: https://dash.example, or * for any; may "
-       "be repeated",
-       true},
-      {"http-address", "URL", "", "Where other nodes send clients to (default: --listen)"},
-      {"data-dir", "DIR", "./data", "Where the three below lie unless they say otherwise"},
-      {"meta-url", "URL", "",
-       "The command log: sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DB"},
-      {"storage", "URL", "", "The object store: file://DIR or s3://BUCKET/PREFIX?endpoint=URL"},
-      {"wal", "URL", "",
-       "The write-ahead log: file://DIR, chain+file://DIR, s3://... or postgres://... (default: "
-       "with "
-       "s3:// storage in the same bucket)"},
-      {"heartbeat-interval-sec", "SECONDS", "5", "How often the node says that it lives"},
-      {"node-timeout-sec", "SECONDS", "30", "Silence after which a node counts as dead"},
-      {"lease-ttl-sec", "SECONDS", "10",
-       "How long who works for the whole cluster may be silent before another one does"},
-      {"routing", "HOW", "redirect",
-       "What becomes of requests for another node's streams: redirect answers 307, proxy fetches "
-       "the answer"},
-      {"shutdown-drain-sec", "SECONDS", "0",
-       "How long a stopping node is unready but still serves"},
-      {"shutdown-timeout-sec", "SECONDS", "30", "How long a stop waits for requests in flight"},
-      {"long-poll-timeout-sec", "SECONDS", "25", "How long a long poll waits for data"},
-      {"sse-max-duration-sec", "SECONDS", "55",
-       "After how long an SSE client is asked to reconnect"},
-      {"sse-heartbeat-sec", "SECONDS", "15",
-       "How long an SSE connection may be silent; then a comment says that it lives"},
-      {"stream-prefix", "PATH", "",
-       "A path to serve streams below, beside /v1/stream/: / or /v1/streams/; may be repeated",
-       true},
-      {"network-threads", "N", "",
-       "Threads for connections alone (default: cores - 1, or 0 with two cores or fewer)"},
-      {"max-body-bytes", "BYTES", "10MiB", "Largest request body; above it the answer is 413"},
-      {"max-answer-bytes", "BYTES", "",
-       "About so much of a stream in one answer (default: all up to its tail)"},
-      {"log-cache-bytes", "BYTES", "256MiB", "Memory for records that are not in objects yet"},
-      {"block-cache-bytes", "BYTES", "256MiB", "Memory for blocks read back from objects"},
-      {"upload-bytes", "BYTES", "16MiB", "Records are packed into an object when so many wait"},
-      {"upload-records", "N", "10000", "Or when the write-ahead log has so many more records"},
-      {"upload-interval-sec", "SECONDS", "5", "Or when the oldest has waited so long"},
-      {"backlog-bytes", "BYTES", "4GiB",
-       "Appends are answered 503 while so much is not in objects yet"},
-      {"wal-queue-bytes", "BYTES", "256MiB",
-       "Appends are answered 503 while so much waits for the write-ahead log"},
-      {"append-timeout-sec", "SECONDS", "30",
-       "An append that waits for it so long is answered 503 with Stream-Outcome: unknown"},
-      {"producer-expiry-sec", "SECONDS", "604800",
-       "A producer that did not append for so long is forgotten"},
-      {"snapshot-entries", "N", "100000",
-       "The command log is shortened to a snapshot after so many commands"},
-      {"wal-segment-bytes", "BYTES", "64MiB", "Of one file of a file:// write-ahead log"},
-      {"wal-flush-ms", "MILLISECONDS", "",
-       "Least time between two objects of a log of objects (default: 50 on s3://, else 0)"},
-      {"compact-count", "N", "8", "Small objects are merged when there are so many"},
-      {"sweep-interval-sec", "SECONDS", "1",
-       "How often the node looks for what to merge or delete"},
-      {"phase-file", "FILE", "", "For crash tests: what is under way is counted there"},
-      {"newest-format", "LEVEL", "", "For tests of upgrades: be a release that reads up to this"},
-      {"log-level", "LEVEL", "info", "trace, debug, info, warn or error; the log goes to stderr"},
-      {"insecure-allow-remote", "", "",
-       "Let other machines do everything without a token, and without TLS if there is no "
-       "certificate"},
-      {"require-token", "", "", "Ask for a token on loopback, too"},
-      {"bootstrap-token-file", "FILE", "",
-       "A token that may do everything on this node, to make the first ones with; made if it is "
-       "not "
-       "there"},
-      {"tls-cert", "FILE", "",
-       "Certificate for listeners that other machines can reach, as PEM, with those between it and "
-       "an authority; read again when it changes"},
-      {"tls-key", "FILE", "", "Its key, as PEM"},
-      {"tls-ca", "FILE", "",
-       "Who signed the certificates of the other nodes, as PEM (default: whom this system trusts)"},
-      {"kafka-listen", "ADDRESS:PORT", "127.0.0.1:9092",
-       "Address for Kafka clients. If it is not given and the default port is taken, the node runs "
-       "without Kafka"},
-      {"kafka-advertise", "HOST:PORT", "",
-       "What they are told, to reach this node (default: --kafka-listen)"},
-      {"kafka-partitions", "N", "1", "Of a topic that is made without a number of them"},
-      {"no-auto-topics", "", "",
-       "Do not make topics that clients write to or read, only those they create"},
-      {"no-kafka", "", "", "Serve HTTP alone"},
-  };
-  return flags;
-}
 
 core::Result<ServeOptions> parse_store_places(const Flags& flags) {
   ServeOptions options;

@@ -71,14 +71,15 @@ drivers::ServeOptions serving_options(const ServeOptions& options, const drivers
     const stream::ViewPtr view = engine.context().view();
     const auto refusal = drivers::topic_refusal(drivers::topic_rules_for(*view, name), bytes);
     // The rules have changed meanwhile.
-    return refusal.value_or(durable::Refusal{400, "the stream's topic did not take this"});
+    return refusal.value_or(durable::Refusal{
+        400, "the append was rejected by the configuration of the stream's topic"});
   };
   return serving;
 }
 
 /// What must not go on ends at once, sockets and all; the next start recovers.
 [[noreturn]] void die(const core::Error& error) {
-  spdlog::error("stopping at once: {}", error.context);
+  spdlog::error("exiting immediately: {}", error.context);
   spdlog::default_logger()->flush();
   std::_Exit(kFailed);
 }
@@ -184,7 +185,7 @@ core::Result<void> StreamNode::open_stores() {
     // Who may write is the log's business: nodes elsewhere have it open too.
     TRY(log_, adapters::PostgresLog::open(logic_.get_executor(), *options_.meta.postgres));
     warn_of_asynchronous_replicas(*options_.meta.postgres,
-                                  "the end of the command log, and then no node can start");
+                                  "the newest command log entries, after which no node can start");
     const auto patience = std::chrono::duration_cast<std::chrono::milliseconds>(options_.lease_ttl);
     lease_ = std::make_unique<adapters::PostgresLease>(*options_.meta.postgres, patience / 4);
   } else if (options_.meta.in_memory) {
@@ -285,8 +286,9 @@ ports::Task<core::Result<void>> StreamNode::start() {
   listeners_.admin().open(admin_front());
   serve_kafka();
   spdlog::info("listening: {}", listeners_.text());
-  spdlog::info("at most {} files open: {} stream and {} admin connections, the rest is kept",
-               descriptors_.limit, descriptors_.streams, descriptors_.admin);
+  spdlog::info(
+      "open file limit is {}: allowing up to {} stream connections and {} admin connections",
+      descriptors_.limit, descriptors_.streams, descriptors_.admin);
   // What loading the view and replaying needed for a moment is given back to the system.
   release_free_memory();
   const drivers::EngineStats& stats = engine.context().stats;
@@ -361,7 +363,7 @@ void StreamNode::make_node() {
 }
 
 ports::Task<void> StreamNode::stop() {
-  guard_.enter("the drain");
+  guard_.enter("the drain period (--shutdown-drain-sec)");
   admin_->set_stopping();
   co_await timers_.sleep_until(timers_.now() + options_.shutdown_drain);
   guard_.enter("requests in flight");
@@ -372,16 +374,20 @@ ports::Task<void> StreamNode::stop() {
   }
   relay_->end_live_reads();
   was_cut_ = !co_await listeners_.drain(options_.shutdown_timeout, timers_);
-  if (was_cut_) spdlog::warn("cut the connections that did not end in time");
-  guard_.enter("a check of all that is stored");
+  if (was_cut_)
+    spdlog::warn("--shutdown-timeout-sec has passed: cut the connections that did not end in time");
+  guard_.enter("a running fsck to end");
   while (!admin_->end_fsck()) co_await timers_.sleep_until(timers_.now() + kCheckPause);
-  guard_.enter("the stores, where what is in memory is put away");
+  guard_.enter("buffered records to be uploaded");
   if (const auto stopped = co_await node_->stop_engine(); !stopped) {
     // Nothing is lost: the write-ahead log has it, and the next start replays it.
-    spdlog::warn("not everything was stored away: {}", stopped.error().context);
+    spdlog::warn(
+        "some records could not be uploaded before shutdown and will be recovered from the "
+        "write-ahead log: {} [not everything was stored away: ]",
+        stopped.error().context);
     status_ = kFailed;
   }
-  guard_.enter("the command log, which records the end of this life");
+  guard_.enter("the command log to record the shutdown");
   co_await node_->leave();
   guard_.enter("files to be closed");
   spdlog::info("stopped");

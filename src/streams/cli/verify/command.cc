@@ -116,22 +116,23 @@ int verify_main(const Invocation& invocation) {
 CommandSpec verify_command() {
   return CommandSpec{
       .path = "verify",
-      .summary = "Append, read everything back, and judge whether the node kept its promises",
+      .summary = "Test a stream server for lost, duplicated or reordered records",
       .arguments = {},
       .flags = verify::verify_flags(),
       .examples =
+          "  # Write for a minute while you restart or kill nodes, then check\n"
           "  clouduler verify --duration 60\n"
-          "      restart the node, or kill it, while this runs\n"
+          "  # Record a journal before a recovery drill\n"
           "  clouduler verify --journal before.journal --duration 10\n"
-          "  clouduler verify --check before.journal\n"
-          "      append before a disaster, judge after it\n"
-          "  clouduler verify --kafka --kafka-endpoint a:9092,b:9092 --duration 60\n"
-          "      by Kafka's protocol, with transactions and the positions of a group\n"
-          "Reports what is lost, duplicated, reordered, torn, phantom (there though nobody sent\n"
-          "it), stale, failed, forgotten, reopened, untrimmed, undead or misforked, with the "
-          "first\n"
-          "ten; exits 1 if there is anything. docs/verify.md says what each of them means.\n",
-      .run = verify_main};
+          "  # Check after the drill that every acknowledged record survived\n"
+          "  clouduler verify --check before.journal\n",
+      .run = verify_main,
+      .details =
+          "The command appends to new test streams, reads them back and compares the result with "
+          "the acknowledgements. It works with any Durable Streams server, or with any Kafka "
+          "broker if you pass --kafka. The report counts faults by kind and prints the first ten; "
+          "docs/internals/verify.md defines each kind. The exit status is 0 if there is no fault, "
+          "and 1 if there is a fault or no verdict."};
 }
 
 }  // namespace app

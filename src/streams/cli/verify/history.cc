@@ -160,7 +160,9 @@ core::Result<void> add_line(History& history, std::string_view line) {
   const bool counted = take_number(take_word(rest), number);
   const bool good = counted && ((kind == "call" && add_call(history, number, rest)) ||
                                 (kind == "reply" && add_reply(history, number, rest)));
-  if (!good) return core::fail(core::Errc::invalid, fmt::format("makes no sense: {}", line));
+  if (!good) {
+    return core::fail(core::Errc::invalid, fmt::format("malformed history line: {}", line));
+  }
   return {};
 }
 

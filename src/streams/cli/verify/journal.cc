@@ -144,18 +144,23 @@ std::optional<std::string_view> body_of(std::string_view line) {
 }
 
 core::Result<Ledger> read_header(std::optional<std::string_view> body) {
-  if (!body) return fail(Errc::invalid, "line 1: this is no journal of clouduler verify");
+  if (!body) {
+    return fail(Errc::invalid, "line 1: the file is not a journal written by clouduler verify");
+  }
   Words words(*body);
   const bool ours = words.word() == kMagic;
   const auto version = words.number<std::uint32_t>();
-  if (!ours) return fail(Errc::invalid, "line 1: this is no journal of clouduler verify");
+  if (!ours) {
+    return fail(Errc::invalid, "line 1: the file is not a journal written by clouduler verify");
+  }
   if (version > kVersion) {
-    return fail(Errc::invalid, fmt::format("line 1: a journal of version {}; this program reads up "
-                                           "to version {}",
-                                           version, kVersion));
+    return fail(
+        Errc::invalid,
+        fmt::format("line 1: the journal has version {}, but this build reads up to version {}",
+                    version, kVersion));
   }
   std::string run(words.word());
-  if (!words.good()) return fail(Errc::corrupt, "line 1: not a header");
+  if (!words.good()) return fail(Errc::corrupt, "line 1: malformed header");
   return Ledger(std::move(run));
 }
 
@@ -204,9 +209,9 @@ core::Result<Ledger> read_journal(std::string_view text) {
       ledger = read_header(body);
       if (!ledger) return ledger;
     } else if (!body) {
-      return fail(Errc::corrupt, fmt::format("line {}: its checksum does not match", number));
+      return fail(Errc::corrupt, fmt::format("line {}: the checksum does not match", number));
     } else if (!apply(*ledger, *body)) {
-      return fail(Errc::corrupt, fmt::format("line {}: makes no sense: {}", number, *body));
+      return fail(Errc::corrupt, fmt::format("line {}: invalid entry: {}", number, *body));
     }
   }
   return ledger;

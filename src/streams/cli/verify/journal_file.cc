@@ -36,7 +36,8 @@ core::Result<JournalFile> JournalFile::create(const std::string& path) {
   journal.file_ = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
   if (journal.file_ >= 0) return journal;
   if (errno == EEXIST) {
-    return core::fail(core::Errc::invalid, path + ": exists; a journal is never overwritten");
+    return core::fail(core::Errc::invalid,
+                      path + ": the file already exists, and a journal is never overwritten");
   }
   return journal_failure(core::Errc::invalid, path);
 }

@@ -232,7 +232,8 @@ ports::Task<Reply> Keeper::carry_out(StreamClient& client, Call call) {
     if (open && !down && !repeats && call.is_write()) break;  // A plain append: lost.
     again = again || (open && !down);
     if (waited > run_.options.patience || !run_.gave_up.empty()) {
-      if (run_.gave_up.empty()) run_.gave_up = stream_name(call.stream) + ": no answer";
+      if (run_.gave_up.empty())
+        run_.gave_up = stream_name(call.stream) + ": no response within --timeout";
       reply = Reply{};
       break;
     }

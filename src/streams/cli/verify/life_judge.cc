@@ -196,7 +196,8 @@ std::optional<Finding> judge_life(const std::string& name, const History& histor
   if (wrong->missing && shows_up_later(history, at, *wrong->missing)) wrong->fault = Fault::stale;
   if (wrong->stranger && was_deleted(history, at, *wrong->stranger)) {
     wrong->fault = Fault::undead;
-    wrong->what = fmt::format("record {} was deleted with its stream", *wrong->stranger);
+    wrong->what =
+        fmt::format("record {} is readable although its stream was deleted", *wrong->stranger);
   }
   return Finding{wrong->fault, name + history.call_of(at).stream,
                  fmt::format("{} ({})", wrong->what, text_of(at, history.call_of(at)))};

@@ -18,7 +18,7 @@ bool is_gone(unsigned status) {
 }
 
 Verdict failed(const char* what, const Reply& reply) {
-  return mismatch(Fault::failed, fmt::format("{} was answered {}", what, reply.status));
+  return mismatch(Fault::failed, fmt::format("{} returned status {}", what, reply.status));
 }
 
 /// A write to a stream that is not there, or a read of it.
@@ -26,7 +26,7 @@ Verdict judge_absent(const char* what, const Reply* reply) {
   if (reply == nullptr || is_gone(reply->status)) return std::nullopt;
   if (reply->is_success()) {
     return mismatch(Fault::undead,
-                    fmt::format("{} succeeded though the stream is not there", what));
+                    fmt::format("{} succeeded although the stream does not exist", what));
   }
   return failed(what, *reply);
 }
@@ -61,13 +61,13 @@ Verdict LifeModel::create(const Call& call, const Reply* reply) {
   if (stream.exists) {
     if (reply == nullptr || reply->status == 200 || reply->status == 409) return std::nullopt;
     if (reply->status == 201) {
-      return mismatch(Fault::forgotten, "a create made a stream that was there already");
+      return mismatch(Fault::forgotten, "a create returned 201 for a stream that already existed");
     }
     return failed("a create", *reply);
   }
   if (reply != nullptr && reply->status != 201 && !(reply->again && reply->status == 200)) {
     if (reply->status == 200 || reply->status == 409) {
-      return mismatch(Fault::undead, "a create found a stream that is not there");
+      return mismatch(Fault::undead, "a create found a stream that should not exist");
     }
     return failed("a create", *reply);
   }
@@ -78,7 +78,7 @@ Verdict LifeModel::create(const Call& call, const Reply* reply) {
     const auto place = source.place_of(call.offset);
     if (!source.exists || !place || *place < source.start) {
       if (reply == nullptr) return std::nullopt;
-      return mismatch(Fault::misforked, "a fork was made of what is not there");
+      return mismatch(Fault::misforked, "a fork was created from a source that does not exist");
     }
     const auto fork_point = source.records.begin() + static_cast<std::ptrdiff_t>(*place);
     made.records.assign(source.records.begin(), fork_point);
@@ -106,38 +106,46 @@ Verdict LifeModel::append(const Call& call, const Reply* reply) {
   if (repeat) {
     // A closed stream may say first that it is closed.
     if (reply->status == 204 || (stream.closed && reply->status == 409)) return std::nullopt;
-    if (taken) return mismatch(Fault::forgotten, "a repeat was taken for a new append");
+    if (taken) return mismatch(Fault::forgotten, "a duplicate append was accepted as a new append");
     if (reply->status == 403 || reply->status == 409) {
-      return mismatch(Fault::forgotten, fmt::format("a repeat was answered {}", reply->status));
+      return mismatch(Fault::forgotten,
+                      fmt::format("a duplicate append returned status {}", reply->status));
     }
-    return failed("a repeat", *reply);
+    return failed("a duplicate append", *reply);
   }
   if (stream.closed) {
-    if (taken) return mismatch(Fault::reopened, "an append was taken after the close");
+    if (taken) {
+      return mismatch(Fault::reopened, "an append was accepted after the stream was closed");
+    }
     return reply->status == 409 || reply->status == 403 ? Verdict{} : failed("an append", *reply);
   }
   const std::uint64_t expected = same ? before.next : 0;
   if (by_producer && (stale || call.sequence != expected)) {
     if (reply == nullptr) return std::nullopt;
-    if (taken) return mismatch(Fault::forgotten, "an append out of its producer's turn was taken");
+    if (taken) {
+      return mismatch(Fault::forgotten,
+                      "an append with an out-of-order producer sequence number was accepted");
+    }
     const bool refused = reply->status == 403 || reply->status == 409 || reply->status == 400;
     return refused ? Verdict{} : failed("an append", *reply);
   }
   if (reply != nullptr && !taken) {
     if (by_producer && (reply->status == 409 || reply->status == 403 || reply->status == 400)) {
       return mismatch(Fault::forgotten,
-                      fmt::format("a producer's next append was answered {}", reply->status));
+                      fmt::format("a producer's next append returned status {}", reply->status));
     }
     return failed("an append", *reply);
   }
   const bool duplicate = by_producer && reply != nullptr && reply->status == 204;
   if (duplicate && !reply->again) {
-    return mismatch(Fault::lost, "a new append was taken for a repeat, and its record is not kept");
+    return mismatch(Fault::lost,
+                    "a new append was treated as a duplicate, so its record was not stored");
   }
   const std::string end = reply == nullptr || reply->again ? std::string() : reply->at;
   if (!end.empty() && !stream.tail().empty() && end <= stream.tail()) {
-    return mismatch(Fault::reordered, fmt::format("an append ended at {}, and the one before at {}",
-                                                  end, stream.tail()));
+    return mismatch(Fault::reordered,
+                    fmt::format("an append ended at offset {}, but the previous append ended at {}",
+                                end, stream.tail()));
   }
   stream.records.push_back({call.record, end});
   if (by_producer) stream.producers[call.producer] = {call.epoch, call.sequence + 1};
@@ -183,15 +191,16 @@ Verdict LifeModel::head(const Call& call, const Reply& reply) const {
   if (!reply.is_success()) return failed("a HEAD", reply);
   if (reply.closed != stream.closed) {
     return mismatch(stream.closed ? Fault::reopened : Fault::phantom,
-                    stream.closed ? "a closed stream is open" : "a stream is closed by nobody");
+                    stream.closed ? "a closed stream is reported as open"
+                                  : "a stream is reported as closed although no client closed it");
   }
   if (stream.tail().empty() || reply.at.empty() || reply.at == stream.tail()) return std::nullopt;
   if (reply.at > stream.tail()) {
-    return mismatch(Fault::phantom, fmt::format("the tail is {}, and the last append ended at {}",
+    return mismatch(Fault::phantom, fmt::format("the tail is {}, but the last append ended at {}",
                                                 reply.at, stream.tail()));
   }
   return Mismatch{Fault::lost,
-                  fmt::format("the tail is {}, and an append ended at {}", reply.at, stream.tail()),
+                  fmt::format("the tail is {}, but an append ended at {}", reply.at, stream.tail()),
                   stream.records.back().number};
 }
 
@@ -205,12 +214,13 @@ Verdict LifeModel::read(const Call& call, const Reply& reply) const {
   // An offset of a stream that had this name before may be beyond the tail.
   if (!from && (reply.status == 400 || reply.status == 410)) return std::nullopt;
   if (!reply.is_success()) return failed("a read", reply);
-  if (below) return mismatch(Fault::untrimmed, "a read from before the trim succeeded");
+  if (below) return mismatch(Fault::untrimmed, "a read of a trimmed offset succeeded");
   if (!from) return std::nullopt;  // Nobody was told of that offset: nothing can be said.
   if (auto wrong = judge_records(call, reply, stream, *from)) return wrong;
   if (!reply.more && reply.closed != stream.closed) {
     return mismatch(stream.closed ? Fault::reopened : Fault::phantom,
-                    stream.closed ? "a closed stream is open" : "a stream is closed by nobody");
+                    stream.closed ? "a closed stream is reported as open"
+                                  : "a stream is reported as closed although no client closed it");
   }
   return std::nullopt;
 }
@@ -219,24 +229,33 @@ Mismatch LifeModel::explain_stranger(const std::string& name, const StreamModel&
                                      std::uint32_t number) const {
   for (std::size_t i = 0; i < stream.start; ++i) {
     if (stream.records[i].number != number) continue;
-    return {Fault::untrimmed, fmt::format("record {} was trimmed", number), {}};
+    return {
+        Fault::untrimmed, fmt::format("record {} is readable although it was trimmed", number), {}};
   }
   // Told apart from what was deleted: the source may be gone by now.
   if (stream.beyond_fork.contains(number)) {
-    return {Fault::misforked, fmt::format("record {} came after the fork point", number), {}};
+    return {Fault::misforked,
+            fmt::format("record {} is in the fork although it was appended after the fork point",
+                        number),
+            {}};
   }
   for (const auto& [other, model] : streams_) {
     const bool has = std::any_of(model.records.begin(), model.records.end(),
                                  [&](const auto& record) { return record.number == number; });
     if (other == name || !has) continue;
-    return {Fault::misforked, fmt::format("record {} belongs to {}", number, other), {}};
+    return {Fault::misforked, fmt::format("record {} belongs to stream {}", number, other), {}};
   }
-  return {Fault::phantom, fmt::format("record {} was never taken", number), {}, number};
+  return {Fault::phantom,
+          fmt::format("record {} is readable although no append of it was accepted", number),
+          {},
+          number};
 }
 
 Verdict LifeModel::judge_records(const Call& call, const Reply& reply, const StreamModel& stream,
                                  std::size_t from) const {
-  if (reply.damaged) return mismatch(Fault::torn, "what was read is not all records");
+  if (reply.damaged) {
+    return mismatch(Fault::torn, "the response contains a corrupt or incomplete record");
+  }
   std::map<std::uint32_t, std::size_t> places;
   for (std::size_t i = from; i < stream.records.size(); ++i) places[stream.records[i].number] = i;
   std::set<std::uint32_t> got;
@@ -244,7 +263,7 @@ Verdict LifeModel::judge_records(const Call& call, const Reply& reply, const Str
   bool in_order = true;
   for (const std::uint32_t number : reply.records) {
     if (!got.insert(number).second) {
-      return mismatch(Fault::duplicated, fmt::format("record {} is there again", number));
+      return mismatch(Fault::duplicated, fmt::format("record {} appears more than once", number));
     }
     const auto place = places.find(number);
     if (place == places.end()) return explain_stranger(call.stream, stream, number);
@@ -257,11 +276,12 @@ Verdict LifeModel::judge_records(const Call& call, const Reply& reply, const Str
     if (got.contains(number)) continue;
     if (reply.more && got.empty()) break;
     if (i < stream.forked) {
-      return mismatch(Fault::misforked, fmt::format("record {} of its source is missing", number));
+      return mismatch(Fault::misforked,
+                      fmt::format("record {} of the fork's source is missing", number));
     }
-    return Mismatch{Fault::lost, fmt::format("record {} is not there", number), number};
+    return Mismatch{Fault::lost, fmt::format("record {} is missing", number), number};
   }
-  if (!in_order) return mismatch(Fault::reordered, "the records are in another order");
+  if (!in_order) return mismatch(Fault::reordered, "the records are in the wrong order");
   return std::nullopt;
 }
 

@@ -13,21 +13,28 @@ constexpr core::Time kAnswerWithin = std::chrono::seconds(10);
 
 std::vector<FlagSpec> verify_flags() {
   std::vector<FlagSpec> flags{
-      {"duration", "SECONDS", "10", "How long to append"},
-      {"requests", "N", "", "Stop after so many appends, all writers together"},
-      {"rate", "N", "", "At most so many appends a second of each writer"},
-      {"streams", "N", "6", "To so many streams: JSON, text and bytes in turn"},
-      {"writers", "N", "8", "From so many writers: plain and idempotent ones in turn"},
-      {"lives", "N", "4", "Lives of streams: made, forked, trimmed, closed, deleted, made again"},
-      {"batch", "N", "10", "Up to so many records in one append"},
-      {"size", "BYTES", "100", "Of each record, about"},
-      {"prefix", "NAME", "verify", "The streams are named NAME/RUN/0, NAME/RUN/1 ..."},
-      {"patience", "SECONDS", "60", "How long the node may be away before this gives up"},
-      {"journal", "FILE", "", "Write down what was sent and answered, to be judged later"},
-      {"check", "FILE", "", "Append nothing: judge what this journal says against what is there"},
-      {"keep", "", "", "Leave the streams there (as --journal does, and as a fault does)"},
+      {"duration", "SECONDS", "10", "Time to spend appending before the final check"},
+      {"requests", "N", "", "Stop appending after this many appends, counted across all writers"},
+      {"rate", "N", "", "Maximum appends per second for each writer (default: no limit)"},
+      {"streams", "N", "6",
+       "Number of streams to write, alternating between JSON, text and binary"},
+      {"writers", "N", "8",
+       "Number of concurrent writers; every second writer is an idempotent producer"},
+      {"lives", "N", "4",
+       "Number of extra clients that repeatedly create, fork, trim, close and delete streams"},
+      {"batch", "N", "10", "Maximum number of records in one append"},
+      {"size", "BYTES", "100", "Approximate size of each record"},
+      {"prefix", "NAME", "verify",
+       "Name prefix of the test streams, which are called NAME/RUN/0, NAME/RUN/1 and so on"},
+      timeout_flag(
+          "60", "Maximum time to wait for an unavailable node before stopping without a verdict"),
+      {"journal", "FILE", "",
+       "Record all requests and responses in this new file, for a later --check"},
+      {"check", "FILE", "", "Append nothing, and check the stored data against this journal"},
+      {"keep", "", "", "Keep the test streams; they are also kept with --journal or after a fault"},
       {"json", "", "", "Print the report as one JSON object"},
-      {"kafka", "", "", "By Kafka's protocol: a topic of --streams partitions, with transactions"},
+      {"kafka", "", "",
+       "Test over the Kafka protocol, with transactions, on a topic of --streams partitions"},
   };
   for (FlagSpec& flag : kafka_endpoint_flags()) flags.push_back(std::move(flag));
   return with_endpoint(std::move(flags));
@@ -39,7 +46,7 @@ core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   options.endpoints.passes_over_503 = false;  // A judge hears all that it is told.
   TRY(const bool is_kafka, flags.on("kafka"));
   if (is_kafka) {
-    if (flags.is_set("lives")) return flags.refuse("lives", "makes no sense with --kafka");
+    if (flags.is_set("lives")) return flags.refuse("lives", "cannot be combined with --kafka");
     TRY(options.kafka, kafka_servers(flags));
     options.kafka->answer_within = kAnswerWithin;
   }
@@ -59,7 +66,7 @@ core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   options.lives = static_cast<std::uint32_t>(lives);
   options.batch = static_cast<std::uint32_t>(batch);
   TRY(options.size, flags.bytes("size", 0, 1 << 20));
-  TRY(options.patience, flags.seconds("patience", core::Time(0)));
+  TRY(options.patience, flags.seconds("timeout", core::Time(0)));
   options.prefix = flags.text("prefix");
   if (options.prefix.empty()) return flags.refuse("prefix", "must not be empty");
   options.journal = flags.text("journal");
@@ -67,7 +74,7 @@ core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   if (!options.check.empty()) {
     for (const char* name : {"journal", "duration", "requests", "rate", "streams", "writers",
                              "lives", "batch", "size", "prefix"}) {
-      if (flags.is_set(name)) return flags.refuse(name, "makes no sense with --check");
+      if (flags.is_set(name)) return flags.refuse(name, "cannot be combined with --check");
     }
   }
   TRY(options.keep, flags.on("keep"));

@@ -40,8 +40,8 @@ std::string with_faults(nlohmann::ordered_json report, const Judgement& judgemen
 
 std::string text_report(const Run& run, const Judgement& judgement) {
   std::string text = fmt::format(
-      "run {}: {} appends acknowledged ({} records) to {} streams, {} maybe ({} of them there), "
-      "{} refused; {} records read back; {} calls of keepers\n",
+      "run {}: {} appends acknowledged ({} records) to {} streams, {} with unknown outcome ({} of "
+      "those were stored), {} refused; {} records read back; {} lifecycle requests\n",
       run.ledger.run(), judgement.requests_acknowledged, judgement.records_acknowledged,
       run.ledger.streams().size(), judgement.requests_maybe, judgement.requests_maybe_there,
       judgement.requests_refused, judgement.records_read, judgement.life_calls);
@@ -68,8 +68,8 @@ std::string json_report(const Run& run, const Judgement& judgement) {
 std::string text_report(const TopicRun& run, const Judgement& judgement) {
   const Testimony& told = run.testimony;
   return with_verdict(
-      fmt::format("topic {}: {} records acknowledged, {} transactions ended; {} records read "
-                  "back; {} positions of its group\n",
+      fmt::format("topic {}: {} records acknowledged, {} transactions ended; {} records read back; "
+                  "{} committed offsets checked\n",
                   told.topic, judgement.records_acknowledged, told.is_committed.size(),
                   judgement.records_read, told.positions.size()),
       judgement);

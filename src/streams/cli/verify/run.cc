@@ -156,8 +156,10 @@ ports::Task<void> write_for_a_while(asio::any_io_executor executor, Run& run) {
     if (run.options.requests == 0 && Clock::now() >= end_at) run.writing_ends = true;
     if (Clock::now() >= tell_at) {
       tell_at += std::chrono::seconds(1);
-      tell("{} appends acknowledged, {} maybe, {} refused, {} tries again; {} records read\n",
-           run.acknowledged, run.maybe, run.refused, run.reconnects, run.records_read);
+      tell(
+          "{} appends acknowledged, {} with unknown outcome, {} refused, {} retries; {} records "
+          "read\n",
+          run.acknowledged, run.maybe, run.refused, run.reconnects, run.records_read);
     }
     co_await pause_for(kTick);
   }
@@ -201,7 +203,7 @@ ports::Task<core::Result<Judgement>> verify(asio::any_io_executor executor, Run&
   if (writes) co_await write_for_a_while(executor, run);
   if (!run.gave_up.empty()) {
     co_await await_readers(run, live);
-    co_return core::fail(core::Errc::unavailable, "gave up: " + run.gave_up);
+    co_return core::fail(core::Errc::unavailable, "stopped without a verdict: " + run.gave_up);
   }
 
   auto goals = co_await tails(client, run);
@@ -218,13 +220,15 @@ ports::Task<core::Result<Judgement>> verify(asio::any_io_executor executor, Run&
     run.gave_up = goals.error().context;
   }
   co_await await_readers(run, live);
-  if (!goals) co_return core::fail(core::Errc::unavailable, "gave up: " + run.gave_up);
+  if (!goals) {
+    co_return core::fail(core::Errc::unavailable, "stopped without a verdict: " + run.gave_up);
+  }
 
   co_await read_after(executor, run, *goals, readings);
   co_await read_lives(executor, run);
   for (const auto& reader : live) readings.push_back(std::move(reader->reading()));
   if (!run.gave_up.empty()) {
-    co_return core::fail(core::Errc::unavailable, "gave up: " + run.gave_up);
+    co_return core::fail(core::Errc::unavailable, "stopped without a verdict: " + run.gave_up);
   }
   const Judgement judgement = judge(run.ledger, readings);
   const bool keep = run.options.keep || !writes || run.journal.is_open() || !judgement.good();

@@ -34,7 +34,7 @@ void StreamJudge::report(Fault fault, const Reading& reading, std::string what) 
 
 const SentRequest* StreamJudge::look_up(const Seen& seen, const Reading& reading) {
   if (!seen.damage.empty()) {
-    report(Fault::torn, reading, fmt::format("no whole record: {}", seen.damage));
+    report(Fault::torn, reading, fmt::format("corrupt or incomplete record: {}", seen.damage));
     return nullptr;
   }
   const SentRequest* sent = ledger_.find(seen.key.writer, seen.key.request);
@@ -45,12 +45,12 @@ const SentRequest* StreamJudge::look_up(const Seen& seen, const Reading& reading
            fmt::format("record {} was sent to {}", text_of(seen.key),
                        ledger_.streams()[sent->stream].name));
   } else if (sent->count != seen.count || seen.key.index >= sent->count) {
-    report(
-        Fault::phantom, reading,
-        fmt::format("record {} of {}: {} were sent", text_of(seen.key), seen.count, sent->count));
+    report(Fault::phantom, reading,
+           fmt::format("record {} claims to be one of {} in its append, but {} were sent",
+                       text_of(seen.key), seen.count, sent->count));
   } else if (sent->outcome == Outcome::refused) {
     report(Fault::phantom, reading,
-           fmt::format("record {} is there though the append was refused", text_of(seen.key)));
+           fmt::format("record {} is stored although the append was refused", text_of(seen.key)));
   } else {
     return sent;
   }
@@ -66,7 +66,7 @@ void StreamJudge::judge_final(const Reading& reading) {
     if (sent == nullptr) continue;
     if (!order_.emplace(seen.key, keys_.size()).second) {
       report(Fault::duplicated, reading,
-             fmt::format("record {} is there again", text_of(seen.key)));
+             fmt::format("record {} appears more than once", text_of(seen.key)));
       continue;
     }
     Found& found = found_[{seen.key.writer, seen.key.request}];
@@ -114,7 +114,7 @@ void StreamJudge::judge_presence(const Reading& reading) {
       if (!sent.is_acknowledged()) continue;
       if (found_.contains({writer, number})) continue;
       report(Fault::lost, reading,
-             fmt::format("{} with {} records, {}, is not there", request_text(writer, number),
+             fmt::format("append {} with {} records, {}, is missing", request_text(writer, number),
                          sent.count, answered(sent)));
     }
   }
@@ -125,7 +125,7 @@ void StreamJudge::judge_denial(const std::string& name, const SentRequest& sent,
                                const Reading& reading) {
   const bool about_producer = sent.offset == "409" || sent.offset == "403";
   report(about_producer ? Fault::forgotten : Fault::failed, reading,
-         fmt::format("append {} was answered {}", name, sent.offset));
+         fmt::format("append {} was rejected with status {}", name, sent.offset));
 }
 
 bool StreamJudge::judge_wholeness(const Found& found, const Reading& reading) {
@@ -134,23 +134,25 @@ bool StreamJudge::judge_wholeness(const Found& found, const Reading& reading) {
   const auto there = positions.size() - static_cast<std::size_t>(std::count(
                                             positions.begin(), positions.end(), kMissing));
   if (there != positions.size()) {
-    report(
-        Fault::torn, reading,
-        fmt::format("{} of the {} records of append {} are there", there, positions.size(), name));
+    report(Fault::torn, reading,
+           fmt::format("only {} of the {} records of append {} are stored", there, positions.size(),
+                       name));
     return false;
   }
   const auto last = *std::max_element(positions.begin(), positions.end());
   if (last - found.first + 1 != positions.size()) {
-    report(Fault::torn, reading, fmt::format("append {} has other records inside it", name));
+    report(Fault::torn, reading, fmt::format("append {} is interleaved with other records", name));
     return false;
   }
   if (!std::is_sorted(positions.begin(), positions.end())) {
-    report(Fault::reordered, reading, fmt::format("the records of append {} are mixed up", name));
+    report(Fault::reordered, reading,
+           fmt::format("the records of append {} are in the wrong order", name));
     return false;
   }
   const SentRequest* sent = ledger_.find(found.writer, found.request);
   if (hash_of_request(found.hashes) != sent->hash) {
-    report(Fault::phantom, reading, fmt::format("append {} has other content than was sent", name));
+    report(Fault::phantom, reading,
+           fmt::format("the content of append {} differs from the data that was sent", name));
     return false;
   }
   return true;
@@ -197,7 +199,8 @@ void StreamJudge::judge_chunk_ends(const Reading& reading) {
       const Seen& last = reading.seen[end - 1];
       if (last.damage.empty() && last.key.index + 1 < last.count) {
         report(Fault::torn, reading,
-               fmt::format("a reader was shown append {} up to record {} of {}",
+               fmt::format("a reader was reported up to date in the middle of append {}, after "
+                           "record {} of {}",
                            request_text(last.key.writer, last.key.request), last.key.index + 1,
                            last.count));
       }
@@ -240,16 +243,17 @@ void StreamJudge::judge_reader(const Reading& reading) {
     const auto place = order_.find(seen.key);
     if (place == order_.end()) {
       report(Fault::lost, reading,
-             fmt::format("record {} was shown to this reader and is not there", text_of(seen.key)));
+             fmt::format("record {} was returned to this reader but is now missing",
+                         text_of(seen.key)));
       continue;
     }
     if (!from) from = next = place->second;
     if (shown[place->second]) {
       report(Fault::duplicated, reading,
-             fmt::format("record {} was shown again", text_of(seen.key)));
+             fmt::format("record {} was returned more than once", text_of(seen.key)));
     } else if (place->second < next) {
       report(Fault::reordered, reading,
-             fmt::format("record {} was shown after ones that follow it", text_of(seen.key)));
+             fmt::format("record {} was returned after later records", text_of(seen.key)));
     }
     shown[place->second] = true;
     next = std::max(next, place->second + 1);
@@ -257,7 +261,7 @@ void StreamJudge::judge_reader(const Reading& reading) {
   const std::size_t to = reading.whole ? keys_.size() : next;
   judge_gaps(reading, shown, from.value_or(to), to);
   if (reading.whole && !reading.rest.empty()) {
-    report(Fault::torn, reading, "what this reader was shown ends inside a record");
+    report(Fault::torn, reading, "the data returned to this reader ends inside a record");
   }
   judge_chunk_ends(reading);
 }
@@ -267,7 +271,7 @@ void StreamJudge::judge_gaps(const Reading& reading, const std::vector<bool>& sh
   for (std::size_t place = from; place < to; ++place) {
     if (shown[place]) continue;
     report(Fault::lost, reading,
-           fmt::format("record {} was never shown to this reader", text_of(keys_[place])));
+           fmt::format("record {} was never returned to this reader", text_of(keys_[place])));
   }
 }
 

@@ -103,8 +103,8 @@ ports::Task<void> Writer::write_one() {
     again = again || !not_done;
     if (Clock::now() >= give_up_at || !run_.gave_up.empty()) {
       if (run_.gave_up.empty()) {
-        run_.gave_up =
-            fmt::format("{}: {}", fact.name, answer ? describe(*answer) : answer.error().context);
+        run_.gave_up = fmt::format("{}: {} (retried until --timeout)", fact.name,
+                                   answer ? describe(*answer) : answer.error().context);
       }
       finish(request, stream, again ? Outcome::maybe : Outcome::refused, "");
       co_return;

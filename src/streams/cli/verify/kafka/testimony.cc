@@ -23,7 +23,9 @@ std::string_view next_word(std::string_view& rest) {
 core::Result<Testimony::Position> next_position(std::string_view& rest) {
   const auto partition = core::parse_number<std::int32_t>(next_word(rest));
   const auto offset = core::parse_number<std::int64_t>(next_word(rest));
-  if (!partition || !offset) return core::fail(core::Errc::invalid, "PARTITION OFFSET must follow");
+  if (!partition || !offset) {
+    return core::fail(core::Errc::invalid, "expected PARTITION OFFSET after the first word");
+  }
   return Testimony::Position{*partition, *offset};
 }
 
@@ -70,7 +72,9 @@ core::Result<void> Testimony::take(std::string_view line) {
     (verb == "seen" ? seen.back() : acknowledged).push_back(std::move(record));
   } else if (verb == "committed" || verb == "aborted") {
     const std::string_view writer = next_word(line);
-    if (line.empty()) return core::fail(core::Errc::invalid, "WRITER TRANSACTION must follow");
+    if (line.empty()) {
+      return core::fail(core::Errc::invalid, "expected WRITER TRANSACTION after the first word");
+    }
     is_committed[Transaction(writer, line)] = verb == "committed";
   } else if (verb == "position") {
     TRY(const Position at, next_position(line));
@@ -113,7 +117,9 @@ core::Result<Testimony> read_testimony(std::string_view text) {
                         fmt::format("line {} ({:.60}): {}", number, line, taken.error().context));
     }
   }
-  if (testimony.topic.empty()) return core::fail(core::Errc::invalid, "has no whole line");
+  if (testimony.topic.empty()) {
+    return core::fail(core::Errc::invalid, "the file contains no complete line");
+  }
   return testimony;
 }
 

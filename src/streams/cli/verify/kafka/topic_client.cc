@@ -18,7 +18,7 @@ constexpr core::Time kShortestTransaction = std::chrono::seconds(10);
 constexpr core::Time kLongestTransaction = std::chrono::minutes(15);  // That servers allow.
 
 Heard about_nothing() {
-  return core::fail(core::Errc::invalid, "the answer is not about what was asked");
+  return core::fail(core::Errc::invalid, "the broker's response does not match the request");
 }
 
 Heard hear_partition(std::string_view body) {

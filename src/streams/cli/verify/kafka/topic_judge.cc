@@ -37,7 +37,7 @@ class TopicJudge {
  private:
   void report(Fault fault, const TopicRecord& record, std::string_view what) {
     judgement_.add({fault, fmt::format("{}/{}", told_.topic, record.partition),
-                    fmt::format("\"{}\" at {} {}", value_of(record), record.offset, what)});
+                    fmt::format("\"{}\" at offset {} {}", value_of(record), record.offset, what)});
   }
 
   /// None: the end of its transaction was not told.
@@ -55,13 +55,13 @@ class TopicJudge {
     for (const TopicRecord& record : stored_) {
       std::uint64_t& number = newest[{record.partition, record.writer}];
       if (record.writer.empty()) {
-        report(Fault::phantom, record, "is no writer's");
+        report(Fault::phantom, record, "was not sent by any writer");
       } else if (!offsets_.emplace(identity_of(record), record.offset).second) {
-        report(Fault::duplicated, record, "is there once more");
+        report(Fault::duplicated, record, "is stored more than once");
       } else if (record.number < number) {
-        report(Fault::reordered, record, "lies behind a later one of its writer");
+        report(Fault::reordered, record, "is stored after a later record from the same writer");
       } else if (is_committed(record) == false) {
-        report(Fault::phantom, record, "is shown, and its transaction was aborted");
+        report(Fault::phantom, record, "is visible although its transaction was aborted");
       } else if (told_.done.contains(record.writer) &&
                  !acknowledged.contains(identity_of(record))) {
         report(Fault::phantom, record, "was never acknowledged");
@@ -77,11 +77,12 @@ class TopicJudge {
       if (found != offsets_.end()) {
         if (record.offset < 0 || record.offset == found->second) continue;
         report(Fault::reordered, record,
-               fmt::format("was acknowledged, and is at {}", found->second));
+               fmt::format("was acknowledged but is stored at offset {}", found->second));
       } else if (is_committed(record) == true) {
-        report(Fault::lost, record, "was acknowledged, and is not there");
+        report(Fault::lost, record, "was acknowledged but is missing");
       } else if (!is_committed(record) && shown_.contains({record.writer, record.transaction})) {
-        report(Fault::torn, record, "is not there, and others of its transaction are");
+        report(Fault::torn, record,
+               "is missing although other records of its transaction are visible");
       }
     }
   }
@@ -100,13 +101,13 @@ class TopicJudge {
         if (found == stored_.end() || *found != record) {
           const bool is_lost = is_committed(record) == true;
           report(is_lost ? Fault::lost : Fault::phantom, record,
-                 is_lost ? "was read, and is not there" : "was read, and never committed");
+                 is_lost ? "was read earlier but is now missing" : "was read but never committed");
           continue;
         }
         const auto at = static_cast<std::size_t>(found - stored_.begin());
         std::size_t& furthest = reached[record.partition];
         if (at < next[record.partition]) report(Fault::duplicated, record, "was read again");
-        if (at > furthest) report(Fault::lost, stored_[furthest], "was left out for a reader");
+        if (at > furthest) report(Fault::lost, stored_[furthest], "was skipped by a reader");
         next[record.partition] = at + 1;
         furthest = std::max(furthest, at + 1);
       }
@@ -116,15 +117,16 @@ class TopicJudge {
   void judge_group() {
     if (told_.assignments > told_.seen.size()) {
       judgement_.add({Fault::forgotten, told_.topic,
-                      fmt::format("the group's only member was given partitions {} times",
+                      fmt::format("the group's only member was assigned partitions {} times",
                                   told_.assignments)});
     }
     std::map<std::int32_t, std::int64_t> positions;
     for (const auto& [partition, offset] : told_.positions) {
       std::int64_t& before = positions.emplace(partition, offset).first->second;
       if (offset < before) {
-        judgement_.add({Fault::stale, fmt::format("{}/{}", told_.topic, partition),
-                        fmt::format("the group went back from {} to {}", before, offset)});
+        judgement_.add(
+            {Fault::stale, fmt::format("{}/{}", told_.topic, partition),
+             fmt::format("the group's committed offset went back from {} to {}", before, offset)});
       }
       before = offset;
     }

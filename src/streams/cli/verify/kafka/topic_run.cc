@@ -61,7 +61,7 @@ ports::Task<void> load(asio::any_io_executor executor, TopicRun& run) {
                      if (done) return;
                      const std::string why = fmt::format("{}: {}", who, done.error().context);
                      if (may_pass(done.error())) {
-                       run.gave_up = why;
+                       run.gave_up = why + " (retried until --timeout)";
                      } else {
                        run.note("error " + why);
                      }
@@ -93,8 +93,9 @@ Done read_all(TopicRun& run, TopicClient& client, std::int32_t partition,
     if (std::exchange(next, part.next) != part.next) continue;
     const bool goes_on = co_await patience.wait();
     if (goes_on) continue;
-    co_return core::fail(core::Errc::conflict,
-                         fmt::format("the transaction at {} does not end", next));
+    co_return core::fail(
+        core::Errc::conflict,
+        fmt::format("the transaction at offset {} was never committed or aborted", next));
   }
 }
 
