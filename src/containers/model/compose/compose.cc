@@ -35,9 +35,10 @@ constexpr Key<Reading> kStackKeys[] = {
     {"volumes", read_later},
     {"configs", read_later},
     {"secrets", read_later},
-    {"name", nullptr, Severity::warning, "a stack is named when it is deployed"},
-    {"version", nullptr, Severity::warning, "compose files have had no versions since 2020"},
-    {"include", nullptr, Severity::error, "a stack is one file"},
+    {"name", nullptr, Severity::warning, "the stack gets its name from the deploy command"},
+    {"version", nullptr, Severity::warning, "the Compose specification no longer uses versions"},
+    {"include", nullptr, Severity::error,
+     "a stack must be a single file, so copy the included services into it"},
     {"models", nullptr, Severity::error, ""},
 };
 
@@ -63,8 +64,8 @@ void read_services(const Place& root, const Place& place) {
   for (const Place& service : place.items()) {
     if (!is_service_name(service.key())) {
       service.say_of_key(Severity::error,
-                         "a service's name is a letter or digit, then letters, digits, . _ and -, "
-                         "63 in all at most");
+                         "invalid service name: use at most 63 letters, digits, dots, underscores "
+                         "and dashes, and start with a letter or digit");
     }
     if (is_chosen(service, chosen)) {
       services.emplace(service.key(), ReadService{service, read_service(service)});
@@ -72,7 +73,9 @@ void read_services(const Place& root, const Place& place) {
       left_out.emplace(service.key(), service);
     }
   }
-  if (services.empty()) place.refuse("there is no service to run");
+  if (services.empty())
+    place.refuse(
+        "no service to run: define a service, or enable its profile with COMPOSE_PROFILES");
   check_services(services, left_out);
   warn_of_keys_without_effect(root, services);
   warn_of_swarm_differences(root, services);
@@ -100,8 +103,8 @@ void read_stack(const Place& root) {
   if (!services) {
     const bool is_old = std::any_of(root.node().items.begin(), root.node().items.end(),
                                     [](const Node& item) { return item.kind == Kind::map; });
-    root.refuse(is_old ? "there is no `services`: what runs is named below that key"
-                       : "this is no compose file: there is no `services`");
+    root.refuse(is_old ? "the top-level `services` key is missing: define all services under it"
+                       : "not a compose file: the top-level `services` key is missing");
     return;
   }
   read_map(root, kStackKeys, root.reading());

@@ -24,13 +24,16 @@ void check_dependencies(Services& services, const std::map<std::string, Place>& 
       const Place& place = service.draft.awaited.at(one.service);
       const auto found = services.find(one.service);
       if (left_out.contains(one.service)) {
-        place.refuse(
-            fmt::format("{} is in a profile that was not chosen by COMPOSE_PROFILES", one.service));
+        place.refuse(fmt::format(
+            "service {} is in a profile that is not enabled: add the profile to COMPOSE_PROFILES",
+            one.service));
       } else if (found == services.end()) {
-        place.refuse(fmt::format("there is no service {}", shown(one.service)));
+        place.refuse(fmt::format("service {} is not defined in this file", shown(one.service)));
       } else if (one.until == AwaitUntil::healthy && found->second.draft.spec.health &&
                  found->second.draft.spec.health->test == Words{"NONE"}) {
-        place.refuse(fmt::format("{} is never healthy: its healthcheck is off", one.service));
+        place.refuse(
+            fmt::format("service {} can never become healthy because its healthcheck is disabled",
+                        one.service));
       }
     }
   }
@@ -86,14 +89,14 @@ class CycleSearch {
       if (!chain.empty() || one == name) chain += one + " -> ";
     }
     way.back().service->draft.awaited.at(name).refuse(
-        fmt::format("services wait for each other: {}{}", chain, name));
+        fmt::format("dependency cycle between services: {}{}", chain, name));
   }
 
   const Services& services_;
   std::set<std::string> done_;
 };
 
-constexpr std::string_view kAllow = "allow it with `x-clouduler: {shared_writers: true}`";
+constexpr std::string_view kAllow = "allow this with `x-clouduler: {shared_writers: true}`";
 
 /// A mount that writes to a drive.
 struct Writes {
@@ -119,14 +122,14 @@ void check_writer(const Writes& writes) {
   if (spec.may_share_writers) return;
   if (spec.is_global || spec.replicas > 1) {
     writes.place->refuse(fmt::format(
-        "{} would write to the same place in drive {}: mount it read-only, or {}",
+        "{} would write to the same path on drive {}: mount it read-only, or {}",
         spec.is_global ? "an instance on every node" : fmt::format("{} instances", spec.replicas),
         writes.mount->source, kAllow));
   }
   if (const std::string way = way_out(spec); !way.empty()) {
     writes.place->refuse(
-        fmt::format("a service that {} can write to drive {} in ways that nothing stops when its "
-                    "node fails: {}",
+        fmt::format("a service that {} can bypass fencing and keep writing to drive {} after a "
+                    "failover: remove that access, or {}",
                     way, writes.mount->source, kAllow));
   }
 }
@@ -146,8 +149,8 @@ void check_overlaps(const std::vector<Writes>& all) {
       const ServiceSpec& other = found->second->service->draft.spec;
       if (mine.may_share_writers && other.may_share_writers) continue;
       one.place->refuse(
-          fmt::format("{} writes to the same place in drive {}: give each a path of "
-                      "its own, or {} in both",
+          fmt::format("service {} writes to an overlapping path on drive {}: give each service its "
+                      "own path, or {} in both services",
                       other.name, one.mount->source, kAllow));
       break;
     }
@@ -180,8 +183,9 @@ void check_names_resolve(const Services& services) {
     }
     service.place.say_of_key(
         Severity::warning,
-        fmt::format("{} run on nodes where these names do not resolve: {}",
-                    spec.is_global ? "its instances also" : "all but its first instance may",
+        fmt::format("networks do not span nodes, so {} cannot resolve these service names: {}",
+                    spec.is_global ? "instances of this global service on other nodes"
+                                   : "replicas of this service on other nodes",
                     fmt::join(named, ", ")));
   }
 }

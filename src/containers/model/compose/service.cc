@@ -18,15 +18,16 @@ constexpr Key<ServiceDraft> kOurKeys[] = {
 void settle_image(const Place& place, const ServiceDraft& draft) {
   const std::string& image = draft.spec.image;
   if (draft.has_build && image.empty()) {
-    place.find("build")->say_of_key(
-        Severity::error,
-        "is not supported: build the image, push it to a registry that the nodes "
-        "reach, and name it with `image`");
+    place.find("build")->say_of_key(Severity::error,
+                                    "building images is not supported: build the image, push it to "
+                                    "a registry that the nodes can reach, and set `image`");
   } else if (draft.has_build) {
-    place.find("build")->say_of_key(Severity::warning,
-                                    fmt::format("is ignored: the nodes pull {}", image));
+    place.find("build")->say_of_key(
+        Severity::warning,
+        fmt::format("this key is ignored: the nodes pull the image {} instead of building it",
+                    image));
   } else if (image.empty()) {
-    place.say_of_key(Severity::error, "needs an `image`");
+    place.say_of_key(Severity::error, "the service has no `image`");
   }
 }
 
@@ -46,7 +47,7 @@ void settle_restart(const Place& place, ServiceDraft& draft) {
   if (!draft.deploy_restart) return;
   const auto restart = place.find("restart");
   if (restart && draft.spec.restart.when != draft.deploy_restart->when) {
-    restart->warn("is ignored: deploy.restart_policy says something else");
+    restart->warn("this key is ignored: deploy.restart_policy overrides it");
   } else if (const std::uint32_t attempts = draft.spec.restart.most_attempts;
              restart && attempts != 0 && attempts != draft.deploy_restart->most_attempts) {
     restart->warn(fmt::format(
@@ -60,7 +61,8 @@ void settle_replicas(const Place& place, ServiceDraft& draft) {
   spec.replicas = static_cast<std::uint32_t>(draft.replicas.value_or(1));
   if (spec.replicas > 1 && !spec.is_global && !spec.container_name.empty()) {
     place.find("container_name")
-        ->refuse(fmt::format("{} containers cannot have one name", spec.replicas));
+        ->refuse(fmt::format("{} replicas cannot share one container name: remove `container_name`",
+                             spec.replicas));
   }
 }
 
@@ -69,7 +71,8 @@ void settle_networks(const Place& place, ServiceDraft& draft) {
   ServiceSpec& spec = draft.spec;
   if (!spec.network_mode.empty()) {
     if (!spec.networks.empty()) {
-      place.find("network_mode")->refuse("excludes `networks`: only one of them can be there");
+      place.find("network_mode")
+          ->refuse("`network_mode` and `networks` cannot be used together: remove one of them");
     }
     return;
   }

@@ -51,7 +51,9 @@ void take_target(const Place& place, const std::string& target, ServiceDraft& dr
 template <class Value>
 void settle(const Place& place, Value& field, const Value& unsaid, Value value) {
   if (field != unsaid && field != value) {
-    place.refuse("says something else than the other key for the same thing does");
+    place.refuse(
+        "this value conflicts with another key for the same setting, such as its equivalent under "
+        "`deploy`: remove one of the two");
   }
   field = value;
 }

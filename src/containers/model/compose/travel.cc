@@ -12,8 +12,9 @@ bool may_travel(const Place& place, std::size_t bytes, std::string_view what) {
   std::size_t& all = place.reading().file_bytes;
   all += bytes;
   if (all <= kMostFileBytes) return true;
-  place.refuse(fmt::format("the files that travel with the stack have more than {} bytes with {}",
-                           kMostFileBytes, shown(what)));
+  place.refuse(fmt::format(
+      "the files uploaded with the stack exceed the total limit of {} bytes when {} is added",
+      kMostFileBytes, shown(what)));
   return false;
 }
 
@@ -22,7 +23,7 @@ std::optional<NearbyFile> take_along(const Place& place, std::string_view source
   auto file = place.reading().files(path);
   if (!file) {
     place.refuse(
-        fmt::format("{} cannot travel with the stack: {}", shown(source), file.error().context));
+        fmt::format("cannot upload {} with the stack: {}", shown(source), file.error().context));
     return std::nullopt;
   }
   if (!may_travel(place, file->content.size(), source)) return std::nullopt;

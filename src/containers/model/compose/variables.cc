@@ -41,7 +41,7 @@ class VariableWalk {
     for (const std::string& name : std::exchange(from_.missing, {})) {
       if (!missing_.insert(name).second) continue;
       say(Severity::warning, node,
-          fmt::format("the variable {} is not set, and stays empty", name));
+          fmt::format("variable {} is not set, so an empty string is used", name));
     }
     if (!text) {
       say(Severity::error, node, text.error().context);

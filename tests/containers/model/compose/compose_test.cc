@@ -55,11 +55,11 @@ TEST(ComposeTest, AFileOfAnotherSystemMeansTheSame) {
 
 TEST(ComposeTest, WhatIsNoTextIsRefusedWhereItStands) {
   EXPECT_EQ(first_of(parse(kService + "    user: \"\xff\"\n")),
-            "4:12: error: the file is not UTF-8 text");
+            "4:12: error: the file is not valid UTF-8");
   EXPECT_EQ(first_of(parse(kService + std::string("    user: \0\n", 12))),
-            "4:11: error: the character 0x00 is no text");
+            "4:11: error: control character 0x00 is not allowed");
   EXPECT_EQ(first_of(parse(kService + "# \xed\xa0\x80\n")),
-            "4:3: error: the file is not UTF-8 text");
+            "4:3: error: the file is not valid UTF-8");
 }
 
 // Rule Q45.
@@ -67,8 +67,8 @@ TEST(ComposeTest, NothingIsTakenFromTheEnvironmentOfTheProcess) {
   const ParsedStack parsed =
       parse(kService + "    environment: {A: \"$PATH\", PATH: }\n", {{"HOME", "/given"}});
   EXPECT_EQ(first_of(parsed),
-            "4:22: warning: services.a.environment.A: the variable PATH is not "
-            "set, and stays empty");
+            "4:22: warning: services.a.environment.A: variable PATH is not set, so an empty string "
+            "is used");
   EXPECT_EQ(parsed.spec.services.at("a").environment, (Texts{{"A", ""}}));
 }
 
@@ -87,16 +87,15 @@ TEST(ComposeTest, FilesTravelUpToALimitForTheWholeStack) {
     return parse(kService + "    volumes: [\"./" + one + ":/1:ro\", \"./" + other + ":/2:ro\"]\n");
   };
   EXPECT_EQ(first_of(mounting("large", "small")), "");
-  EXPECT_EQ(
-      first_of(mounting("large", "large")),
-      "4:32: error: services.a.volumes[1]: the files that travel with the stack have more than "
-      "1048576 bytes with \"./large\"");
+  EXPECT_EQ(first_of(mounting("large", "large")),
+            "4:32: error: services.a.volumes[1]: the files uploaded with the stack exceed the "
+            "total limit of 1048576 bytes when \"./large\" is added");
 }
 
 // Rule Q45, as are those that follow.
 TEST(ComposeLimitsTest, AFileThatIsTooLongIsNotLookedAt) {
   EXPECT_EQ(first_of(parse(std::string(kMostText + 1, '['))),
-            "error: the file has 1048577 bytes; the most is 1048576");
+            "error: the file has 1048577 bytes, which exceeds the limit of 1048576");
   EXPECT_FALSE(parse(kService + std::string(kMostText - kService.size(), '\n')).has_errors());
 }
 
@@ -106,15 +105,14 @@ TEST(ComposeLimitsTest, DepthEndsWhetherItIsWrittenOrComesByAliases) {
   };
   EXPECT_FALSE(parse(nested(kMostDepth - 1)).has_errors());
   EXPECT_EQ(first_of(parse(nested(kMostDepth))),
-            "1:69: error: more than 64 lists and maps within each other");
+            "1:69: error: lists and maps are nested more than 64 levels deep");
   std::string chain = "x-0: &a0 []\n";
   for (int i = 1; i < 80; ++i) {
     chain += "x-" + std::to_string(i) + ": &a" + std::to_string(i) + " [*a" +
              std::to_string(i - 1) + "]\n";
   }
   EXPECT_TRUE(first_of(parse(chain + kService))
-                  .ends_with("more than 64 lists and maps within each "
-                             "other"));
+                  .ends_with("lists and maps are nested more than 64 levels deep"));
 }
 
 TEST(ComposeLimitsTest, AliasesOfAliasesDoNotMultiplyWithoutEnd) {
@@ -128,34 +126,35 @@ TEST(ComposeLimitsTest, AliasesOfAliasesDoNotMultiplyWithoutEnd) {
     texts += line;
   }
   EXPECT_TRUE(first_of(parse(values + kService))
-                  .ends_with("more than 100000 values, those of aliases included"));
+                  .ends_with("more than 100000 values after YAML aliases are expanded"));
   EXPECT_TRUE(first_of(parse(texts + kService))
-                  .ends_with("more than 8388608 bytes with what aliases stand for"));
+                  .ends_with("exceeds 8388608 bytes after YAML aliases are expanded"));
 }
 
 TEST(ComposeLimitsTest, VariablesDoNotMultiplyWithoutEnd) {
   const Texts variables{{"A", std::string(100'000, 'a')}};
-  EXPECT_EQ(first_of(parse(kService + "    user: \"" + repeated("$A", 20) + "\"\n", variables)),
-            "4:11: error: services.a.user: more than 1048576 bytes with its variables");
+  EXPECT_EQ(
+      first_of(parse(kService + "    user: \"" + repeated("$A", 20) + "\"\n", variables)),
+      "4:11: error: services.a.user: the value exceeds 1048576 bytes after variable substitution");
   EXPECT_EQ(
       first_of(parse(kService + "    command: [" + repeated("$A, ", 100) + "x]\n", variables)),
-      "4:347: error: services.a.command[83]: the file has more than 8388608 bytes with its "
-      "variables and env files");
+      "4:347: error: services.a.command[83]: the file exceeds 8388608 bytes after variables and "
+      "env files are expanded");
   EXPECT_TRUE(
       first_of(parse(kService + "    environment: [A" + repeated(", A", 100) + "]\n", variables))
-          .ends_with("more than 8388608 bytes with its variables and env files"));
+          .ends_with("exceeds 8388608 bytes after variables and env files are expanded"));
   EXPECT_EQ(first_of(parse(kService + "    user: \"" + repeated("${B:-", 50) + repeated("}", 50) +
                            "\"\n")),
-            "4:11: error: services.a.user: more than 32 defaults in each other");
+            "4:11: error: services.a.user: variable defaults are nested more than 32 levels deep");
 }
 
 TEST(ComposeLimitsTest, EnvFilesDoNotMultiplyWithoutEnd) {
   EXPECT_EQ(first_of(parse(kService + "    env_file: doubling\n")),
-            "4:15: error: services.a.env_file: doubling, line 12: more than 1048576 bytes with its "
-            "variables");
+            "4:15: error: services.a.env_file: doubling, line 12: the value exceeds 1048576 bytes "
+            "after variable substitution");
   std::string many = kService + "    env_file: [large_env";
   EXPECT_TRUE(first_of(parse(many + repeated(", large_env", 20) + "]\n"))
-                  .ends_with("more than 8388608 bytes with its variables and env files"));
+                  .ends_with("exceeds 8388608 bytes after variables and env files are expanded"));
 }
 
 TEST(ComposeLimitsTest, WhatIsWrongAThousandTimesIsSaidAHundredTimes) {

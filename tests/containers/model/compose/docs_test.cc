@@ -1,4 +1,4 @@
-// The examples of docs/compose.md: each says what is said of it, or nothing.
+// Parses each YAML example of docs/reference/compose.md and compares the messages with the page.
 
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ core::Result<NearbyFile> nearby(const std::string& path) {
 }
 
 TEST(ComposeDocsTest, EveryExampleIsReadAsThePageSays) {
-  std::string page = tests::read_file(tests::source_dir() + "/docs/compose.md");
+  std::string page = tests::read_file(tests::source_dir() + "/docs/reference/compose.md");
   int examples = 0;
   for (std::string yaml = take_block(page, "yaml"); !yaml.empty();
        yaml = take_block(page, "yaml")) {

@@ -13,7 +13,7 @@ inline Files files_in(const std::filesystem::path& folder) {
   return [folder](const std::string& path) -> core::Result<NearbyFile> {
     const std::filesystem::path whole = folder / path;
     if (std::filesystem::is_directory(whole)) {
-      return core::fail(core::Errc::invalid, "is a folder");
+      return core::fail(core::Errc::invalid, "it is a directory");
     }
     if (!std::filesystem::exists(whole)) {
       return core::fail(core::Errc::not_found, "there is no such file");

@@ -45,7 +45,7 @@ constexpr Key<Origins> kConfigKeys[] = {
     {"external", [](const Place& at, Origins& to) { to.external = at; }},
     {"name", [](const Place& at, Origins& to) { to.name = at; }},
     {"labels", nullptr, Severity::warning, ""},
-    {"template_driver", nullptr, Severity::error, "what is in it is passed on as it is"},
+    {"template_driver", nullptr, Severity::error, "templates are not expanded"},
 };
 
 constexpr Key<Origins> kSecretKeys[] = {
@@ -54,11 +54,11 @@ constexpr Key<Origins> kSecretKeys[] = {
     {"external", [](const Place& at, Origins& to) { to.external = at; }},
     {"name", [](const Place& at, Origins& to) { to.name = at; }},
     {"content", nullptr, Severity::error,
-     "this file can be read by all who see the stack: use `file` or `environment`"},
+     "anyone who can view the stack can read its compose file, so use `file` or `environment`"},
     {"labels", nullptr, Severity::warning, ""},
     {"driver", nullptr, Severity::error, ""},
     {"driver_opts", nullptr, Severity::error, ""},
-    {"template_driver", nullptr, Severity::error, "what is in it is passed on as it is"},
+    {"template_driver", nullptr, Severity::error, "templates are not expanded"},
 };
 
 std::optional<std::string> read_nearby(const Place& place, bool is_secret) {
@@ -66,7 +66,9 @@ std::optional<std::string> read_nearby(const Place& place, bool is_secret) {
   if (place.kind() != Kind::text) return std::nullopt;
   const auto path = normalised(source);
   if (!path || path->empty() || source.front() == '/' || source.front() == '~') {
-    place.refuse(fmt::format("{} must lie beside the compose file, without ..", shown(source)));
+    place.refuse(fmt::format(
+        "{} must be a relative path inside the compose file's directory, without \"..\"",
+        shown(source)));
     return std::nullopt;
   }
   auto file = take_along(place, source, *path);
@@ -89,7 +91,7 @@ std::optional<std::string> read_variable(const Place& place, bool is_secret) {
   if (place.kind() != Kind::text) return std::nullopt;
   const std::string* const value = find_variable(place, name, is_secret);
   if (value == nullptr) {
-    place.refuse(fmt::format("the variable {} must have a value", shown(name)));
+    place.refuse(fmt::format("required variable {} is not set", shown(name)));
     return std::nullopt;
   }
   return may_travel(place, value->size(), name) ? std::optional(*value) : std::nullopt;
@@ -127,10 +129,11 @@ std::string external_name(const Place& place, const Origins& origins) {
 /// None: it was refused.
 std::optional<std::string> text_from(const Place& place, const Origins& origins, bool is_secret) {
   if (count_given(origins) != 1) {
-    place.say_of_key(Severity::error, is_secret
-                                          ? "needs one of `file`, `environment` and `external`"
-                                          : "needs one of `file`, `content`, "
-                                            "`environment` and `external`");
+    place.say_of_key(
+        Severity::error,
+        is_secret
+            ? "a secret needs exactly one of `file`, `environment` and `external`"
+            : "a config needs exactly one of `file`, `content`, `environment` and `external`");
   } else if (origins.file) {
     return read_nearby(*origins.file, is_secret);
   } else if (origins.environment) {
@@ -155,7 +158,8 @@ void read_one(const Place& place, bool is_secret) {
   if (!external.empty()) {
     if (count_given(origins) != 0) {
       place.say_of_key(Severity::error,
-                       "is external, so the cluster has its text, and not the stack");
+                       "`external` cannot be combined with `file`, `content` or `environment`: the "
+                       "cluster already stores the content");
     }
     (is_secret ? reading.stack.secrets[place.key()].external
                : reading.stack.configs[place.key()].external) = std::move(external);
@@ -186,17 +190,16 @@ bool is_open(const Reading& reading, const std::string& name) {
 void warn_of_open_secrets(const Place& root) {
   for (const std::string& name : root.reading().secret_variables) {
     if (!is_open(root.reading(), name)) continue;
-    root.find("secrets")->say_of_key(
-        Severity::warning,
-        fmt::format("the variable {} stays no secret: the stack uses it elsewhere, too, and is "
-                    "kept with it",
-                    name));
+    root.find("secrets")->say_of_key(Severity::warning,
+                                     fmt::format("variable {} is also used outside `secrets`, so "
+                                                 "its value is stored unencrypted with the stack",
+                                                 name));
   }
 }
 
 // ---- what services use of it -------------------------------------------------------------------
 
-constexpr std::string_view kMode = "must be a mode such as 0440";
+constexpr std::string_view kMode = "must be an octal file mode such as 0440";
 
 /// As compose does: `"0440"` is octal, and so is a number that begins with 0.
 std::uint32_t read_mode(const Place& place) {
@@ -210,7 +213,9 @@ std::uint32_t read_mode(const Place& place) {
     return 0;
   }
   if (is_number && node.written.empty() && mode != 0) {
-    place.warn(fmt::format("{} is no octal number, and means {:04o}: begin it with 0", mode, mode));
+    place.warn(fmt::format(
+        "{} is read as a decimal number, which is mode {:04o}: add a leading 0 for an octal mode",
+        mode, mode));
   }
   return mode;
 }
@@ -232,8 +237,8 @@ void add_use(const Place& place, FileUse use, ServiceDraft& service) {
   const auto found = all.find(use.source);
   if (found == all.end()) {
     const char* const kind = kind_of(use.is_secret);
-    place.refuse(
-        fmt::format("there is no {} {} below the top-level `{}s`", kind, shown(use.source), kind));
+    place.refuse(fmt::format("{} {} is not defined under the top-level `{}s` key", kind,
+                             shown(use.source), kind));
     return;
   }
   found->second = true;

@@ -21,7 +21,8 @@ void read_condition(const Place& place, Dependency& dependency) {
 }
 
 void read_restart_along(const Place& place, Dependency&) {
-  if (read_truth(place)) place.warn("is ignored: a service is not restarted along with another");
+  if (read_truth(place))
+    place.warn("this key is ignored: a service is not restarted when its dependency restarts");
 }
 
 constexpr Key<Dependency> kDependencyKeys[] = {
@@ -61,8 +62,8 @@ void read_links(const Place& place, ServiceDraft& service) {
     const std::string name = link.substr(0, link.find(':'));
     if (name != link && link.substr(name.size() + 1) != name) {
       item.refuse(
-          fmt::format("a name of its own for {} is not supported here: make it one of the "
-                      "`aliases` below that service's `networks`",
+          fmt::format("link aliases are not supported: add the alias to `aliases` under the "
+                      "`networks` of service {}",
                       shown(name)));
       continue;
     }

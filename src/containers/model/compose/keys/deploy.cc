@@ -17,8 +17,9 @@ constexpr std::uint64_t kMostReplicas = 10'000;
 std::string role_of(const Place& place, const std::string& role, bool is_equal) {
   if (role == (is_equal ? "worker" : "manager")) {
     place.warn(
-        "matches only learner nodes, so no node fits if all nodes are voters: remove the "
-        "constraint, or add a node with `clouduler node token --role learner`");
+        "this constraint matches only workers (nodes with the role learner), so no node fits if "
+        "all nodes are managers (voters). Remove the constraint, or add a worker with `clouduler "
+        "node token --role learner`");
   }
   if (role == "manager") return "voter";
   return role == "worker" ? "learner" : role;
@@ -45,8 +46,8 @@ void read_constraint(const Place& place, std::vector<Constraint>& constraints) {
   if (!is_label && key != "node.id" && key != "node.name" && key != "node.hostname" &&
       key != "node.role") {
     place.refuse(
-        fmt::format("nodes have no {}: node.id, node.name, node.hostname, node.role or "
-                    "node.labels.NAME",
+        fmt::format("unsupported constraint key {}: use node.id, node.name, node.hostname, "
+                    "node.role or node.labels.NAME",
                     shown(key)));
   }
   constraints.push_back(std::move(constraint));
@@ -90,7 +91,7 @@ constexpr Key<Resources> kResourceKeys[] = {
      }},
     {"devices", nullptr, Severity::error, kNoGpus},
     {"generic_resources", nullptr, Severity::error,
-     "label the nodes that have them, and name the label in `constraints`"},
+     "label the nodes that have the resource, and select that label in `constraints`"},
 };
 
 constexpr Key<ServiceDraft> kResourcesKeys[] = {
@@ -125,23 +126,26 @@ void read_deploy_mode(const Place& place, ServiceDraft& service) {
   const std::string mode = read_text(place);
   service.spec.is_global = mode == "global";
   if (mode != "global" && mode != "replicated") {
-    place.refuse(fmt::format("{} is not supported: replicated or global", shown(mode)));
+    place.refuse(fmt::format("mode {} is not supported: use replicated or global", shown(mode)));
   }
 }
 
 void read_update_order(const Place& place, ServiceDraft&) {
   if (read_text(place) != "stop-first") {
-    place.warn("is ignored: an instance stops before the one that replaces it starts");
+    place.warn("this key is ignored: an instance always stops before its replacement starts");
   }
 }
 
 void read_failed_update(const Place& place, ServiceDraft&) {
   if (read_text(place) != "pause") {
-    place.warn("is ignored: an update that fails ends there, and the rest goes on as it was");
+    place.warn(
+        "this key is ignored: a failed update always pauses, and the remaining instances keep "
+        "their old version");
   }
 }
 
-constexpr std::string_view kPace = "an instance is replaced once the one before has run for 5s";
+constexpr std::string_view kPace =
+    "an update replaces the next instance after the previous one has run for 5 s";
 
 constexpr Key<ServiceDraft> kUpdateKeys[] = {
     {"parallelism",
@@ -152,7 +156,8 @@ constexpr Key<ServiceDraft> kUpdateKeys[] = {
     {"failure_action", read_failed_update},
     {"delay", nullptr, Severity::warning, kPace},
     {"monitor", nullptr, Severity::warning, kPace},
-    {"max_failure_ratio", nullptr, Severity::warning, "an update goes on only if all run"},
+    {"max_failure_ratio", nullptr, Severity::warning,
+     "an update continues only while every new instance runs"},
 };
 
 constexpr Key<ServiceDraft> kDeployKeys[] = {
@@ -172,8 +177,9 @@ constexpr Key<ServiceDraft> kDeployKeys[] = {
      }},
     {"update_config", [](const Place& at, ServiceDraft& to) { read_map(at, kUpdateKeys, to); }},
     {"rollback_config", nullptr, Severity::warning,
-     "nothing rolls back by itself: deploy what was there before"},
-    {"endpoint_mode", nullptr, Severity::warning, "a name leads to the instances themselves"},
+     "there is no automatic rollback, so deploy the previous file to roll back"},
+    {"endpoint_mode", nullptr, Severity::warning,
+     "a service name always resolves to the addresses of its instances"},
 };
 
 }  // namespace

@@ -57,7 +57,8 @@ void add_device(const Place& place, Device device, ServiceDraft& draft) {
   } else if (!device.target.empty() && !device.target.starts_with('/')) {
     place.refuse(fmt::format("{} must be an absolute path in the container", shown(device.target)));
   } else if (!are_permissions(device.permissions)) {
-    place.refuse(fmt::format("{} must be some of the letters rwm", shown(device.permissions)));
+    place.refuse(fmt::format("device permissions {} must be a combination of r, w and m",
+                             shown(device.permissions)));
   }
   if (device.target.empty()) device.target = device.source;
   draft.spec.engine.devices.push_back(std::move(device));
@@ -92,7 +93,9 @@ std::string read_seccomp(const Place& place, const std::string& value) {
   if (value == "unconfined" || value == "builtin") return value;
   const auto path = value.starts_with('/') ? std::nullopt : normalised(value);
   if (!path) {
-    place.refuse(fmt::format("{} must lie beside the compose file, without ..", shown(value)));
+    place.refuse(fmt::format(
+        "{} must be a relative path inside the compose file's directory, without \"..\"",
+        shown(value)));
     return {};
   }
   const auto file = take_along(place, value, *path);
@@ -113,12 +116,13 @@ void read_security_option(const Place& place, ServiceDraft& draft) {
   EngineOptions& engine = draft.spec.engine;
   if (!is_in(name, known) || (value.empty() && name != "no-new-privileges")) {
     place.refuse(
-        fmt::format("{} must be no-new-privileges, or seccomp, apparmor, label or "
-                    "systempaths with a value",
+        fmt::format("unsupported security option {}: use no-new-privileges, seccomp=VALUE, "
+                    "apparmor=VALUE, label=VALUE or systempaths=unconfined",
                     shown(text)));
   } else if (name == "systempaths") {
     engine.has_open_system_paths = value == "unconfined";
-    if (value != "unconfined") place.refuse("systempaths can only be unconfined");
+    if (value != "unconfined")
+      place.refuse("the only supported value of systempaths is unconfined");
   } else if (name == "seccomp") {
     engine.security.push_back("seccomp=" + read_seccomp(place, value));
   } else {
@@ -131,8 +135,9 @@ std::string read_namespace_mode(const Place& place, const std::vector<std::strin
   const std::string mode = read_text(place);
   if (place.kind() != Kind::text || is_in(mode, known)) return mode;
   const bool is_shared = mode.starts_with("service:") || mode.starts_with("container:");
-  place.refuse(fmt::format("{} is not supported: {}{}", shown(mode), fmt::join(known, ", "),
-                           is_shared ? "; containers cannot share theirs" : ""));
+  place.refuse(fmt::format(
+      "mode {} is not supported (supported modes: {}){}", shown(mode), fmt::join(known, ", "),
+      is_shared ? "; containers cannot share a namespace with each other" : ""));
   return {};
 }
 
@@ -146,12 +151,12 @@ void read_ulimits(const Place& place, ServiceDraft& draft) {
     if (item.kind() != Kind::map) {
       limit.soft = limit.hard = read_ulimit(item);
     } else if (!item.find("soft") || !item.find("hard")) {
-      item.refuse("needs both soft and hard");
+      item.refuse("must set both `soft` and `hard`");
     } else {
       read_map(item, kUlimitKeys, limit);
     }
     if (limit.hard != -1 && (limit.soft == -1 || limit.soft > limit.hard)) {
-      item.refuse(fmt::format("its soft limit is above the hard one, {}", limit.hard));
+      item.refuse(fmt::format("the soft limit exceeds the hard limit of {}", limit.hard));
     }
     draft.spec.engine.ulimits[item.key()] = limit;
   }
@@ -160,7 +165,8 @@ void read_ulimits(const Place& place, ServiceDraft& draft) {
 void read_dns(const Place& place, ServiceDraft& draft) {
   draft.spec.engine.dns = read_word_or_words(place);
   for (const std::string& address : draft.spec.engine.dns) {
-    if (!is_address(address)) place.refuse(fmt::format("{} is no IP address", shown(address)));
+    if (!is_address(address))
+      place.refuse(fmt::format("{} is not a valid IP address", shown(address)));
   }
 }
 
@@ -215,8 +221,7 @@ void read_mac_address(const Place& place, ServiceDraft& draft) {
   bool is_good = address.size() == 17;
   for (std::size_t i = 0; is_good && i < address.size(); ++i) is_good = !is_wrong(i);
   if (!is_good && place.kind() == Kind::text) {
-    place.refuse(
-        fmt::format("{} must be six pairs of digits, as 02:42:ac:11:65:43 is", shown(address)));
+    place.refuse(fmt::format("{} must be a MAC address such as 02:42:ac:11:65:43", shown(address)));
   }
   draft.spec.engine.mac_address = address;
 }
@@ -225,7 +230,7 @@ void read_mac_address(const Place& place, ServiceDraft& draft) {
 void read_cpu_set(const Place& place, ServiceDraft& draft) {
   const std::string set = read_text_or_number(place);
   if (set.find_first_not_of("0123456789,-") != std::string::npos) {
-    place.refuse(fmt::format("{} must be processors such as 0-3 or 0,2", shown(set)));
+    place.refuse(fmt::format("{} must be a set of CPUs such as 0-3 or 0,2", shown(set)));
   }
   draft.spec.engine.cpu_set = set;
 }

@@ -9,8 +9,8 @@ namespace container::compose {
 
 /// Why GPUs are refused, wherever a file asks for them.
 inline constexpr std::string_view kNoGpus =
-    "no node says which it has; where Docker has NVIDIA's runtime, `runtime: nvidia` and the "
-    "variable `NVIDIA_VISIBLE_DEVICES: all` do the same";
+    "nodes do not report their GPUs. If Docker has the NVIDIA runtime, set `runtime: nvidia` and "
+    "the environment variable `NVIDIA_VISIBLE_DEVICES: all` instead";
 
 // Readers of the keys that come to EngineOptions and are more than a text or a number.
 

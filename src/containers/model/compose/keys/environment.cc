@@ -16,7 +16,7 @@ struct EnvFileDraft {
 constexpr Key<EnvFileDraft> kEnvFileKeys[] = {
     {"path", [](const Place& at, EnvFileDraft& to) { to.path = read_text(at); }},
     {"required", [](const Place& at, EnvFileDraft& to) { to.is_required = read_truth(at); }},
-    {"format", nullptr, Severity::error, "files are read as .env is"},
+    {"format", nullptr, Severity::error, "env files are always parsed in the .env format"},
 };
 
 void read_env_file(const Place& place, ServiceDraft& service) {
@@ -28,7 +28,9 @@ void read_env_file(const Place& place, ServiceDraft& service) {
   }
   const auto path = normalised(draft.path);
   if (!path || path->empty() || draft.path.front() == '/') {
-    place.refuse(fmt::format("{} must lie beside the compose file, without ..", shown(draft.path)));
+    place.refuse(fmt::format(
+        "{} must be a relative path inside the compose file's directory, without \"..\"",
+        shown(draft.path)));
     return;
   }
   Reading& reading = place.reading();

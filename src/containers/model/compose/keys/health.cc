@@ -32,7 +32,8 @@ constexpr Key<HealthDraft> kHealthKeys[] = {
      [](const Place& at, HealthDraft& to) { to.health.timeout_ms = read_duration_ms(at); }},
     {"start_period",
      [](const Place& at, HealthDraft& to) { to.health.start_period_ms = read_duration_ms(at); }},
-    {"start_interval", nullptr, Severity::warning, "it is `interval` from the start"},
+    {"start_interval", nullptr, Severity::warning,
+     "health checks run at `interval` during the start period too"},
     {"retries",
      [](const Place& at, HealthDraft& to) {
        to.health.retries = static_cast<std::uint32_t>(read_count(at, 1'000'000));

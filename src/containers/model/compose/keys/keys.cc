@@ -8,13 +8,14 @@ namespace container::compose {
 
 bool check_map(const Place& place) {
   if (place.kind() == Kind::map) return true;
-  place.refuse(place.kind() == Kind::null ? "has no value: leave the key out"
-                                          : "must be a map, with a key on each line");
+  place.refuse(place.kind() == Kind::null ? "the key has no value: add a value or remove the key"
+                                          : "must be a map of keys and values");
   return false;
 }
 
 void refuse_unsupported(const Place& value, Severity severity, std::string_view why) {
-  const char* const what = severity == Severity::error ? "is not supported" : "is ignored";
+  const char* const what =
+      severity == Severity::error ? "this key is not supported" : "this key is ignored";
   value.say_of_key(severity, fmt::format("{}{}{}", what, why.empty() ? "" : ": ", why));
 }
 
@@ -22,8 +23,8 @@ void refuse_unknown(const Place& value, const std::vector<std::string_view>& kno
   if (value.reading().has_said_enough(Severity::error)) return;
   const std::string_view meant = nearest(value.key(), known);
   value.say_of_key(Severity::error, meant.empty()
-                                        ? "is not known here"
-                                        : fmt::format("is not known here; is it `{}`?", meant));
+                                        ? "unknown key"
+                                        : fmt::format("unknown key; did you mean `{}`?", meant));
 }
 
 }  // namespace container::compose

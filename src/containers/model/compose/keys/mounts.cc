@@ -31,15 +31,15 @@ void read_file(const Place& place, std::string_view source, Mount& mount) {
   const auto path = normalised(source);
   if (!path) {
     place.refuse(
-        fmt::format("{} must lie beside the compose file, without ..: use a drive or an "
-                    "absolute path",
+        fmt::format("{} must be inside the compose file's directory, without \"..\": for other "
+                    "locations use a drive or an absolute path",
                     shown(source)));
     return;
   }
   if (!mount.read_only) {
     place.refuse(
-        fmt::format("{} would be written to, and lies on this machine only: add :ro if it "
-                    "is only read, else use a drive or an absolute path",
+        fmt::format("{} exists only on this machine and cannot be mounted writable: add :ro to "
+                    "upload a read-only copy, or use a drive or an absolute path",
                     shown(source)));
     return;
   }
@@ -64,8 +64,8 @@ void read_named(const Place& place, const std::string& name, Mount& mount) {
   const auto found = volumes.find(name);
   if (found == volumes.end()) {
     place.refuse(
-        fmt::format("there is no volume {} below the top-level `volumes`; a file or folder "
-                    "beside the compose file begins with ./",
+        fmt::format("volume {} is not defined under the top-level `volumes` key; to mount a file "
+                    "from the compose file's directory, start its path with ./",
                     shown(name)));
     return;
   }
@@ -78,13 +78,13 @@ void read_source(const Place& place, const MountDraft& draft, Mount& mount) {
   const std::string& source = draft.source;
   if (source.empty()) {
     place.warn(
-        "a volume without a name keeps the instance on its node, and is not reused once the "
-        "stack is removed: name it, or use a drive");
+        "an anonymous volume pins the instance to its node and is not reused after the stack is "
+        "removed: name the volume, or use a drive");
   } else if (source.starts_with("drive:")) {
     read_drive(place, std::string_view(source).substr(6), mount);
   } else if (source.front() == '~') {
-    place.refuse(
-        fmt::format("{}: no node knows whose home that is: use an absolute path", shown(source)));
+    place.refuse(fmt::format(
+        "{} starts with ~, which the nodes cannot expand: use an absolute path", shown(source)));
   } else if (source.front() == '.' || (draft.type == "bind" && source.front() != '/')) {
     read_file(place, source, mount);
   } else if (source.front() == '/') {
@@ -118,7 +118,7 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
     if (mount.kind == MountKind::drive) {
       set_drive(place, mount.source, mount.path + "/" + draft.subpath, mount);
     } else {
-      place.refuse("a subpath is supported in drives only");
+      place.refuse("`subpath` is supported only for volumes on a drive");
     }
   }
   take_target(place, mount.target, service);
@@ -129,13 +129,14 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
 /// What Docker mounts into a node's folder later is not passed on.
 void read_propagation(const Place& place, std::string_view text) {
   if (text == "rslave" || text == "slave") {
-    place.warn(fmt::format("`{}` is ignored: what the node mounts later is not seen", text));
+    place.warn(fmt::format(
+        "`{}` is ignored: the container does not see mounts that the node adds later", text));
   } else if (text != "rprivate" && text != "private") {
-    place.refuse(fmt::format("the propagation {} is not supported", shown(text)));
+    place.refuse(fmt::format("mount option or propagation mode {} is not supported", shown(text)));
   }
 }
 
-constexpr std::string_view kNoLabels = "no files are labelled for SELinux";
+constexpr std::string_view kNoLabels = "files are not relabelled for SELinux";
 
 void read_option(const Place& place, std::string_view option, MountDraft& draft) {
   constexpr std::array<std::string_view, 4> kHarmless{"rw", "cached", "delegated", "consistent"};
@@ -202,7 +203,7 @@ constexpr Key<MountDraft> kVolumeMountKeys[] = {
 
 constexpr Key<MountDraft> kTmpfsKeys[] = {
     {"size", [](const Place& at, MountDraft& to) { to.tmpfs_bytes = read_size(at); }},
-    {"mode", nullptr, Severity::error, "it is 1777"},
+    {"mode", nullptr, Severity::error, "a tmpfs always has mode 1777"},
 };
 
 constexpr Key<MountDraft> kLongKeys[] = {
@@ -221,12 +222,14 @@ void read_long(const Place& place, ServiceDraft& service) {
   MountDraft draft;
   read_map(place, kLongKeys, draft);
   if (draft.type != "bind" && draft.type != "volume" && draft.type != "tmpfs") {
-    place.refuse(fmt::format("its type must be volume, bind or tmpfs, not {}", shown(draft.type)));
+    place.refuse(
+        fmt::format("the mount type must be volume, bind or tmpfs, not {}", shown(draft.type)));
   } else if (draft.type == "bind" && draft.source.empty()) {
-    place.refuse("a bind needs a source");
+    place.refuse("a bind mount needs a `source`");
   } else if (draft.type == "volume" &&
              (draft.source.starts_with('/') || draft.source.starts_with('.'))) {
-    place.refuse(fmt::format("{} is a path: its type must be bind", shown(draft.source)));
+    place.refuse(
+        fmt::format("source {} is a path, so the mount type must be bind", shown(draft.source)));
   } else {
     add_mount(place, draft, service);
   }
@@ -249,7 +252,7 @@ void read_one_tmpfs(const Place& place, ServiceDraft& service) {
         size.text = std::string(option.substr(5));
         draft.tmpfs_bytes = read_size(place.with(size));
       } else if (!is_default) {
-        place.refuse(fmt::format("the option {} is not supported", shown(option)));
+        place.refuse(fmt::format("tmpfs option {} is not supported", shown(option)));
       }
     }
   }
@@ -261,7 +264,7 @@ void read_one_tmpfs(const Place& place, ServiceDraft& service) {
 void take_target(const Place& place, const std::string& target, ServiceDraft& service) {
   const auto [found, is_new] = service.targets.emplace(target, place.node().at.line);
   if (is_new) return;
-  place.refuse(fmt::format("{} is mounted already, on line {}", target, found->second));
+  place.refuse(fmt::format("mount target {} is already used on line {}", target, found->second));
 }
 
 void read_mounts(const Place& place, ServiceDraft& service) {
@@ -280,7 +283,7 @@ void read_tmpfs(const Place& place, ServiceDraft& service) {
     read_one_tmpfs(place, service);
     return;
   }
-  if (place.kind() != Kind::list) place.refuse("must be a path or a list of them");
+  if (place.kind() != Kind::list) place.refuse("must be a path or a list of paths");
   for (const Place& item : place.items()) read_one_tmpfs(item, service);
 }
 

@@ -11,9 +11,11 @@ namespace {
 void read_driver(const Place& place, NetworkSpec&) {
   const std::string driver = read_text(place);
   if (driver == "overlay") {
-    place.warn("is a bridge on one node: services that share it are placed together");
+    place.warn(
+        "an overlay network is created as a bridge on one node, so services that share it are "
+        "placed on the same node");
   } else if (driver != "bridge") {
-    place.refuse(fmt::format("the driver {} is not supported: bridge", shown(driver)));
+    place.refuse(fmt::format("network driver {} is not supported: use bridge", shown(driver)));
   }
 }
 
@@ -22,9 +24,9 @@ void read_external_network(const Place& place, NetworkSpec& network) {
   if (const auto name = place.find("name")) network.name = read_text(*name);
   if (network.is_external) {
     place.warn(
-        "must exist on every node that may run this stack, or the service fails there with "
-        "\"network not found\". Networks do not span nodes: services of other stacks are reachable "
-        "only on the same node, so constrain both stacks to one node");
+        "an external network must exist on every node that may run this stack, or the service "
+        "fails there with \"network not found\". Networks do not span nodes: services of other "
+        "stacks are reachable only on the same node, so constrain both stacks to one node");
   }
 }
 
@@ -36,12 +38,15 @@ constexpr Key<NetworkSpec> kNetworkKeys[] = {
     {"internal", [](const Place& at, NetworkSpec& to) { to.is_internal = read_truth(at); }},
     {"attachable", [](const Place& at, NetworkSpec&) { read_truth(at); }},
     {"labels", [](const Place& at, NetworkSpec& to) { to.labels = read_labels(at); }},
-    {"ipam", nullptr, Severity::warning, "Docker chooses the addresses"},
-    {"enable_ipv4", nullptr, Severity::warning, "it is as Docker is set up"},
-    {"enable_ipv6", nullptr, Severity::warning, "it is as Docker is set up"},
+    {"ipam", nullptr, Severity::warning, "Docker assigns the IP addresses"},
+    {"enable_ipv4", nullptr, Severity::warning,
+     "the node's Docker configuration decides which IP versions are enabled"},
+    {"enable_ipv6", nullptr, Severity::warning,
+     "the node's Docker configuration decides which IP versions are enabled"},
 };
 
-constexpr std::string_view kNoAddresses = "Docker chooses the addresses: use names";
+constexpr std::string_view kNoAddresses =
+    "Docker assigns the IP addresses, so connect by service name instead";
 
 constexpr Key<NetworkUse> kNetworkUseKeys[] = {
     {"aliases", [](const Place& at, NetworkUse& to) { to.aliases = read_words(at); }},
@@ -57,8 +62,8 @@ constexpr Key<NetworkUse> kNetworkUseKeys[] = {
 
 void add_network_use(const Place& place, NetworkUse use, ServiceDraft& service) {
   if (use.network != "default" && !place.reading().stack.networks.contains(use.network)) {
-    place.refuse(
-        fmt::format("there is no network {} below the top-level `networks`", shown(use.network)));
+    place.refuse(fmt::format("network {} is not defined under the top-level `networks` key",
+                             shown(use.network)));
   }
   service.spec.networks.push_back(std::move(use));
 }
@@ -93,8 +98,9 @@ void read_network_mode(const Place& place, ServiceDraft& service) {
   std::string mode = read_text(place);
   if (mode == "default") mode = "bridge";  // Docker's other name for it.
   if (mode != "host" && mode != "bridge" && mode != "none") {
-    place.refuse(
-        fmt::format("{} is not supported: host, bridge or none, or `networks`", shown(mode)));
+    place.refuse(fmt::format(
+        "network mode {} is not supported: use host, bridge or none, or use `networks` instead",
+        shown(mode)));
   }
   service.spec.network_mode = std::move(mode);
 }

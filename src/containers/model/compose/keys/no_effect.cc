@@ -13,7 +13,7 @@ namespace container::compose {
 namespace {
 
 void warn_ignored(const std::optional<Place>& key, std::string_view why) {
-  if (key) key->say_of_key(Severity::warning, fmt::format("is ignored: {}", why));
+  if (key) key->say_of_key(Severity::warning, fmt::format("this key is ignored: {}", why));
 }
 
 std::vector<Place> items_at(const Place& parent, std::string_view key) {
@@ -50,7 +50,7 @@ void check_ports(const Place& place, const ServiceSpec& spec) {
 
 void check_global(const Place& place, const ServiceSpec& spec) {
   if (!spec.is_global) return;
-  constexpr std::string_view kWhy = "a global service runs once on every node that fits";
+  constexpr std::string_view kWhy = "a global service runs one instance on every eligible node";
   warn_ignored(place.find("scale"), kWhy);
   warn_ignored(find_path(place, {"deploy", "replicas"}), kWhy);
   warn_ignored(find_path(place, {"deploy", "placement", "preferences"}), kWhy);
@@ -70,18 +70,20 @@ void check_service(const Place& place, const ServiceSpec& spec) {
   check_ports(place, spec);
   check_global(place, spec);
   for (const Place& mount : items_at(place, "volumes")) check_long_mount(mount);
-  warn_ignored(find_path(place, {"deploy", "x-clouduler"}), "it belongs directly in the service");
+  warn_ignored(find_path(place, {"deploy", "x-clouduler"}),
+               "move it out of `deploy`, directly under the service");
   if (const auto links = place.find("links"); links && !spec.network_mode.empty()) {
     links->say_of_key(Severity::warning,
-                      fmt::format("only orders the start: with network_mode: {} the names of "
-                                  "other services do not resolve; use `networks` instead",
+                      fmt::format("links only set the start order here, because service names do "
+                                  "not resolve with network_mode: {}. Use `networks` instead",
                                   spec.network_mode));
   }
   for (const auto& [name, value] : spec.labels) {
     if (!name.starts_with("io.clouduler.")) continue;
     place.find("labels")->say_of_key(
         Severity::warning,
-        fmt::format("{} may be overwritten: the prefix io.clouduler. is reserved", shown(name)));
+        fmt::format("label {} may be overwritten: the prefix io.clouduler. is reserved",
+                    shown(name)));
   }
 }
 
@@ -90,7 +92,7 @@ void check_network(const Place& place) {
   const auto found = networks.find(place.key());
   if (found == networks.end() || !found->second.is_external) return;
   for (const char* key : {"internal", "labels", "driver_opts"}) {
-    warn_ignored(place.find(key), "an external network is used as it is");
+    warn_ignored(place.find(key), "Clouduler does not modify an external network");
   }
 }
 
@@ -108,7 +110,7 @@ void check_volume(const Place& place) {
 
 void warn_of_keys_without_effect(const Place& root,
                                  const std::map<std::string, ReadService>& services) {
-  warn_ignored(root.find("x-clouduler"), "it belongs in a service");
+  warn_ignored(root.find("x-clouduler"), "move it under a service");
   for (const auto& [name, service] : services) check_service(service.place, service.draft.spec);
   for (const Place& network : items_at(root, "networks")) check_network(network);
   for (const Place& volume : items_at(root, "volumes")) check_volume(volume);

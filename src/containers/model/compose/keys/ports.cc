@@ -44,7 +44,7 @@ std::optional<PortRange> parse_range(std::string_view text) {
 bool check_protocol(const Place& place, std::string& protocol) {
   for (char& c : protocol) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   if (protocol == "tcp" || protocol == "udp" || protocol == "sctp") return true;
-  place.refuse(fmt::format("{} is no protocol: tcp, udp or sctp", shown(protocol)));
+  place.refuse(fmt::format("protocol {} is not supported: use tcp, udp or sctp", shown(protocol)));
   return false;
 }
 
@@ -53,17 +53,18 @@ void add_ports(const Place& place, PortDraft draft, ServiceDraft& service) {
   const auto target = parse_range(draft.target);
   const auto published = draft.published.empty() ? target : parse_range(draft.published);
   if (!target || !published) {
-    place.refuse(fmt::format("{} is no port from 1 to 65535, nor a range of them",
+    place.refuse(fmt::format("{} is not a valid port or port range: ports are 1 to 65535",
                              shown(target ? draft.published : draft.target)));
   } else if (!draft.host_ip.empty() && !is_address(draft.host_ip)) {
-    place.refuse(fmt::format("{} is no IP address", shown(draft.host_ip)));
+    place.refuse(fmt::format("{} is not a valid IP address", shown(draft.host_ip)));
   } else if (target->size() != published->size()) {
-    place.refuse(fmt::format("{} has {} ports and {} has {}: the ranges must be as long",
-                             shown(draft.published), published->size(), shown(draft.target),
-                             target->size()));
+    place.refuse(fmt::format(
+        "port ranges must have the same length, but {} has {} ports and {} has {}",
+        shown(draft.published), published->size(), shown(draft.target), target->size()));
   } else if (place.reading().ports += target->size(); place.reading().ports > kMostPorts) {
-    place.refuse(fmt::format("a stack publishes at most {} ports; network_mode: host needs none",
-                             kMostPorts));
+    place.refuse(
+        fmt::format("a stack can publish at most {} ports: use network_mode: host if it needs more",
+                    kMostPorts));
   } else {
     for (std::uint32_t i = 0; i < target->size(); ++i) {
       PublishedPort port;
@@ -101,11 +102,12 @@ void read_short(const Place& place, ServiceDraft& service) {
     if (text.starts_with('[') && text.ends_with(']')) {
       draft.host_ip = text.substr(1, text.size() - 2);
     } else if (draft.host_ip.find(':') != std::string::npos) {
-      place.refuse(fmt::format("{} must be in brackets, as [::1] is", shown(draft.host_ip)));
+      place.refuse(
+          fmt::format("IPv6 address {} must be in brackets, such as [::1]", shown(draft.host_ip)));
       return;
     }
     if (draft.published.empty() && draft.host_ip.empty()) {
-      place.refuse(fmt::format("{} must be PUBLISHED:PORT", shown(place.node().text)));
+      place.refuse(fmt::format("{} must be HOST_PORT:CONTAINER_PORT", shown(place.node().text)));
       return;
     }
   }
@@ -117,7 +119,8 @@ void read_port_mode(const Place& place, PortDraft&) {
   if (mode != "host" && mode != "ingress") {
     place.refuse(fmt::format("{} must be host or ingress", shown(mode)));
   } else if (mode == "ingress") {
-    place.warn("is ignored: a port is published only on the nodes that run an instance");
+    place.warn(
+        "ingress mode is ignored: a port is published only on the nodes that run an instance");
   }
 }
 
@@ -157,10 +160,12 @@ void read_expose(const Place& place, ServiceDraft& service) {
     std::string protocol = take_last(text, '/').value_or("tcp");
     const auto range = parse_range(text);
     if (!range) {
-      item.refuse(fmt::format("{} is no port", shown(text)));
+      item.refuse(fmt::format("{} is not a valid port or port range", shown(text)));
     } else if (exposed.size() + range->size() > kMostExposed) {
-      item.warn(fmt::format("is reached all the same, but Docker is told of {} ports at most",
-                            kMostExposed));
+      item.warn(
+          fmt::format("this entry is ignored because a service can expose at most {} ports; other "
+                      "containers on its networks can still reach the ports",
+                      kMostExposed));
     } else if (check_protocol(item, protocol)) {
       for (std::uint32_t port = range->first; port <= range->last; ++port) {
         exposed.push_back(fmt::format("{}/{}", port, protocol));

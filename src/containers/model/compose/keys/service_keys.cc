@@ -22,8 +22,9 @@ std::optional<Words> read_command(const Place& place) {
     return std::nullopt;
   }
   if (!split->ended_by.empty()) {
-    place.warn(fmt::format("ends before {}: there is no shell behind it; write sh -c '...'",
-                           split->ended_by));
+    place.warn(fmt::format(
+        "the command is cut off at {} because it does not run in a shell: wrap it in sh -c '...'",
+        split->ended_by));
   }
   return std::move(split->words);
 }
@@ -57,7 +58,8 @@ void read_pull_policy(const Place& place, ServiceDraft& draft) {
   const std::string policy = read_text(place);
   if (policy != "always" && policy != "never" && policy != "missing" &&
       policy != "if_not_present") {
-    place.refuse(fmt::format("{} is not supported: always, missing or never", shown(policy)));
+    place.refuse(fmt::format("pull policy {} is not supported: use always, missing or never",
+                             shown(policy)));
   }
   draft.spec.pull_policy = policy == "if_not_present" ? "missing" : policy;
 }
@@ -68,14 +70,15 @@ constexpr Key<Logging> kLoggingKeys[] = {
 };
 
 constexpr std::string_view kOneFile =
-    "write it out here; what services share can be an anchor, merged with <<";
+    "copy the settings into this service, or share them with a YAML anchor and <<";
 constexpr std::string_view kGuarded =
-    "its cgroup is the guard's, which ends what runs on a node that is cut off";
-constexpr std::string_view kWindows = "it is for Windows";
+    "containers must run in Clouduler's own cgroup, so that they can be stopped when their node "
+    "loses quorum";
+constexpr std::string_view kWindows = "it applies only to Windows containers";
 constexpr std::string_view kHooks =
-    "make it part of the command, or a service of its own that others wait for with "
+    "run the hook as part of the command, or as a separate service that others wait for with "
     "`condition: service_completed_successfully`";
-constexpr std::string_view kTuning = "it changes how fast it runs, not what it does";
+constexpr std::string_view kTuning = "the container runs without this resource setting";
 
 constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"image", [](const Place& at, ServiceDraft& to) { to.spec.image = read_text(at); }},
@@ -181,8 +184,8 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
      }},
 
     {"extends", nullptr, Severity::error, kOneFile},
-    {"label_file", nullptr, Severity::error, "write the labels below `labels`"},
-    {"volumes_from", nullptr, Severity::error, "name the volumes below both services"},
+    {"label_file", nullptr, Severity::error, "list the labels under `labels`"},
+    {"volumes_from", nullptr, Severity::error, "list the volumes under both services"},
     {"external_links", nullptr, Severity::error, "use an external network"},
     {"cgroup_parent", nullptr, Severity::error, kGuarded},
     {"gpus", nullptr, Severity::error, kNoGpus},
@@ -191,16 +194,17 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"models", nullptr, Severity::error, "run the model as a service"},
     {"post_start", nullptr, Severity::error, kHooks},
     {"pre_start", nullptr, Severity::error, kHooks},
-    {"pre_stop", nullptr, Severity::error, "let the program do it when it gets its `stop_signal`"},
-    {"provider", nullptr, Severity::error, "run what it provides as a service"},
+    {"pre_stop", nullptr, Severity::error,
+     "make the program clean up when it receives its `stop_signal`"},
+    {"provider", nullptr, Severity::error, "run the dependency as an ordinary service"},
     {"storage_opt", nullptr, Severity::error,
-     "limit it in the configuration of Docker on the nodes"},
-    {"use_api_socket", nullptr, Severity::error, "mount /var/run/docker.sock below `volumes`"},
+     "set storage options in the Docker configuration of the nodes"},
+    {"use_api_socket", nullptr, Severity::error, "mount /var/run/docker.sock under `volumes`"},
 
     {"annotations", nullptr, Severity::warning, ""},
     {"attach", nullptr, Severity::warning, ""},
     {"develop", nullptr, Severity::warning, ""},
-    {"platform", nullptr, Severity::warning, "each node pulls the image for its own"},
+    {"platform", nullptr, Severity::warning, "each node pulls the image for its own platform"},
     {"pull_refresh_after", nullptr, Severity::warning, ""},
     {"blkio_config", nullptr, Severity::warning, kTuning},
     {"cpu_count", nullptr, Severity::warning, kTuning},

@@ -75,8 +75,8 @@ bool has_template(std::string_view text) {
 void check_template(const Place& place, std::string_view subject, std::string_view text) {
   if (!has_template(text)) return;
   const std::string warning = fmt::format(
-      "{} has a Swarm template such as {{{{.Task.Slot}}}}, which is not expanded: the text is used "
-      "as it is",
+      "{} contains a Swarm template such as {{{{.Task.Slot}}}}, which is not expanded: the text is "
+      "used literally",
       subject);
   if (place.key().empty()) {  // An item of a list.
     place.warn(warning);
@@ -106,8 +106,8 @@ void warn_of_swarm_differences(const Place& root, const Services& services) {
     if (service.draft.spec.service_labels.empty()) continue;
     find_path(service.place, {"deploy", "labels"})
         ->say_of_key(Severity::warning,
-                     "is ignored: Docker has no service object to put them on; a proxy such as "
-                     "Traefik can read the container `labels` on its own node");
+                     "this key is ignored: Docker has no Swarm service object to label. Use the "
+                     "service's `labels`, which a proxy such as Traefik can read on its own node");
   }
   for (const auto& [key, volume] : root.reading().stack.volumes) {
     const auto name = find_path(root, {"volumes", key, "name"});

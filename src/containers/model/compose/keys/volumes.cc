@@ -52,7 +52,9 @@ void read_clouduler(const Place& place, const VolumeDraft& draft, Mount& mount) 
     } else if (name == "path") {
       path = value;
     } else {
-      place.refuse(fmt::format("driver_opts may be drive and path, not {}", shown(name)));
+      place.refuse(fmt::format(
+          "unknown option {} in driver_opts: the clouduler driver accepts only drive and path",
+          shown(name)));
     }
   }
   set_drive(place, drive, path, mount);
@@ -69,13 +71,16 @@ void read_volume(const Place& place) {
   if (draft.driver == "clouduler") {
     read_clouduler(place, draft, mount);
   } else if (!draft.driver.empty() && draft.driver != "local") {
-    place.refuse(fmt::format("the driver {} is not supported: local, or clouduler for a drive",
-                             shown(draft.driver)));
+    place.refuse(
+        fmt::format("volume driver {} is not supported: use local, or clouduler for a drive",
+                    shown(draft.driver)));
   } else if (is_bind(draft.options)) {
     set_bind(place, draft.options.at("device"), mount);
   } else if (!draft.options.empty()) {
     // Others may write to what lies on a network, and only drives are guarded against that.
-    place.refuse("driver_opts are not supported; make storage that nodes share a drive");
+    place.refuse(
+        "these driver_opts are not supported: configure shared storage as a drive on the nodes, "
+        "and mount that drive");
   } else if (folder != nullptr && !folder->empty() && draft == VolumeDraft()) {
     const std::string path = *folder + "/" + place.key();
     set_drive(place, path.substr(0, path.find('/')), path.substr(path.find('/') + 1), mount);
@@ -90,11 +95,12 @@ void read_volume(const Place& place) {
 
 void set_drive(const Place& place, std::string_view drive, std::string_view path, Mount& mount) {
   if (!is_node_name(drive)) {  // The names that a node's own file may give to its drives.
-    place.refuse(fmt::format("{} is no drive's name", shown(drive)));
+    place.refuse(fmt::format("{} is not a valid drive name", shown(drive)));
   }
   const auto inside = normalised(path);
   if (!inside) {
-    place.refuse(fmt::format("{} must be a path without ..", shown(path)));
+    place.refuse(
+        fmt::format("path {} must not contain \"..\" or be longer than 4096 bytes", shown(path)));
   }
   mount.kind = MountKind::drive;
   mount.source = std::string(drive);
@@ -103,7 +109,9 @@ void set_drive(const Place& place, std::string_view drive, std::string_view path
 
 void set_bind(const Place& place, std::string_view source, Mount& mount) {
   const auto path = normalised(source);
-  if (!path) place.refuse(fmt::format("{} must be a path without ..", shown(source)));
+  if (!path)
+    place.refuse(
+        fmt::format("path {} must not contain \"..\" or be longer than 4096 bytes", shown(source)));
   mount.kind = MountKind::bind;
   mount.source = "/" + path.value_or("");
 }

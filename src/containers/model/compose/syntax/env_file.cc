@@ -77,7 +77,7 @@ class EnvReader {
     const std::string name(core::trimmed(line.substr(0, end)));
     const auto is_odd = [](char c) { return is_blank(c) || c == '"' || c == '\'' || c == '$'; };
     if (name.empty() || std::any_of(name.begin(), name.end(), is_odd)) {
-      return refuse(fmt::format("`{}` is no variable's name", name));
+      return refuse(fmt::format("`{}` is not a valid variable name", name));
     }
     if (end == std::string_view::npos) {
       if (const std::string* const value = outer_.find(name)) TRY_VOID(keep(name, *value));
@@ -94,8 +94,9 @@ class EnvReader {
   core::Result<void> keep(const std::string& name, const std::string& value) {
     bytes_ += name.size() + value.size();
     if (bytes_ > kMostExpanded) {
-      return fail(Errc::limit, fmt::format("line {}: more than {} bytes with its variables", line_,
-                                           kMostExpanded));
+      return fail(Errc::limit,
+                  fmt::format("line {}: the file exceeds {} bytes after variable substitution",
+                              line_, kMostExpanded));
     }
     into_[name] = value;
     return {};
@@ -114,7 +115,7 @@ class EnvReader {
     const char quote = rest_.front();
     std::size_t end = 1;
     while (end < rest_.size() && rest_[end] != quote) end += rest_[end] == '\\' ? 2 : 1;
-    if (end >= rest_.size()) return refuse("a quote is not closed");
+    if (end >= rest_.size()) return refuse("missing closing quote");
     const std::string_view inside = rest_.substr(1, end - 1);
     std::string value;
     if (quote == '"') {
@@ -128,7 +129,8 @@ class EnvReader {
     line_ += std::count(inside.begin(), inside.end(), '\n');
     rest_.remove_prefix(end + 1);
     const std::string_view left = core::trimmed(rest_.substr(0, rest_.find('\n')));
-    if (!left.empty() && left.front() != '#') return refuse("text follows the closing quote");
+    if (!left.empty() && left.front() != '#')
+      return refuse("unexpected text after the closing quote");
     next_line();
     return value;
   }

@@ -49,8 +49,10 @@ core::Result<std::string> expand_braced(std::string_view inside, Interpolation& 
   if (minds_empty) inside.remove_prefix(1);
   const char what = inside.empty() ? '\0' : inside.front();
   if (name.empty() || (what == '\0' ? minds_empty : what != '-' && what != '?' && what != '+')) {
-    return fail(Errc::invalid,
-                fmt::format("${{{}}} is no variable; write $$ for a dollar sign", whole));
+    return fail(
+        Errc::invalid,
+        fmt::format("invalid variable reference ${{{}}}: write $$ for a literal dollar sign",
+                    whole));
   }
   const std::string* const value = from.find(name);
   if (what == '\0') {
@@ -63,7 +65,7 @@ core::Result<std::string> expand_braced(std::string_view inside, Interpolation& 
   if (is_there) return *value;
   if (what == '-') return expand(otherwise, from, nested + 1);
   TRY(const std::string reason, expand(otherwise, from, nested + 1));
-  return fail(Errc::invalid, fmt::format("the variable {} must have a value{}{}", name,
+  return fail(Errc::invalid, fmt::format("required variable {} has no value{}{}", name,
                                          reason.empty() ? "" : ": ", reason));
 }
 
@@ -77,7 +79,8 @@ core::Result<std::string> take_variable(std::string_view& text, Interpolation& f
   if (text.starts_with('{')) {
     const std::size_t close = find_close(text);
     if (close == std::string_view::npos) {
-      return fail(Errc::invalid, "${ is not closed; write $$ for a dollar sign");
+      return fail(Errc::invalid,
+                  "${ has no closing brace: add }, or write $$ for a literal dollar sign");
     }
     const std::string_view inside = text.substr(1, close - 1);
     text.remove_prefix(close + 1);
@@ -92,7 +95,8 @@ core::Result<std::string> take_variable(std::string_view& text, Interpolation& f
 
 core::Result<std::string> expand(std::string_view text, Interpolation& from, std::size_t nested) {
   if (nested > kMostNested) {
-    return fail(Errc::limit, fmt::format("more than {} defaults in each other", kMostNested));
+    return fail(Errc::limit,
+                fmt::format("variable defaults are nested more than {} levels deep", kMostNested));
   }
   std::string expanded;
   while (!text.empty()) {
@@ -102,7 +106,8 @@ core::Result<std::string> expand(std::string_view text, Interpolation& from, std
     text.remove_prefix(dollar + 1);
     TRY(const std::string value, take_variable(text, from, nested));
     if (expanded.size() + value.size() > kMostText) {
-      return fail(Errc::limit, fmt::format("more than {} bytes with its variables", kMostText));
+      return fail(Errc::limit,
+                  fmt::format("the value exceeds {} bytes after variable substitution", kMostText));
     }
     expanded += value;
   }

@@ -17,10 +17,10 @@ constexpr std::size_t kMostShown = 60;
 const char* name_of(Kind kind) {
   switch (kind) {
     case Kind::null: return "nothing";
-    case Kind::boolean: return "a truth value";
+    case Kind::boolean: return "a boolean";
     case Kind::integer:
     case Kind::real: return "a number";
-    case Kind::text: return "text";
+    case Kind::text: return "a string";
     case Kind::list: return "a list";
     case Kind::map: return "a map";
   }
@@ -32,7 +32,8 @@ void refuse_kind(const Place& place, std::string_view wanted) {
   const Node& node = place.node();
   const std::string& written = node.written.empty() ? node.text : node.written;
   if (node.kind == Kind::null) {
-    place.refuse(fmt::format("must be {}, and has no value: leave the key out", wanted));
+    place.refuse(
+        fmt::format("must be {}, but has no value: add a value or remove the key", wanted));
   } else if (node.is_scalar()) {
     place.refuse(fmt::format("must be {}, not {}", wanted, shown(written)));
   } else {
@@ -105,7 +106,7 @@ bool Place::may_bring(std::size_t bytes) const {
 }
 
 std::string too_much() {
-  return fmt::format("the file has more than {} bytes with its variables and env files",
+  return fmt::format("the file exceeds {} bytes after variables and env files are expanded",
                      kMostExpanded);
 }
 
@@ -130,16 +131,16 @@ std::string read_text(const Place& place) {
   if (node.kind == Kind::text) return node.text;
   if (node.is_scalar() && node.kind != Kind::null) {
     const std::string& written = node.written.empty() ? node.text : node.written;
-    place.refuse(fmt::format("must be text: put {} in quotes", written));
+    place.refuse(fmt::format("must be a string: put {} in quotes", written));
   } else {
-    refuse_kind(place, "text");
+    refuse_kind(place, "a string");
   }
   return {};
 }
 
 std::string read_text_or_number(const Place& place) {
   const Node& node = place.node();
-  if (node.kind == Kind::null || !node.is_scalar()) refuse_kind(place, "text or a number");
+  if (node.kind == Kind::null || !node.is_scalar()) refuse_kind(place, "a string or a number");
   return node.text;
 }
 
@@ -154,7 +155,8 @@ bool read_truth(const Place& place) {
   if (!is_old && text != "true" && text != "false") {
     refuse_kind(place, "true or false");
   } else if (is_old) {
-    place.warn(fmt::format("{} is taken for {}: write that", shown(place.node().text), is_true));
+    place.warn(
+        fmt::format("{0} is read as {1}: write {1} instead", shown(place.node().text), is_true));
   }
   return is_true;
 }
@@ -205,8 +207,9 @@ Texts read_texts(const Place& place, const std::function<void(const std::string&
       }
       texts[item.key()] = read_text_or_number(item);
       if (!item.node().written.empty() && item.kind() != Kind::boolean) {
-        item.warn(fmt::format("{} is a number, and becomes {}: put it in quotes to keep it",
-                              item.node().written, item.node().text));
+        item.warn(fmt::format(
+            "{} is read as a number and becomes {}: put it in quotes to keep it unchanged",
+            item.node().written, item.node().text));
       }
     }
     return texts;
@@ -214,7 +217,8 @@ Texts read_texts(const Place& place, const std::function<void(const std::string&
   if (place.kind() != Kind::list) refuse_kind(place, "a map or a list of NAME=value");
   for (const Place& item : place.items()) {
     if (item.kind() == Kind::map) {
-      item.refuse("is a map: write NAME=value after the dash, or leave out all dashes");
+      item.refuse(
+          "a list item cannot be a map: write NAME=value after the dash, or remove all dashes");
       continue;
     }
     const std::string text = read_text(item);
@@ -222,7 +226,8 @@ Texts read_texts(const Place& place, const std::function<void(const std::string&
     const auto equals = text.find('=');
     const std::string name = text.substr(0, equals);
     if (name.empty() || name.back() == ' ' || name.back() == '\t') {
-      item.refuse(fmt::format("{} has no name before the =, or space after it", shown(text)));
+      item.refuse(
+          fmt::format("{} must be NAME=value, with a name and no space before the =", shown(text)));
     } else if (equals == std::string::npos) {
       absent(name);
     } else {

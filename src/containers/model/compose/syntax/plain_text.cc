@@ -45,19 +45,21 @@ tl::expected<std::string, Message> plain_text(std::string_view text) {
   if (text.size() > kMostText) {
     return tl::unexpected(
         Message{Severity::error, 0, 0, "",
-                fmt::format("the file has {} bytes; the most is {}", text.size(), kMostText)});
+                fmt::format("the file has {} bytes, which exceeds the limit of {}", text.size(),
+                            kMostText)});
   }
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   std::string plain;
   plain.reserve(text.size());
   while (!text.empty()) {
     const std::size_t size = character_size(text);
-    if (size == 0) return tl::unexpected(refusal(plain, "the file is not UTF-8 text"));
+    if (size == 0) return tl::unexpected(refusal(plain, "the file is not valid UTF-8"));
     if (text.front() == '\r') {
       if (!text.starts_with("\r\n")) plain += '\n';
     } else if (is_control(text.front())) {
       const auto byte = static_cast<unsigned>(text.front());
-      return tl::unexpected(refusal(plain, fmt::format("the character {:#04x} is no text", byte)));
+      return tl::unexpected(
+          refusal(plain, fmt::format("control character {:#04x} is not allowed", byte)));
     } else {
       plain += text.substr(0, size);
     }

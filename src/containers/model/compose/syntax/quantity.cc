@@ -39,7 +39,7 @@ core::Result<std::uint64_t> parse_size(std::string_view text) {
 core::Result<std::uint64_t> parse_cpus(std::string_view text) {
   const double number = take_number(text);
   if (number < 0 || !text.empty() || number > 1e6) {
-    return fail(Errc::invalid, "must be a number of processors such as 0.5 or 2");
+    return fail(Errc::invalid, "must be a number of CPUs such as 0.5 or 2");
   }
   return static_cast<std::uint64_t>(std::llround(number * 1e9));
 }

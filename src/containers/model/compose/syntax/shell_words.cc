@@ -52,7 +52,8 @@ core::Result<ShellWords> split_words(std::string_view line) {
   for (std::size_t at = 0; at < line.size(); ++at) {
     const char c = line[at];
     if (c == '\\' && quote != '\'') {
-      if (++at == line.size()) return fail(Errc::invalid, "the command ends in a backslash");
+      if (++at == line.size())
+        return fail(Errc::invalid, "the command ends with an unescaped backslash");
       list.add(line[at]);
     } else if (quote != '\0') {
       const char close = quote == '(' ? ')' : quote;
@@ -68,7 +69,9 @@ core::Result<ShellWords> split_words(std::string_view line) {
       quote = c;
       list.add(c);
     } else if (c == '(' || c == ')') {
-      return fail(Errc::invalid, "the command has a parenthesis outside quotes");
+      return fail(
+          Errc::invalid,
+          "the command has an unquoted parenthesis: quote it, or wrap the command in sh -c '...'");
     } else if (kOperators.find(c) != std::string_view::npos) {
       if (c == '>') list.drop_descriptor();
       const auto end = line.find_first_not_of(kOperators, at);
@@ -77,7 +80,7 @@ core::Result<ShellWords> split_words(std::string_view line) {
       list.add(c);
     }
   }
-  if (quote != '\0') return fail(Errc::invalid, "the command has a quote that is not closed");
+  if (quote != '\0') return fail(Errc::invalid, "the command is missing a closing quote");
   return ShellWords{list.take(), ""};
 }
 

@@ -32,13 +32,17 @@ TreeBuilder::Refusal TreeBuilder::count(const Size& size, Size& sum, Spot at) co
   sum.nodes += size.nodes;
   sum.bytes += size.bytes;
   if (open_.size() + size.depth > kMostDepth) {
-    return refuse(at, fmt::format("more than {} lists and maps within each other", kMostDepth));
+    return refuse(at,
+                  fmt::format("lists and maps are nested more than {} levels deep", kMostDepth));
   }
   if (sum.nodes > kMostNodes) {
-    return refuse(at, fmt::format("more than {} values, those of aliases included", kMostNodes));
+    return refuse(at,
+                  fmt::format("the file has more than {} values after YAML aliases are expanded",
+                              kMostNodes));
   }
   if (sum.bytes > kMostExpanded) {
-    return refuse(at, fmt::format("more than {} bytes with what aliases stand for", kMostExpanded));
+    return refuse(at, fmt::format("the file exceeds {} bytes after YAML aliases are expanded",
+                                  kMostExpanded));
   }
   return std::nullopt;
 }
@@ -63,7 +67,7 @@ TreeBuilder::Refusal TreeBuilder::scalar(std::string_view text, bool is_plain, S
 }
 
 TreeBuilder::Refusal TreeBuilder::begin(Kind kind, Spot at, Anchor anchor) {
-  if (awaits_key()) return refuse(at, "a key must be text");
+  if (awaits_key()) return refuse(at, "a YAML key must be a string");
   if (auto refusal = count({1, 0, 1}, tree_, at)) return refusal;
   Open open;
   open.node.kind = kind;
@@ -93,9 +97,10 @@ void TreeBuilder::add_merged(Open& map) {
 
 TreeBuilder::Refusal TreeBuilder::alias(Anchor anchor, Spot at) {
   const auto found = anchors_.find(anchor);
-  if (found == anchors_.end()) return refuse(at, "the alias stands within what it stands for");
+  if (found == anchors_.end())
+    return refuse(at, "recursive YAML alias: it is used inside its own anchor");
   const Node& node = found->second;
-  if (awaits_key() && !node.is_scalar()) return refuse(at, "a key must be text");
+  if (awaits_key() && !node.is_scalar()) return refuse(at, "a YAML key must be a string");
   if (awaits_key()) open_.back().is_merge = false;
   if (auto refusal = count(measure(node), tree_, at)) return refusal;
   return place(node, 0);
@@ -119,11 +124,12 @@ TreeBuilder::Refusal TreeBuilder::place(Node node, Anchor anchor) {
 }
 
 TreeBuilder::Refusal TreeBuilder::place_key(Open& map, Node node) {
-  if (node.kind == Kind::null) return refuse(node.at, "there is no key before the colon");
+  if (node.kind == Kind::null) return refuse(node.at, "missing key before the colon");
   const auto [found, is_new] = map.lines.emplace(node.text, node.at.line);
   if (!is_new) {
-    const char* const hint = map.is_merge ? "; write <<: [*one, *other]" : "";
-    return refuse(node.at, fmt::format("`{}` is given twice, first on line {}{}", node.text,
+    const char* const hint =
+        map.is_merge ? "; to merge several maps, write <<: [*one, *other]" : "";
+    return refuse(node.at, fmt::format("duplicate key `{}`, first defined on line {}{}", node.text,
                                        found->second, hint));
   }
   map.key = std::move(node);
@@ -146,7 +152,8 @@ TreeBuilder::Refusal TreeBuilder::place_value(Open& map, Node node) {
     sources.push_back(std::move(node));
   }
   for (Node& source : sources) {
-    if (source.kind != Kind::map) return refuse(key.at, "<< takes a map or a list of maps");
+    if (source.kind != Kind::map)
+      return refuse(key.at, "the merge key << needs a map or a list of maps");
     map.merged.push_back(std::move(source));
   }
   return std::nullopt;

@@ -25,15 +25,17 @@ struct Explanation {
 
 constexpr std::array<Explanation, 9> kExplanations{{
     {"illegal map value",
-     "a colon cannot stand here: check the indentation, or put text with a colon in quotes"},
-    {"illegal map key", "a key cannot stand here: check the indentation"},
-    {"end of map not found", "this does not fit what is above it: check the indentation"},
-    {"end of sequence not found", "this does not fit the list above it: check the indentation"},
-    {"end of sequence flow not found", "a [ is not closed, or text in it needs quotes"},
-    {"end of map flow not found", "a { is not closed, or text in it needs quotes"},
-    {"illegal block entry", "a list cannot begin here: give it a line of its own"},
-    {"illegal tab when looking for indentation", "a tab cannot indent: use spaces"},
-    {"unknown token", "text with this character needs quotes"},
+     "unexpected colon: check the indentation, or quote the string that contains the colon"},
+    {"illegal map key", "unexpected key: check the indentation"},
+    {"end of map not found", "this line does not continue the map above it: check the indentation"},
+    {"end of sequence not found",
+     "this line does not continue the list above it: check the indentation"},
+    {"end of sequence flow not found", "missing closing ], or a string inside [...] needs quotes"},
+    {"end of map flow not found", "missing closing }, or a string inside {...} needs quotes"},
+    {"illegal block entry", "a list cannot start here: put each item on its own line"},
+    {"illegal tab when looking for indentation",
+     "YAML does not allow tabs for indentation: use spaces"},
+    {"unknown token", "unexpected character: put the string in quotes"},
 }};
 
 /// The line without its end; lines are counted from 1.
@@ -48,11 +50,12 @@ std::string_view line_of(std::string_view text, int line) {
 
 std::string explain(const std::string& said, std::string_view line) {
   const auto indentation = line.substr(0, line.find_first_not_of(" \t"));
-  if (indentation.find('\t') != std::string_view::npos) return "a tab cannot indent: use spaces";
+  if (indentation.find('\t') != std::string_view::npos)
+    return "YAML does not allow tabs for indentation: use spaces";
   for (const Explanation& known : kExplanations) {
     if (known.said == said) return std::string(known.meant);
   }
-  return "this is no YAML: " + said;
+  return "invalid YAML: " + said;
 }
 
 Spot spot_of(const YAML::Mark& mark) {
@@ -112,14 +115,14 @@ class Events final : public YAML::EventHandler {
     check(Message{Severity::error, at.line, at.column, "", std::move(text)});
   }
   void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
-    refuse(mark, fmt::format("the tag {} is not known here", tag));
+    refuse(mark, fmt::format("YAML tag {} is not supported", tag));
   }
   /// yaml-cpp takes what does not fit for the next document.
   void refuse_more(const YAML::Mark& mark) {
     if (documents_ < 2) return;
     refuse(mark,
-           "this belongs to nothing above it: check the indentation; there is one document "
-           "in a file");
+           "unexpected content after the end of the YAML document: check the indentation, and use "
+           "only one document per file");
   }
   void begin(Kind kind, const char* tag_name, const YAML::Mark& mark, const std::string& tag,
              YAML::anchor_t anchor) {
