@@ -61,16 +61,18 @@ ports::Task<core::Result<ApiJson>> ApiClient::change(core::HttpMethod method, st
   if (answer.status != 200) co_return tl::unexpected(refusal(answer));
   ApiJson json = ApiJson::parse(answer.body, nullptr, false);
   if (json.is_discarded()) {
-    co_return core::fail(core::Errc::unavailable,
-                         "the answer is not JSON: is this the API of a container node?");
+    co_return core::fail(
+        core::Errc::unavailable,
+        "the response is not JSON; check that --api is the URL of a container node");
   }
   co_return json;
 }
 
 std::vector<FlagSpec> api_flags(std::vector<FlagSpec> own) {
-  std::vector<FlagSpec> flags{{"api", "URL", "http://127.0.0.1:8420",
-                               "The API of a node; or of several, with commas: any that answers"},
-                              {"json", "", "", "The answer as it came, for scripts"}};
+  std::vector<FlagSpec> flags{
+      {"api", "URL", "http://127.0.0.1:8420",
+       "URL of a node's API; separate several URLs with commas to try each in turn"},
+      {"json", "", "", "Print the result as JSON, for scripts"}};
   flags.insert(flags.end(), own.begin(), own.end());
   return with_connection(std::move(flags));
 }

@@ -33,8 +33,8 @@ ports::Task<int> run_create(ports::asio::any_io_executor executor, ApiWish wish,
   const int status = show(wish, *answer, [&](const ApiJson&) { return word + "\n"; });
   if (status == kDone) {
     tell(
-        "This opens every secret of the cluster, and is shown only now: keep it where none of "
-        "its machines is.\n");
+        "Store this recovery key outside the cluster. It decrypts every secret in the backup and "
+        "will not be shown again.\n");
   }
   co_return status;
 }
@@ -52,15 +52,18 @@ int create_key(const Invocation& invocation) {
 
 CommandSpec create_key_command() {
   return {.path = "recovery-key create",
-          .summary = "Make the key that opens the cluster's backups, and print it once",
+          .summary = "Create the key that decrypts a container cluster's backup",
           .arguments = {},
           .flags = api_flags({{"recovery-key-file", "FILE", "",
-                               "Use this one, of an earlier cluster, rather than a new one"}}),
+                               "File with an existing recovery key to use instead of a new one"}}),
           .examples =
-              "  clouduler recovery-key create > recovery-key\n"
-              "      on a voter; then put the file where none of the cluster's machines is\n"
-              "Made again, the new key opens later backups, and the old one those before.\n",
-          .run = create_key};
+              "  # Create a recovery key and save it to a file\n"
+              "  clouduler recovery-key create > recovery-key\n",
+          .run = create_key,
+          .details =
+              "Run this command against a voter. The key is printed only once, so store it outside "
+              "the cluster. If you create another key, the new key decrypts later backups and the "
+              "old key decrypts earlier ones."};
 }
 
 // ---- backup
@@ -85,23 +88,31 @@ CommandSpec backup_set_command() {
   const std::string command = "backup set";
   return {
       .path = command,
-      .summary = "Back the cluster up to a git repository, after each change",
+      .summary = "Back up the cluster to a git repository after every change",
       .arguments = {"URL"},
       .flags = api_flags(
-          git_flags({{"after", "CLUSTER", "", "Go on with the backup of this earlier cluster"}})),
+          git_flags({{"after", "CLUSTER", "",
+                      "ID of an earlier cluster whose backup on this branch may be overwritten"}})),
       .examples =
-          "  clouduler backup set git@git.example:ops/backup.git --ssh-key-file deploy-key \\\n"
-          "      --host-key SHA256:...\n"
+          "  # Back up over SSH\n"
+          "  clouduler backup set git@git.example:ops/backup.git --ssh-key-file deploy-key "
+          "--host-key SHA256:...\n"
+          "  # Back up over HTTPS\n"
           "  clouduler backup set https://bot@git.example/ops/backup.git --password-file token\n"
-          "  clouduler backup set /mnt/nas/backup.git\n"
-          "      a path on whatever node leads: `git init --bare` makes it\n"
-          "docs/git-backup.md tells what is in it, and how it is read back.\n",
-      .run = [command](const Invocation& invocation) {
-        const auto body = backup_body(invocation);
-        if (!body) return complain(command, body.error());
-        return ask_api(invocation, command,
-                       {.method = HttpMethod::put, .target = kTarget, .body = *body}, status_text);
-      }};
+          "  # Back up to a bare repository on a shared file system\n"
+          "  clouduler backup set /mnt/nas/backup.git\n",
+      .run =
+          [command](const Invocation& invocation) {
+            const auto body = backup_body(invocation);
+            if (!body) return complain(command, body.error());
+            return ask_api(invocation, command,
+                           {.method = HttpMethod::put, .target = kTarget, .body = *body},
+                           status_text);
+          },
+      .details =
+          "The cluster needs a recovery key first. The leader writes the backup, so a local path "
+          "must exist on every node that can become the leader. See "
+          "docs/how-to/containers-backup.md."};
 }
 
 CommandSpec simple_command(const std::string& name, const std::string& summary,
@@ -135,10 +146,12 @@ ports::Task<int> run_now(ports::asio::any_io_executor executor, ApiWish wish) {
 CommandSpec now_command() {
   const std::string command = "backup now";
   return {.path = command,
-          .summary = "Back up at once, and fail if the repository is not up to date afterwards",
+          .summary = "Back up now and wait until the repository is up to date",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler backup now\n",
+          .examples =
+              "  # Back up before maintenance; the exit status is 1 if the backup fails\n"
+              "  clouduler backup now\n",
           .run = [command](const Invocation& invocation) {
             const auto wish = api_wish(command, invocation.flags);
             if (!wish) return complain(command, wish.error());
@@ -154,23 +167,29 @@ int run_worker(const Invocation&) {
 
 std::vector<CommandSpec> backup_commands() {
   return {create_key_command(), backup_set_command(),
-          simple_command("status", "Print where the backup goes, and whether it has everything",
-                         "  clouduler backup status\n", {.target = kTarget}),
+          simple_command("status", "Show the backup repository and whether it is up to date",
+                         "  # Check that the last backup succeeded\n"
+                         "  clouduler backup status\n",
+                         {.target = kTarget}),
           now_command(),
-          simple_command("off", "Back nothing up any more; what is in the repository stays",
+          simple_command("off", "Turn off backups and keep the repository's contents",
+                         "  # Stop backing up the cluster\n"
                          "  clouduler backup off\n",
                          {.method = HttpMethod::remove, .target = kTarget})};
 }
 
 CommandSpec git_worker_command() {
   return {.path = kGitWorker,
-          .summary = "Speak git for the daemon, which can kill this if it hangs",
+          .summary = "Run one git operation for the daemon (internal)",
           .arguments = {},
           .flags = {},
           .examples =
-              "  clouduler git-worker <request\n"
-              "The daemon starts it by itself, and hands it a request.\n",
-          .run = run_worker};
+              "  # Run a request that the daemon encoded\n"
+              "  clouduler git-worker < request\n",
+          .run = run_worker,
+          .details =
+              "The daemon runs git operations in this separate process so that it can kill one "
+              "that hangs. You do not need to run this command yourself."};
 }
 
 }  // namespace app

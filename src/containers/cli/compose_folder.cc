@@ -49,10 +49,11 @@ ComposeFolder::ComposeFolder(std::string file)
 core::Result<std::string> ComposeFolder::text() const {
   std::error_code error;
   if (fs::is_directory(file_, error)) {
-    return core::fail(core::Errc::invalid, file_ + " is a folder: name the compose file in it");
+    return core::fail(core::Errc::invalid,
+                      file_ + " is a directory; specify the compose file inside it");
   }
   TRY(auto text, adapters::read_file(file_));
-  if (!text) return core::fail(core::Errc::invalid, file_ + ": there is no such file");
+  if (!text) return core::fail(core::Errc::invalid, file_ + ": no such file");
   return std::move(*text);
 }
 
@@ -61,10 +62,10 @@ core::Result<container::compose::NearbyFile> ComposeFolder::read(const std::stri
   std::error_code error;
   const fs::file_status status = fs::status(full, error);
   if (status.type() == fs::file_type::not_found) {
-    return core::fail(core::Errc::not_found, "there is no " + full.string());
+    return core::fail(core::Errc::not_found, "no such file: " + full.string());
   }
   if (!fs::is_regular_file(status)) {
-    return core::fail(core::Errc::invalid, full.string() + " is no file");
+    return core::fail(core::Errc::invalid, full.string() + " is not a regular file");
   }
   if (fs::file_size(full, error) > container::compose::kMostFileBytes) {
     return core::fail(core::Errc::limit, full.string() + " is larger than 1 MiB");

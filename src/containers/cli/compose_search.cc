@@ -24,7 +24,7 @@ bool is_compose_name(const fs::path& path) {
 core::Result<std::vector<std::string>> find_compose_files(const std::string& place) {
   std::error_code error;
   if (!fs::exists(place, error)) {
-    return core::fail(core::Errc::not_found, place + ": there is no such file or folder");
+    return core::fail(core::Errc::not_found, place + ": no such file or directory");
   }
   if (!fs::is_directory(place, error)) return std::vector<std::string>{place};
   std::vector<std::string> files;
@@ -41,7 +41,7 @@ core::Result<std::vector<std::string>> find_compose_files(const std::string& pla
   }
   if (error) return core::fail(core::Errc::unavailable, place + ": " + error.message());
   if (files.empty()) {
-    return core::fail(core::Errc::not_found, place + ": no compose file is in that folder");
+    return core::fail(core::Errc::not_found, place + ": the directory contains no compose file");
   }
   std::sort(files.begin(), files.end());
   return files;

@@ -40,7 +40,7 @@ std::string describe_instance(const ApiJson& instance) {
   std::string text = text_in(instance, "state");
   if (const std::string node = text_in(instance, "node"); !node.empty()) text += " on " + node;
   if (const std::string why = text_in(instance, "why"); !why.empty()) text += ": " + why;
-  if (instance.value("outdated", false)) text += ": as before, until its turn comes";
+  if (instance.value("outdated", false)) text += ": old version, waiting for the rolling update";
   return text;
 }
 
@@ -125,7 +125,7 @@ std::string DeployProgress::look(const ApiJson& stack, core::Time now) {
 }
 
 std::string DeployProgress::missing() const {
-  std::string text = fmt::format("{} of {} up", total_ - open_.size(), total_);
+  std::string text = fmt::format("{} of {} instances are up", total_ - open_.size(), total_);
   for (const auto& [id, state] : open_) text += fmt::format("; {}: {}", id, state);
   return text;
 }

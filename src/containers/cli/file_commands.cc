@@ -20,17 +20,18 @@ std::string file_target(const std::string& kind, const std::string& name) {
 CommandSpec put_command(const std::string& kind, bool is_new) {
   const std::string command = kind + (is_new ? " create" : " update");
   const std::string example =
-      is_new ? fmt::format(
-                   "  clouduler {} site ./site.conf\n"
-                   "      stacks use it as: {}s: {{site: {{external: true}}}}\n",
-                   command, kind)
-             : fmt::format(
-                   "  clouduler {} site ./site.conf\n"
-                   "      the services that use it start anew, with the new text\n",
-                   command);
+      is_new
+          ? fmt::format(
+                "  # Store a file that stacks can use with `{1}s: {{site: {{external: true}}}}`\n"
+                "  clouduler {0} site ./site.conf\n",
+                command, kind)
+          : fmt::format(
+                "  # Replace the content, and restart the services that use it\n"
+                "  clouduler {} site ./site.conf\n",
+                command);
   return {.path = command,
-          .summary = is_new ? fmt::format("Keep a {} that stacks can use; - is stdin", kind)
-                            : fmt::format("Change a {}, and restart what uses it", kind),
+          .summary = is_new ? fmt::format("Create a {} from a file (- for stdin)", kind)
+                            : fmt::format("Update a {} and restart the services that use it", kind),
           .arguments = {"NAME", "FILE"},
           .flags = api_flags(),
           .examples = example,
@@ -53,10 +54,12 @@ CommandSpec put_command(const std::string& kind, bool is_new) {
 
 CommandSpec ls_command(const std::string& kind) {
   return {.path = kind + " ls",
-          .summary = fmt::format("List the {}s that the cluster keeps, and who uses them", kind),
+          .summary = fmt::format("List {}s and the stacks that use them", kind),
           .arguments = {},
           .flags = api_flags(),
-          .examples = fmt::format("  clouduler {} ls\n", kind),
+          .examples = fmt::format("  # List all {0}s in the cluster\n"
+                                  "  clouduler {0} ls\n",
+                                  kind),
           .run = [kind](const Invocation& invocation) {
             return ask_api(
                 invocation, kind + " ls", {.target = fmt::format("/v1/{}s", kind)},
@@ -69,11 +72,13 @@ CommandSpec ls_command(const std::string& kind) {
 CommandSpec inspect_command(const std::string& kind) {
   const bool is_secret = kind == "secret";
   return {.path = kind + " inspect",
-          .summary = is_secret ? "Print what is known of a secret; its text is told to nobody"
-                               : "Print a config's text",
+          .summary = is_secret ? "Show a secret's metadata, but never its content"
+                               : "Print a config's content",
           .arguments = {"NAME"},
           .flags = api_flags(),
-          .examples = fmt::format("  clouduler {} inspect site\n", kind),
+          .examples = fmt::format("  # Inspect the {0} named site\n"
+                                  "  clouduler {0} inspect site\n",
+                                  kind),
           .run = [kind, is_secret](const Invocation& invocation) {
             return ask_api(
                 invocation, kind + " inspect",
@@ -87,10 +92,12 @@ CommandSpec inspect_command(const std::string& kind) {
 
 CommandSpec rm_command(const std::string& kind) {
   return {.path = kind + " rm",
-          .summary = fmt::format("Remove a {} that no stack uses any more", kind),
+          .summary = fmt::format("Remove a {} that no stack uses", kind),
           .arguments = {"NAME"},
           .flags = api_flags(),
-          .examples = fmt::format("  clouduler {} rm site\n", kind),
+          .examples = fmt::format("  # Remove the {0} named site\n"
+                                  "  clouduler {0} rm site\n",
+                                  kind),
           .run = [kind](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
             return ask_api(

@@ -17,14 +17,15 @@ core::Result<std::string> text_of_file(const Flags& flags, const std::string& na
 
 std::vector<FlagSpec> git_flags(std::vector<FlagSpec> own) {
   std::vector<FlagSpec> flags{
-      {"branch", "NAME", "main", "Of the repository"},
-      {"ssh-key-file", "FILE", "", "A private key without a passphrase, for SSH"},
+      {"branch", "NAME", "main", "Git branch that holds the backup"},
+      {"ssh-key-file", "FILE", "", "File with the SSH private key, which must have no passphrase"},
       {.name = "host-key",
        .value = "SHA256:...",
        .fallback = "",
-       .help = "What the SSH host must show: ssh-keyscan HOST | ssh-keygen -lf -",
+       .help = "Expected SSH host key fingerprint, from `ssh-keyscan HOST | ssh-keygen -lf -`",
        .repeats = true},
-      {"password-file", "FILE", "", "A password or token, for HTTPS; its user is in the URL"}};
+      {"password-file", "FILE", "",
+       "File with the HTTPS password or token; put the user name in the URL"}};
   flags.insert(flags.end(), own.begin(), own.end());
   return flags;
 }

@@ -7,6 +7,7 @@
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
+#include "base/core/encoding/duration.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
 
@@ -15,6 +16,17 @@ namespace {
 
 std::string instance_target(const std::string& id) {
   return "/v1/instances/" + escaped(id);
+}
+
+/// The API reports `safe_in` to the millisecond, which is too precise for a table.
+ApiJson with_rounded_waits(ApiJson leaving) {
+  for (ApiJson& run : leaving) {
+    ApiJson& safe_in = run["safe_in"];
+    if (!safe_in.is_string()) continue;
+    const auto ms = core::parse_duration_ms(safe_in.get<std::string>());
+    if (ms) safe_in = core::rounded_duration_text(*ms);
+  }
+  return leaving;
 }
 
 struct MoveWish {
@@ -38,7 +50,8 @@ ports::Task<core::Result<ApiJson>> await_move(ApiClient& client, MoveWish moving
                                   node.get<std::string>(), to.get<std::string>()));
   };
   wait.deadline = std::chrono::steady_clock::now() + moving.patience;
-  wait.timeout_message = "the move is under way, and --patience is over; it goes on";
+  wait.timeout_message =
+      "--timeout expired before the instance was up; the move continues in the background";
   return await_up(client, std::move(wait));
 }
 
@@ -49,7 +62,7 @@ ports::Task<int> run_move(ports::asio::any_io_executor executor, MoveWish moving
   if (answer && moving.waits) answer = co_await await_move(client, moving);
   if (!answer) co_return complain(moving.wish.command, answer.error());
   const std::string done =
-      fmt::format("{} {} {}\n", moving.id, moving.waits ? "runs on" : "goes to",
+      fmt::format("{} {} {}\n", moving.id, moving.waits ? "runs on" : "is moving to",
                   moving.body["to"].get<std::string>());
   co_return show(moving.wish, *answer, [&](const ApiJson&) { return done; });
 }
@@ -60,13 +73,15 @@ int move(const Invocation& invocation) {
   const auto wish = api_wish(command, flags);
   const auto leaves = flags.on("leave-volumes");
   const auto waits = flags.on("wait");
-  const auto patience = flags.seconds("patience", core::Time(0));
+  const auto patience = flags.seconds("timeout", core::Time(0));
   for (const core::Error* error :
        {wish ? nullptr : &wish.error(), leaves ? nullptr : &leaves.error(),
         waits ? nullptr : &waits.error(), patience ? nullptr : &patience.error()}) {
     if (error != nullptr) return complain(command, *error);
   }
-  if (!flags.is_set("to")) return complain(command, "--to: to which node?", kUsage);
+  if (!flags.is_set("to")) {
+    return complain(command, "--to is required: specify the node to move the instance to", kUsage);
+  }
   const MoveWish moving{.wish = *wish,
                         .id = invocation.arguments.at(0),
                         .body = {{"to", flags.text("to")}, {"leave_volumes", *leaves}},
@@ -76,18 +91,22 @@ int move(const Invocation& invocation) {
 }
 
 CommandSpec move_command() {
-  return {.path = "instance move",
-          .summary = "Have an instance run on another node",
-          .arguments = {"ID"},
-          .flags = api_flags(
-              {{"to", "NODE", "", "Where it is to run"},
-               {"leave-volumes", "", "", "Its data in volumes of the old node stays there"},
-               {"wait", "", "", "Return when it runs there"},
-               {"patience", "SECONDS", "300", "With --wait: how long at most"}}),
-          .examples =
-              "  clouduler instance move shop.db.1 --to b --wait\n"
-              "      what moved when a node was down does not move back by itself\n",
-          .run = move};
+  return {
+      .path = "instance move",
+      .summary = "Move an instance to another node",
+      .arguments = {"ID"},
+      .flags = api_flags({{"to", "NODE", "", "Name of the destination node (required)"},
+                          {"leave-volumes", "", "",
+                           "Start with empty volumes and leave the existing data on the old node"},
+                          {"wait", "", "", "Wait until the instance is up on the destination node"},
+                          timeout_flag("300", "Maximum time in seconds that --wait waits")}),
+      .examples =
+          "  # Move an instance to node b and wait until it is up\n"
+          "  clouduler instance move shop.db.1 --to b --wait\n",
+      .run = move,
+      .details =
+          "Instances do not move back automatically when a failed node returns. Use this "
+          "command to move them back."};
 }
 
 ports::Task<int> run_logs(ports::asio::any_io_executor executor, ApiWish wish, std::string target) {
@@ -117,20 +136,28 @@ int logs(const Invocation& invocation) {
 CommandSpec logs_command() {
   return {
       .path = "instance logs",
-      .summary = "Print what an instance wrote last, wherever it runs",
+      .summary = "Print the most recent log lines of an instance on any node",
       .arguments = {"ID"},
-      .flags = api_flags({{"lines", "N", "100", "So many lines from the end"},
+      .flags = api_flags({{"lines", "N", "100", "Number of lines to print from the end of the log"},
                           {"exited", "", "", "Print the log of the container that exited last"}}),
-      .examples = "  clouduler instance logs shop.web.1 --lines 20\n",
+      .examples =
+          "  # Print the last 20 lines\n"
+          "  clouduler instance logs shop.web.1 --lines 20\n"
+          "  # Find out why an instance keeps restarting\n"
+          "  clouduler instance logs shop.web.1 --exited\n",
       .run = logs};
 }
 
 CommandSpec instance_ls_command() {
   return {.path = "instance ls",
-          .summary = "List what runs where, and why something does not",
+          .summary = "List instances with their node, state and any problem",
           .arguments = {},
-          .flags = api_flags({{"stack", "NAME", "", "Those of one stack"}}),
-          .examples = "  clouduler instance ls\n  clouduler instance ls --stack shop --json\n",
+          .flags = api_flags({{"stack", "NAME", "", "List only the instances of this stack"}}),
+          .examples =
+              "  # List the instances of all stacks\n"
+              "  clouduler instance ls\n"
+              "  # List the instances of one stack as JSON\n"
+              "  clouduler instance ls --stack shop --json\n",
           .run = [](const Invocation& invocation) {
             const std::string& stack = invocation.flags.text("stack");
             const std::string query = stack.empty() ? "" : "?stack=" + escaped(stack);
@@ -145,8 +172,10 @@ std::string instance_table(const ApiJson& answer) {
   std::string text = table_of(answer["instances"],
                               {"id", "node", "state", "restarts", "container", "ports", "why"});
   if (!answer["leaving"].empty()) {
-    text += "\non their way out:\n" +
-            table_of(answer["leaving"], {"id", "node", "epoch", "safe_in", "why"});
+    text +=
+        "\n"
+        "containers that are stopping:\n" +
+        table_of(with_rounded_waits(answer["leaving"]), {"id", "node", "epoch", "safe_in", "why"});
   }
   if (const ApiJson volumes = answer.value("volumes", ApiJson::array()); !volumes.empty()) {
     text += "\nvolumes that stay on their node:\n" +

@@ -27,10 +27,14 @@ std::string node_table(const ApiJson& answer) {
 
 CommandSpec node_ls_command() {
   return {.path = "node ls",
-          .summary = "List the cluster's nodes, and what is wrong with each",
+          .summary = "List the cluster's nodes with their status and any problem",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler node ls\n  clouduler node ls --json | jq '.nodes[].name'\n",
+          .examples =
+              "  # List all nodes\n"
+              "  clouduler node ls\n"
+              "  # Print only the node names\n"
+              "  clouduler node ls --json | jq -r '.nodes[].name'\n",
           .run = [](const Invocation& invocation) {
             return ask_api(invocation, "node ls", {.target = "/v1/nodes"}, node_table);
           }};
@@ -38,10 +42,12 @@ CommandSpec node_ls_command() {
 
 CommandSpec node_inspect_command() {
   return {.path = "node inspect",
-          .summary = "Print all that is known of a node, and what runs there",
+          .summary = "Show a node's details and its instances",
           .arguments = {"NAME"},
           .flags = api_flags(),
-          .examples = "  clouduler node inspect a\n",
+          .examples =
+              "  # Show the details of node a\n"
+              "  clouduler node inspect a\n",
           .run = [](const Invocation& invocation) {
             return ask_api(invocation, "node inspect",
                            {.target = node_target(invocation.arguments.at(0))}, admin_table);
@@ -91,7 +97,7 @@ ports::Task<int> run_drain(ports::asio::any_io_executor executor, ApiWish wish, 
   const ApiJson body{{"availability", "drained"}};
   const auto answer = co_await client.change(HttpMethod::put, node_target(name), body);
   if (!answer) co_return complain(wish.command, answer.error());
-  std::string done = name + " gives away what it has\n" + warnings_text(*answer);
+  std::string done = name + " is draining\n" + warnings_text(*answer);
   if (timeout) {
     tell("{}", warnings_text(*answer));
     InstanceWait wait;
@@ -100,7 +106,8 @@ ports::Task<int> run_drain(ports::asio::any_io_executor executor, ApiWish wish, 
       return core::Result<ApiJson>(select_drained(all, name, moving));
     };
     wait.deadline = std::chrono::steady_clock::now() + *timeout;
-    wait.timeout_message = "--timeout has passed, and the drain continues";
+    wait.timeout_message =
+        "--timeout expired before the node was empty; the drain continues in the background";
     const auto moved = co_await await_up(client, wait);
     if (!moved) co_return complain(wish.command, moved.error());
     const auto stopped = co_await await_stopped(client, wait);
@@ -126,64 +133,83 @@ CommandSpec drain_command() {
           .summary = "Move a node's instances to other nodes, one replica at a time",
           .arguments = {"NAME"},
           .flags = api_flags(
-              {{"wait", "", "", "Return when the node is empty and the moved instances are up"},
-               {"timeout", "SECONDS", "600", "Longest time that --wait waits"}}),
+              {{"wait", "", "", "Wait until the node is empty and the moved instances are up"},
+               {"timeout", "SECONDS", "600", "Maximum time in seconds that --wait waits"}}),
           .examples =
-              "  clouduler node drain b --wait\n"
-              "      before maintenance; names each instance that no other node can run\n",
-          .run = drain};
+              "  # Drain node b before maintenance\n"
+              "  clouduler node drain b --wait\n",
+          .run = drain,
+          .details =
+              "The command prints a warning for each instance that no other node can run. To use "
+              "the node again, run `clouduler node activate`."};
 }
 
 CommandSpec node_rm_command() {
   return {.path = "node rm",
-          .summary = "Remove a node from the cluster for good; it may be gone already",
+          .summary = "Permanently remove a node from the cluster",
           .arguments = {"NAME"},
           .flags = api_flags(),
           .examples =
+              "  # Move the instances off node c, then remove it\n"
               "  clouduler node drain c --wait && clouduler node rm c\n"
-              "      what ran there goes elsewhere first\n",
+              "  # Remove a node whose machine no longer exists\n"
+              "  clouduler node rm d\n",
           .run = [](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
-            return ask_api(
-                invocation, "node rm", {.method = HttpMethod::remove, .target = node_target(name)},
-                [&](const ApiJson& answer) {
-                  return fmt::format("{} is no member any more\n{}", name, warnings_text(answer));
-                });
+            return ask_api(invocation, "node rm",
+                           {.method = HttpMethod::remove, .target = node_target(name)},
+                           [&](const ApiJson& answer) {
+                             return fmt::format(
+                                 "{} was removed from the cluster\n"
+                                 "{}",
+                                 name, warnings_text(answer));
+                           });
           }};
 }
 
 CommandSpec confirm_down_command() {
   return {.path = "node confirm-down",
-          .summary = "Vouch that an unreachable node's machine is off: others may write at once",
+          .summary = "Confirm that an unreachable node is powered off",
           .arguments = {"NAME"},
-          .flags = api_flags({{"confirm", "NAME", "", "The node's name again: you have looked"}}),
+          .flags = api_flags({{"confirm", "NAME", "",
+                               "Name of the node again, to confirm that you checked its machine"}}),
           .examples =
-              "  clouduler node confirm-down b --confirm b\n"
-              "      if its containers still run, two copies write to the same drive\n",
-          .run = [](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            const ApiJson body{{"confirm", invocation.flags.text("confirm")}};
-            return ask_api(
-                invocation, "node confirm-down",
-                {.method = HttpMethod::post,
-                 .target = node_target(name) + "/confirm-down",
-                 .body = body},
-                [&](const ApiJson&) { return fmt::format("{} holds up nobody any more\n", name); });
-          }};
+              "  # Confirm that node b is powered off\n"
+              "  clouduler node confirm-down b --confirm b\n",
+          .run =
+              [](const Invocation& invocation) {
+                const std::string name = invocation.arguments.at(0);
+                const ApiJson body{{"confirm", invocation.flags.text("confirm")}};
+                return ask_api(
+                    invocation, "node confirm-down",
+                    {.method = HttpMethod::post,
+                     .target = node_target(name) + "/confirm-down",
+                     .body = body},
+                    [&](const ApiJson&) {
+                      return fmt::format(
+                          "node {} is confirmed down; its instances can now start elsewhere\n",
+                          name);
+                    });
+              },
+          .details =
+              "The cluster then starts the node's instances elsewhere without waiting. Check the "
+              "machine first: if its containers are still running, two copies of a service will "
+              "write to the same drive."};
 }
 
 CommandSpec token_command() {
   return {.path = "node token",
-          .summary = "Print a token with which one node may join",
+          .summary = "Create a single-use join token for a new node",
           .arguments = {},
-          .flags = api_flags({{"role", "ROLE", "voter",
-                               "voter, or learner: it runs work and does "
-                               "not decide"},
-                              {"ttl", "DURATION", "1h", "How long it is good for"}}),
+          .flags = api_flags(
+              {{"role", "ROLE", "voter",
+                "Role of the new node: voter, or learner (a worker that does not vote)"},
+               {"ttl", "DURATION", "1h", "Time until the join token expires, such as 10m or 1h"}}),
           .examples =
-              "  clouduler node token --role learner --ttl 10m > token\n"
-              "      on the new machine: clouduler join --config clouduler.yaml "
-              "--token-file token\n",
+              "  # Create a token for `clouduler join --token-file token` on the new machine\n"
+              "  clouduler node token > token\n"
+              "  # Create a token for a non-voting worker that expires in 10 minutes\n"
+              "  clouduler node token --role learner --ttl 10m > token\n",
           .run = [](const Invocation& invocation) {
             const ApiJson body{{"role", invocation.flags.text("role")},
                                {"ttl", invocation.flags.text("ttl")}};
@@ -196,10 +222,12 @@ CommandSpec token_command() {
 
 CommandSpec tokens_command() {
   return {.path = "node tokens",
-          .summary = "List the tokens with which nodes may still join, without their secrets",
+          .summary = "List unused join tokens, without their secrets",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler node tokens\n",
+          .examples =
+              "  # Show the ID, role and expiry time of each join token\n"
+              "  clouduler node tokens\n",
           .run = [](const Invocation& invocation) {
             return ask_api(
                 invocation, "node tokens", {.target = "/v1/tokens"}, [](const ApiJson& answer) {
@@ -209,36 +237,43 @@ CommandSpec tokens_command() {
 }
 
 CommandSpec revoke_command() {
-  return {
-      .path = "node revoke-token",
-      .summary = "Take back a token with which a node may join",
-      .arguments = {"ID"},
-      .flags = api_flags(),
-      .examples = "  clouduler node revoke-token ID\n      as `clouduler node tokens` lists it\n",
-      .run = [](const Invocation& invocation) {
-        const std::string target = "/v1/tokens/" + escaped(invocation.arguments.at(0));
-        return ask_api(invocation, "node revoke-token",
-                       {.method = HttpMethod::remove, .target = target},
-                       [](const ApiJson&) { return std::string("nobody can join with it\n"); });
-      }};
+  return {.path = "node revoke-token",
+          .summary = "Revoke an unused join token",
+          .arguments = {"ID"},
+          .flags = api_flags(),
+          .examples =
+              "  # Revoke a token by the ID that `clouduler node tokens` shows\n"
+              "  clouduler node revoke-token ID\n",
+          .run = [](const Invocation& invocation) {
+            const std::string target = "/v1/tokens/" + escaped(invocation.arguments.at(0));
+            return ask_api(
+                invocation, "node revoke-token", {.method = HttpMethod::remove, .target = target},
+                [](const ApiJson&) { return std::string("the join token is revoked\n"); });
+          }};
 }
 
 CommandSpec finalize_upgrade_command() {
   return {.path = "node finalize-upgrade",
-          .summary = "Once all nodes have this release: use what earlier ones cannot read",
+          .summary = "Enable the newest storage format after upgrading all nodes",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler node finalize-upgrade\n      no node can be put back after it\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "node finalize-upgrade",
-                           {.method = HttpMethod::post,
-                            .target = "/v1/cluster/finalize-upgrade",
-                            .body = ApiJson::object()},
-                           [](const ApiJson& answer) {
-                             return fmt::format("the log is written in format {}\n",
-                                                answer["format_level"].get<std::uint32_t>());
-                           });
-          }};
+          .examples =
+              "  # Finish an upgrade once every node runs the new release\n"
+              "  clouduler node finalize-upgrade\n",
+          .run =
+              [](const Invocation& invocation) {
+                return ask_api(invocation, "node finalize-upgrade",
+                               {.method = HttpMethod::post,
+                                .target = "/v1/cluster/finalize-upgrade",
+                                .body = ApiJson::object()},
+                               [](const ApiJson& answer) {
+                                 return fmt::format("the command log now uses format {}\n",
+                                                    answer["format_level"].get<std::uint32_t>());
+                               });
+              },
+          .details =
+              "Earlier releases cannot read the new format, so you cannot downgrade a node "
+              "afterwards."};
 }
 
 }  // namespace
@@ -251,15 +286,22 @@ std::vector<CommandSpec> node_commands() {
       node_ls_command(),
       node_inspect_command(),
       drain_command(),
-      change_command("pause", "Give a node nothing new; what it has stays",
-                     {{"availability", "paused"}}, "gets nothing new",
+      change_command("pause", "Stop placing new instances on a node, but keep its current ones",
+                     {{"availability", "paused"}}, "is paused and receives no new instances",
+                     "  # Keep new instances off node b\n"
                      "  clouduler node pause b\n"),
-      change_command("activate", "Let a node have work again", {{"availability", "active"}},
-                     "may have work", "  clouduler node activate b\n"),
-      change_command("promote", "Give a node a vote", {{"role", "voter"}},
-                     "votes once it has caught up", "  clouduler node promote c\n"),
-      change_command("demote", "Take a node's vote; it goes on running work", {{"role", "learner"}},
-                     "does not vote any more", "  clouduler node demote c\n"),
+      change_command("activate", "Allow instances on a paused or drained node again",
+                     {{"availability", "active"}}, "is active and can receive instances",
+                     "  # Return node b to service after maintenance\n"
+                     "  clouduler node activate b\n"),
+      change_command("promote", "Make a node a voter", {{"role", "voter"}},
+                     "will become a voter once it has caught up with the command log",
+                     "  # Let node c vote in leader elections\n"
+                     "  clouduler node promote c\n"),
+      change_command("demote", "Make a voter a learner, which runs containers but does not vote",
+                     {{"role", "learner"}}, "is no longer a voter",
+                     "  # Make node c a non-voting worker\n"
+                     "  clouduler node demote c\n"),
       node_rm_command(),
       confirm_down_command(),
       rotate_keys_command(),

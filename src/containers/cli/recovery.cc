@@ -11,8 +11,8 @@ core::Result<container::RecoveryKey> seal_keys(const adapters::NodeIdentity& ide
                                                const std::string& public_key) {
   if (identity.authority_key.empty()) {
     return core::fail(core::Errc::conflict,
-                      "this node is a learner and lacks the key of the cluster's authority, which "
-                      "belongs to what is recovered: ask a voter");
+                      "cannot create a recovery key on a learner, which does not hold the "
+                      "cluster's CA key; send the request to a voter");
   }
   container::RecoveryKey key;
   key.public_key = public_key;
@@ -34,23 +34,24 @@ core::Result<std::string> recover_authority_key(const adapters::NodeIdentity& id
                                                 const container::RecoveryKey& sealed,
                                                 const std::string& path) {
   if (sealed.authority_key.empty()) {
-    return core::fail(core::Errc::not_found,
-                      "the cluster had no recovery key: run this without one");
+    return core::fail(
+        core::Errc::not_found,
+        "the cluster has no recovery key; run the command without --recovery-key-file");
   }
   TRY(const std::string secret, read_recovery_secret(path));
   auto key = adapters::open_with_recovery_key(secret, sealed.authority_key);
   if (!key) {
     return core::fail(
         core::Errc::invalid,
-        path + ": this is not the cluster's newest recovery key. Nothing was changed");
+        path +
+            ": the file does not contain the cluster's latest recovery key; nothing was changed");
   }
   TRY(const std::string public_key, adapters::public_key_of(*key));
   TRY(const auto authority, adapters::read_x509(identity.authority));
   if (adapters::fingerprint_of(public_key) != adapters::key_fingerprint(authority.get())) {
-    return core::fail(
-        core::Errc::conflict,
-        "the recovery key opens the key of another authority than the one that this node "
-        "knows: run this without it");
+    return core::fail(core::Errc::conflict,
+                      "the recovery key decrypts the key of a different CA than the one this node "
+                      "trusts; run the command without --recovery-key-file");
   }
   return key;
 }

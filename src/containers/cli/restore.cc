@@ -78,9 +78,9 @@ core::Result<void> check_stacks(const container::Backup& backup,
     if (stack.inputs || (!stacks.empty() && !stacks.contains(name))) continue;
     return core::fail(
         Errc::invalid,
-        fmt::format("stack {} was deployed by an earlier version, which did not keep "
-                    "what travelled with it: deploy it from stacks/{}/compose.yaml, and "
-                    "name the others with --stack",
+        fmt::format("cannot restore stack {}: an earlier release deployed it and did not save its "
+                    "variables and files. Deploy it manually from stacks/{}/compose.yaml in the "
+                    "backup, and select the other stacks with --stack",
                     name, name));
   }
   return {};
@@ -118,7 +118,7 @@ ports::Task<core::Result<void>> compare_one(ApiClient& client, RestoreStep& step
   step.change = answer.value("change", "changed");
   if (step.change != "changed" || step.text.empty()) co_return core::Result<void>();
   step.difference = adapters::text_patch(step.what, present_text(*present), step.text);
-  if (step.difference.empty()) step.difference = "  its variables or files\n";
+  if (step.difference.empty()) step.difference = "  the stack's variables or files differ\n";
   co_return core::Result<void>();
 }
 
@@ -182,7 +182,7 @@ std::string describe(const std::vector<RestoreStep>& steps) {
       text += fmt::format("{}: {}\n{}", step.change, step.what, step.difference);
     }
   }
-  if (same > 0) text += fmt::format("as in the backup already: {}\n", same);
+  if (same > 0) text += fmt::format("items that already match the backup: {}\n", same);
   return text;
 }
 

@@ -64,8 +64,8 @@ core::Result<ports::GitBranch> branch_of(const Invocation& invocation) {
   TRY_VOID(container::check_branch_name(name));
   if (kind == container::RemoteKind::ssh && access.host_key.empty()) {
     return core::fail(Errc::invalid,
-                      "--host-key is needed with SSH, so that nobody can pretend to be the host: "
-                      "`ssh-keyscan HOST | ssh-keygen -lf -` prints those of a host");
+                      "--host-key is required with SSH to verify the server; get the fingerprint "
+                      "with `ssh-keyscan HOST | ssh-keygen -lf -`");
   }
   return ports::GitBranch{.url = std::move(url),
                           .name = name,
@@ -78,8 +78,8 @@ core::Result<container::Backup> fetch_backup(const Invocation& invocation) {
   TRY(const ports::GitBranch branch, branch_of(invocation));
   const TemporaryFolder folder;
   if (folder.path().empty()) {
-    return core::fail(Errc::unavailable,
-                      "cannot make a folder in " + fs::temp_directory_path().string());
+    return core::fail(Errc::unavailable, "cannot create a temporary directory in " +
+                                             fs::temp_directory_path().string());
   }
   const adapters::GitQuery query{.path = {}, .commit = invocation.flags.text("commit")};
   TRY(const auto commit, adapters::read_branch(folder.path(), branch, query));
@@ -95,9 +95,10 @@ core::Result<container::Backup> read_source(const Invocation& invocation) {
   TRY(const std::string secret, read_recovery_secret(invocation.flags.text("recovery-key-file")));
   const auto key = adapters::open_with_recovery_key(secret, backup.sealing_key);
   if (!key) {
-    return core::fail(Errc::invalid,
-                      "this recovery key does not open the backup: another one was made before or "
-                      "after that commit (--commit chooses one). Nothing was changed");
+    return core::fail(
+        Errc::invalid,
+        "the recovery key does not decrypt this backup, so nothing was changed. Use the key that "
+        "was current at the time of the backup, or select another commit with --commit");
   }
   return open_backup(std::move(backup), container::SecretBox(*key));
 }
@@ -110,11 +111,9 @@ ports::Task<core::Result<void>> check_quorum(ApiClient& client) {
   for (const ApiJson& node : answer["nodes"]) {
     if (node.value("leader", false)) co_return core::Result<void>();
   }
-  co_return core::fail(
-      Errc::unavailable,
-      "the cluster has no quorum, so that nothing in it can be changed. If more than "
-      "half of its voters are gone for good, `clouduler emergency` makes one node "
-      "decide alone; restore after that");
+  co_return core::fail(Errc::unavailable,
+                       "cannot restore because the cluster has no quorum. If a majority of the "
+                       "voters is permanently lost, run `clouduler emergency` first");
 }
 
 ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
@@ -125,8 +124,10 @@ ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
   CO_TRY_VOID(print(found));
   if (wish.is_dry || !changes_anything(wish.steps)) co_return core::Result<void>();
   if (!wish.is_agreed) {
-    CO_TRY(const bool agrees, ask_consent("Have the cluster as the backup has it?"));
-    if (!agrees) co_return core::fail(Errc::conflict, "nothing was changed");
+    CO_TRY(const bool agrees, ask_consent("Apply these changes to the cluster?"));
+    if (!agrees) {
+      co_return core::fail(Errc::conflict, "the restore was cancelled; nothing was changed");
+    }
   }
   CO_TRY_VOID(co_await take(client, wish.steps));
   co_return core::Result<void>();
@@ -159,27 +160,31 @@ int run(const Invocation& invocation) {
 }  // namespace
 
 CommandSpec restore_command() {
-  return {
-      .path = kRestoreCommand,
-      .summary = "Read stacks, configs, secrets and settings back from a git backup",
-      .arguments = {"URL"},
-      .flags = api_flags(git_flags(
-          {{"recovery-key-file", "FILE", "", "What `recovery-key create` printed; else it asks"},
-           {"commit", "ID", "", "Another commit of the branch than the newest"},
-           {.name = "stack",
-            .value = "NAME",
-            .fallback = "",
-            .help = "This stack alone, with the configs and secrets that it uses",
-            .repeats = true},
-           {"dry-run", "", "", "Only tell what would change"},
-           {"yes", "", "", "Do not ask"}})),
-      .examples =
-          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
-          "      compares the backup with what the cluster has, and changes nothing\n"
-          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n"
-          "What the backup does not have stays as it is; nodes and what they belong to are not in\n"
-          "it. May be run again after it was cut off. docs/git-backup.md tells the whole way.\n",
-      .run = run};
+  return {.path = kRestoreCommand,
+          .summary = "Restore stacks, configs, secrets and settings from a git backup",
+          .arguments = {"URL"},
+          .flags = api_flags(git_flags(
+              {{"recovery-key-file", "FILE", "",
+                "File with the recovery key (default: prompt for the key)"},
+               {"commit", "ID", "",
+                "Commit to restore from (default: the latest commit on the branch)"},
+               {.name = "stack",
+                .value = "NAME",
+                .fallback = "",
+                .help = "Restore only this stack and the configs and secrets that it uses",
+                .repeats = true},
+               {"dry-run", "", "", "Show the changes without applying them"},
+               {"yes", "", "", "Apply the changes without asking for confirmation"}})),
+          .examples =
+              "  # Compare the backup with the cluster without changing anything\n"
+              "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
+              "  # Restore one stack\n"
+              "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n",
+          .run = run,
+          .details =
+              "Items that are not in the backup are left unchanged. The backup does not include "
+              "cluster membership. You can safely repeat an interrupted restore. See "
+              "docs/how-to/containers-backup.md."};
 }
 
 }  // namespace app

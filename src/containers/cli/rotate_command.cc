@@ -13,7 +13,7 @@ constexpr const char* kRotateCommand = "node rotate-keys";
 constexpr core::Time kLook = std::chrono::milliseconds(250);
 
 std::string progress_of(const ApiJson& rotation) {
-  return fmt::format("step {} of 3 waits for {}", rotation.value("step", 0),
+  return fmt::format("key rotation step {} of 3 is waiting for {}", rotation.value("step", 0),
                      fmt::join(rotation.value("waits_for", std::vector<std::string>()), ", "));
 }
 
@@ -28,7 +28,9 @@ ports::Task<int> run_rotation(ports::asio::any_io_executor executor, ApiWish wis
     const std::string progress = progress_of((*cluster)["key_rotation"]);
     if (std::chrono::steady_clock::now() >= until) {
       co_return complain(kRotateCommand,
-                         progress + ". It goes on by itself once they run, or are removed",
+                         progress +
+                             ", and --timeout expired. The rotation continues automatically once "
+                             "those nodes are running or removed",
                          kFailed);
     }
     if (std::exchange(told, progress) != progress) tell("{}\n", progress);
@@ -37,7 +39,7 @@ ports::Task<int> run_rotation(ports::asio::any_io_executor executor, ApiWish wis
   }
   if (!cluster) co_return complain(kRotateCommand, cluster.error());
   co_return show(wish, *cluster, [](const ApiJson&) {
-    return std::string("all nodes have the new keys, and none believes the former authority\n");
+    return std::string("all nodes use the new keys and no longer trust the old CA\n");
   });
 }
 
@@ -53,14 +55,17 @@ int rotate(const Invocation& invocation) {
 
 CommandSpec rotate_keys_command() {
   return {.path = kRotateCommand,
-          .summary = "Give the cluster a new authority and a new key for secrets, while it runs",
+          .summary = "Rotate the cluster's CA and the key that encrypts secrets",
           .arguments = {},
-          .flags = api_flags({{"timeout", "SECONDS", "120", "How long to wait for all nodes"}}),
+          .flags = api_flags({{"timeout", "SECONDS", "120",
+                               "Maximum time in seconds to wait for all nodes to switch keys"}}),
           .examples =
-              "  clouduler node rotate-keys\n"
-              "      on a voter, after `node rm` of a machine that others may have read\n"
-              "Containers go on. Change the secrets that it knew afterwards.\n",
-          .run = rotate};
+              "  # Rotate the keys after removing a node that may be compromised\n"
+              "  clouduler node rotate-keys\n",
+          .run = rotate,
+          .details =
+              "Run this command against a voter. Containers keep running during the rotation. "
+              "Afterwards, change every secret that the removed node could read."};
 }
 
 }  // namespace app

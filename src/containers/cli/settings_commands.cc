@@ -36,17 +36,20 @@ core::Result<Change> change_of(const std::vector<std::string>& words) {
     const std::size_t equals = word.find('=');
     const std::string group = word.substr(0, dot);
     if ((group != "failover" && group != "volumes") || equals == std::string::npos) {
-      return core::fail(core::Errc::invalid,
-                        word + ": must be a setting and its value: failover.node_timeout=20s");
+      return core::fail(core::Errc::invalid, word +
+                                                 ": expected NAME=VALUE for a failover or volumes "
+                                                 "setting, such as failover.node_timeout=20s");
     }
     if (!change.group.empty() && change.group != group) {
       return core::fail(core::Errc::invalid,
-                        word + ": settings of failover and of volumes take a command each");
+                        word +
+                            ": failover and volumes settings cannot be changed together; use one "
+                            "command for each group");
     }
     change.group = group;
     const std::string name = word.substr(dot + 1, equals - dot - 1);
     if (change.body.contains(name)) {
-      return core::fail(core::Errc::invalid, word + ": it is given twice");
+      return core::fail(core::Errc::invalid, word + ": the setting is specified more than once");
     }
     change.body[name] = word.substr(equals + 1);
   }
@@ -55,40 +58,44 @@ core::Result<Change> change_of(const std::vector<std::string>& words) {
 
 CommandSpec get_command() {
   return {.path = "settings get",
-          .summary = "Print the cluster's settings, and what is risky about them",
+          .summary = "Show the cluster's settings and warn about risky values",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler settings get\n",
+          .examples =
+              "  # Show all settings\n"
+              "  clouduler settings get\n",
           .run = [](const Invocation& invocation) {
             return ask_api(invocation, "settings get", {.target = "/v1/settings"}, settings_text);
           }};
 }
 
 CommandSpec set_command() {
-  return {
-      .path = "settings set",
-      .summary = "Change settings of the whole cluster, all of them or none, at once",
-      .arguments = {"SETTING..."},
-      .flags = api_flags(),
-      .examples =
-          "  clouduler settings set failover.node_timeout=20s failover.fence_timeout=10s\n"
-          "      probe_interval < fence_timeout < node_timeout, and stop_grace from 1ms to 10m\n"
-          "  clouduler settings set failover.handover=prompt\n"
-          "      what writes to a replicated drive starts elsewhere without waiting until the\n"
-          "      old copy must have stopped: two may write for a while\n"
-          "  clouduler settings set volumes.default_drive=shared\n"
-          "      stacks that are new from now on have their named volumes on that drive\n",
-      .run = [](const Invocation& invocation) {
-        const auto change = change_of(invocation.arguments);
-        if (!change) return complain("settings set", change.error());
-        return ask_api(invocation, "settings set",
-                       {.method = core::HttpMethod::put,
-                        .target = "/v1/settings/" + change->group,
-                        .body = change->body},
-                       [&](const ApiJson& answer) {
-                         return group_text(change->group, answer) + warnings_text(answer);
-                       });
-      }};
+  return {.path = "settings set",
+          .summary = "Change one or more cluster settings atomically",
+          .arguments = {"SETTING..."},
+          .flags = api_flags(),
+          .examples =
+              "  # Fail over after a node has been unresponsive for 20 seconds\n"
+              "  clouduler settings set failover.node_timeout=20s failover.fence_timeout=10s\n"
+              "  # Store the named volumes of new stacks on the drive named shared\n"
+              "  clouduler settings set volumes.default_drive=shared\n",
+          .run =
+              [](const Invocation& invocation) {
+                const auto change = change_of(invocation.arguments);
+                if (!change) return complain("settings set", change.error());
+                return ask_api(invocation, "settings set",
+                               {.method = core::HttpMethod::put,
+                                .target = "/v1/settings/" + change->group,
+                                .body = change->body},
+                               [&](const ApiJson& answer) {
+                                 return group_text(change->group, answer) + warnings_text(answer);
+                               });
+              },
+          .details =
+              "The failover settings must satisfy probe_interval < fence_timeout < node_timeout, "
+              "and stop_grace must be from 1ms to 10m. With failover.handover=prompt, a service "
+              "that writes to a replicated drive restarts elsewhere without waiting for its old "
+              "container to stop, so two copies may write at the same time."};
 }
 
 }  // namespace

@@ -87,15 +87,20 @@ int check(const Invocation& invocation) {
 
 CommandSpec stack_check_command() {
   return {.path = kCommand,
-          .summary = "Say what of compose files is supported, without a cluster",
-          .arguments = {"PLACE..."},
+          .summary = "Check compose files for unsupported features, without a cluster",
+          .arguments = {"PATH..."},
           .flags = {{"json", "", "", "Print one JSON object instead of lines"}},
           .examples =
+              "  # Check one file\n"
               "  clouduler stack check compose.yaml\n"
-              "  clouduler stack check ~/stacks          all compose files in that folder\n"
-              "Exit status: 0 all can be deployed, 1 some cannot, 2 there is nothing to read.\n"
-              "COMPOSE_PROFILES='*' has services of all profiles looked at.\n",
-          .run = check};
+              "  # Check all compose files in a directory\n"
+              "  clouduler stack check ~/stacks\n"
+              "  # Include the services of all profiles\n"
+              "  COMPOSE_PROFILES='*' clouduler stack check compose.yaml\n",
+          .run = check,
+          .details =
+              "The exit status is 0 if every file can be deployed, 1 if any file cannot, and 2 if "
+              "a file is missing or unreadable."};
 }
 
 }  // namespace app

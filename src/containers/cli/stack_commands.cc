@@ -61,7 +61,7 @@ ports::Task<core::Result<ApiJson>> submit(ApiClient& client, DeployWish deployin
     }
     if (Clock::now() >= deadline) {
       co_return core::fail(core::Errc::unavailable,
-                           "--patience is over while images are still being pulled; the stack was "
+                           "--timeout expired while images were still being pulled; the stack was "
                            "not changed, so repeat the deploy");
     }
   }
@@ -76,7 +76,8 @@ InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
   return {.target = stack_target(name),
           .select = select,
           .deadline = deadline,
-          .timeout_message = "--patience is over, the cluster goes on"};
+          .timeout_message =
+              "--timeout expired before the stack was up; the deploy continues in the background"};
 }
 
 ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish deploying) {
@@ -111,7 +112,7 @@ core::Result<ApiJson> read_stack(const std::string& file, const std::string& nam
     told.insert(text_of(message));
   }
   if (parsed.has_errors()) {
-    return core::fail(core::Errc::invalid, file + " cannot be deployed as it is");
+    return core::fail(core::Errc::invalid, file + " has errors and cannot be deployed");
   }
   ApiJson files = ApiJson::object();
   for (const auto& [path, content] : folder.files()) files[path] = drivers::file_json(content);
@@ -125,7 +126,7 @@ core::Result<DeployWish> deploy_wish(const std::string& command, const Invocatio
   DeployWish deploying;
   TRY(deploying.wish, api_wish(command, flags));
   TRY(deploying.is_detached, flags.on("detach"));
-  TRY(deploying.patience, flags.seconds("patience", core::Time(0)));
+  TRY(deploying.patience, flags.seconds("timeout", core::Time(0)));
   deploying.name = invocation.arguments.at(0);
   TRY(deploying.body, read_stack(flags.text("compose-file"), deploying.name, deploying.told));
   return deploying;
@@ -139,31 +140,38 @@ int deploy(const Invocation& invocation) {
 }
 
 CommandSpec deploy_command() {
-  return {.path = "stack deploy",
-          .summary = "Run what a compose file describes, or change what runs to it",
-          .arguments = {"NAME"},
-          .flags =
-              api_flags({{.name = "compose-file",
-                          .value = "FILE",
-                          .fallback = "compose.yaml",
-                          .help = "The compose file; .env and other files beside it travel along",
-                          .letter = 'c'},
-                         {"detach", "", "", "Return as soon as the cluster knows of it"},
-                         {"patience", "SECONDS", "600", "How long to wait until all of it is up"}}),
-          .examples =
-              "  clouduler stack deploy -c compose.yaml shop\n"
-              "      prints progress; exits with 0 once every container has run for 5 s\n"
-              "  clouduler stack check compose.yaml\n"
-              "      what of the file is understood, without a cluster\n",
-          .run = deploy};
+  return {
+      .path = "stack deploy",
+      .summary = "Deploy or update a stack from a compose file",
+      .arguments = {"NAME"},
+      .flags = api_flags(
+          {{.name = "compose-file",
+            .value = "FILE",
+            .fallback = "compose.yaml",
+            .help = "Compose file to deploy; its .env file and referenced files are uploaded too",
+            .letter = 'c'},
+           {"detach", "", "",
+            "Return once the cluster accepts the stack, without waiting for its containers"},
+           timeout_flag("600", "Maximum time in seconds to wait until all instances are up")}),
+      .examples =
+          "  # Deploy compose.yaml as the stack named shop\n"
+          "  clouduler stack deploy -c compose.yaml shop\n"
+          "  # Deploy without waiting for the containers\n"
+          "  clouduler stack deploy -c compose.yaml shop --detach\n",
+      .run = deploy,
+      .details =
+          "The command prints its progress and exits with status 0 once every container has run "
+          "for 5 seconds. To check a file without deploying it, run `clouduler stack check`."};
 }
 
 CommandSpec stack_ls_command() {
   return {.path = "stack ls",
-          .summary = "List the stacks, and how much of each is up",
+          .summary = "List stacks and how many of their instances are up",
           .arguments = {},
           .flags = api_flags(),
-          .examples = "  clouduler stack ls\n",
+          .examples =
+              "  # List all stacks\n"
+              "  clouduler stack ls\n",
           .run = [](const Invocation& invocation) {
             return ask_api(
                 invocation, "stack ls", {.target = "/v1/stacks"}, [](const ApiJson& answer) {
@@ -175,10 +183,12 @@ CommandSpec stack_ls_command() {
 
 CommandSpec ps_command() {
   return {.path = "stack ps",
-          .summary = "List what a stack runs where, and why something does not",
+          .summary = "List a stack's instances with their node, state and any problem",
           .arguments = {"NAME"},
           .flags = api_flags(),
-          .examples = "  clouduler stack ps shop\n",
+          .examples =
+              "  # Show where the instances of the stack named shop run\n"
+              "  clouduler stack ps shop\n",
           .run = [](const Invocation& invocation) {
             return ask_api(invocation, "stack ps",
                            {.target = stack_target(invocation.arguments.at(0))}, instance_table);
@@ -200,7 +210,8 @@ ports::Task<int> run_rm(ports::asio::any_io_executor executor, ApiWish wish, std
       return core::fail(core::Errc::unavailable, "the node still lists instances of the stack");
     };
     wait.deadline = Clock::now() + *timeout;
-    wait.timeout_message = "the stack is removed, but --timeout has passed";
+    wait.timeout_message =
+        "the stack is removed, but --timeout expired before its containers stopped";
     const auto stopped = co_await await_stopped(client, std::move(wait));
     if (!stopped) co_return complain(wish.command, stopped.error());
   } else if (const int stopping = answer->value("stopping", 0); stopping > 0) {
@@ -222,11 +233,14 @@ int remove_stack(const Invocation& invocation) {
 
 CommandSpec stack_rm_command() {
   return {.path = "stack rm",
-          .summary = "Stop all that a stack runs and forget it; its data stays",
+          .summary = "Stop and remove a stack, but keep its data",
           .arguments = {"NAME"},
-          .flags = api_flags({{"wait", "", "", "Return when the stack's containers have stopped"},
-                              {"timeout", "SECONDS", "300", "Longest time that --wait waits"}}),
-          .examples = "  clouduler stack rm shop\n",
+          .flags = api_flags(
+              {{"wait", "", "", "Wait until the stack's containers have stopped"},
+               {"timeout", "SECONDS", "300", "Maximum time in seconds that --wait waits"}}),
+          .examples =
+              "  # Remove the stack named shop and wait for its containers to stop\n"
+              "  clouduler stack rm shop --wait\n",
           .run = remove_stack};
 }
 

@@ -21,8 +21,8 @@ ports::Task<core::Result<void>> ClusterKeys::rotate(drivers::ContainerService& n
   const auto self = view->nodes.find(node.status().self);
   if (self == view->nodes.end() || self->second.role != container::NodeRole::voter) {
     co_return core::fail(core::Errc::conflict,
-                         "this node is a learner and may not have the key of the cluster's "
-                         "authority: ask a voter");
+                         "cannot rotate keys on a learner, which may not hold the cluster's CA "
+                         "key; send the request to a voter");
   }
   const core::WallMs now = timers_.wall_now();
   drawn_ = {adapters::make_authority(view->cluster.identity, now), adapters::make_secret()};
@@ -30,8 +30,8 @@ ports::Task<core::Result<void>> ClusterKeys::rotate(drivers::ContainerService& n
   CO_TRY(const cmdlog::Outcome outcome, co_await node.propose(command));
   if (outcome.holds()) co_return core::Result<void>{};
   co_return core::fail(core::Errc::conflict,
-                       "the keys of an earlier rotation are coming into use: it has to end first, "
-                       "and /v1/cluster says for whom it waits");
+                       "an earlier key rotation is still in progress and must finish first; GET "
+                       "/v1/cluster lists the nodes that it is waiting for");
 }
 
 std::optional<adapters::KeyChange> ClusterKeys::change_due(const container::State& state) const {

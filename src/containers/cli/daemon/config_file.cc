@@ -89,19 +89,21 @@ core::Result<container::Texts> labels_of(const Flags& flags) {
 
 FlagSpec config_flag() {
   return {"config", "FILE", kLocalConfig,
-          fmt::format("The node's configuration; {} if the default is missing", kSystemConfig)};
+          fmt::format("Node configuration file; {} is used if the default file is missing",
+                      kSystemConfig)};
 }
 
 std::vector<FlagSpec> new_config_flags() {
-  return {{"name", "NAME", "", "For a new configuration: the node's name; default: the host name"},
+  return {{"name", "NAME", "",
+           "Node name to write to a new configuration file (default: the host name)"},
           {"address", "HOST[:PORT]", "",
-           "For a new configuration: where other nodes reach this one; default: the address of the "
-           "default route's interface, port 8421"},
+           "Peer address to write to a new configuration file (default: the IP address of the "
+           "default route's interface, port 8421)"},
           {"data-dir", "DIR", "",
-           fmt::format("For a new configuration: where the node stores its state; default: {} for "
-                       "{}, otherwise data beside the file",
+           fmt::format("Data directory to write to a new configuration file (default: {} for {}, "
+                       "otherwise ./data next to the file)",
                        kSystemDataDir, kSystemConfig)},
-          {"label", "NAME=VALUE", "", "For a new configuration: a label of the node", true}};
+          {"label", "NAME=VALUE", "", "Node label to write to a new configuration file", true}};
 }
 
 std::string find_config(const Flags& flags) {
@@ -126,7 +128,8 @@ core::Result<std::string> new_config_text(const Flags& flags, const MachineDefau
   if (!flags.is_set("name") && !container::is_node_name(machine.host_name)) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("the host name '{}' is not a valid node name; give --name", machine.host_name));
+        fmt::format("the host name '{}' is not a valid node name; choose a name with --name",
+                    machine.host_name));
   }
   std::string address = machine.address.empty() ? "127.0.0.1" : machine.address;
   if (flags.is_set("address")) address = flags.text("address");
@@ -135,9 +138,13 @@ core::Result<std::string> new_config_text(const Flags& flags, const MachineDefau
   TRY(const container::Texts labels, labels_of(flags));
 
   std::string text = fmt::format(
-      "# A Clouduler container node. Restart the daemon after a change.\n"
-      "# /etc/clouduler/clouduler.yaml.example and docs/containers.md describe all keys.\n"
-      "node:\n  name: {}\n  address: {}\n  data_dir: {}\n",
+      "# Configuration of a Clouduler container node. Restart the daemon after a change.\n"
+      "# See /etc/clouduler/clouduler.yaml.example and docs/reference/configuration.md for all "
+      "keys.\n"
+      "node:\n"
+      "  name: {}\n"
+      "  address: {}\n"
+      "  data_dir: {}\n",
       yaml_string(flags.is_set("name") ? flags.text("name") : machine.host_name),
       yaml_string(with_peer_port(address)), yaml_string(data_dir));
   if (!labels.empty()) text += "  labels:\n";
@@ -157,7 +164,9 @@ core::Result<void> check_flags_match(const Flags& flags, const NodeConfig& confi
   const auto check = [&](const char* flag, bool matches) -> core::Result<void> {
     if (matches || !flags.is_typed(flag)) return {};
     return flags.refuse(
-        flag, fmt::format("{} exists and has another value; edit it, or omit the flag", file));
+        flag,
+        fmt::format("{} already exists with a different value; edit the file or omit the flag",
+                    file));
   };
   TRY_VOID(check("name", flags.text("name") == config.name));
   TRY_VOID(check("address", with_peer_port(flags.text("address")) == config.address.text()));

@@ -49,7 +49,7 @@ std::uint64_t draw_from_system() {
 /// What must not go on ends at once, sockets and all; containers go on until the guard's deadline,
 /// and the next start adopts them.
 [[noreturn]] void die(const std::string& why) {
-  spdlog::error("stopping at once: {}", why);
+  spdlog::error("fatal error, exiting: {}", why);
   spdlog::default_logger()->flush();
   std::_Exit(kFailed);
 }
@@ -99,10 +99,11 @@ core::Result<void> ContainerDaemon::open() {
   TRY(lock_, adapters::DirectoryLock::take(config.data_dir));
   auto identity = adapters::load_identity(config.data_dir);
   if (!identity && identity.error().code == core::Errc::not_found) {
-    return core::fail(core::Errc::not_found,
-                      fmt::format("{} belongs to no cluster yet: `clouduler init` makes one, "
-                                  "`clouduler join` enters one",
-                                  config.data_dir));
+    return core::fail(
+        core::Errc::not_found,
+        fmt::format("the data directory {} does not belong to a cluster yet; run `clouduler init` "
+                    "to create a cluster or `clouduler join` to join one",
+                    config.data_dir));
   }
   if (!identity) return tl::unexpected(identity.error());
   identity_ = std::move(*identity);
@@ -207,8 +208,8 @@ adapters::PeerRoster ContainerDaemon::roster() {
   roster.left_behind = [this](core::NodeId other, std::uint64_t generation) {
     if (!node_) return;
     node_->give_up(
-        fmt::format("node {} has taken the cluster over in an emergency, into generation "
-                    "{}, and this node is of generation {}: it has to join again",
+        fmt::format("node {} is in cluster generation {} after a forced quorum recovery, but this "
+                    "node is in generation {}; run `clouduler join` to rejoin the cluster",
                     core::raw(other), generation, identity_.generation));
   };
   roster.follow = [this](const adapters::NodeIdentity& identity) { follow(identity); };
@@ -228,14 +229,17 @@ ports::Task<core::Result<adapters::Admission>> ContainerDaemon::admit(
   CO_TRY(const cmdlog::Outcome outcome, co_await node_->propose(command));
   using cmdlog::Verdict;
   if (outcome.verdict == Verdict::not_found) {
-    co_return core::fail(core::Errc::not_found, "the token was used, was revoked or has expired");
+    co_return core::fail(core::Errc::not_found,
+                         "the join token has expired, was revoked or was already used; create a "
+                         "new one with `clouduler node token`");
   }
   if (outcome.verdict == Verdict::exists) {
     co_return core::fail(core::Errc::conflict,
-                         fmt::format("the cluster has a node '{}' already", name));
+                         fmt::format("the cluster already has a node named '{}'", name));
   }
   if (!outcome.holds()) {
-    co_return core::fail(core::Errc::invalid, fmt::format("the cluster refuses a node '{}'", name));
+    co_return core::fail(core::Errc::invalid,
+                         fmt::format("the cluster rejected the request to add node '{}'", name));
   }
   const container::StatePtr view = node_->view();
   adapters::Admission admission;
@@ -251,13 +255,14 @@ ports::Task<core::Result<adapters::Admission>> ContainerDaemon::admit(
 void ContainerDaemon::follow(const adapters::NodeIdentity& identity) {
   const auto entered =
       enter_generation(options_.config, identity, adapters::RaftLog::prepare_to_join);
-  if (!entered) die("cannot follow the cluster: " + entered.error().context);
+  if (!entered) die("cannot switch to the cluster's new generation: " + entered.error().context);
   spdlog::warn(
-      "the cluster is of generation {} now, after an emergency: starting anew as a part of it",
+      "the cluster is in generation {} after a forced quorum recovery; restarting the daemon to "
+      "join that generation",
       identity.generation);
   spdlog::default_logger()->flush();
   start_anew();
-  die("this program could not start itself anew");
+  die("the daemon could not restart itself; start it again manually");
 }
 
 core::Result<drivers::NewToken> ContainerDaemon::new_token() const {
@@ -279,8 +284,10 @@ ports::Task<bool> ContainerDaemon::prepare_guard() {
   if (!engine) co_return false;
   const std::string folder = guard_folder(identity_);
   if (const int error = adapters::make_directories(folder); error != 0) {
-    spdlog::warn("{}: there is no guard, so nothing that writes to a replicated drive runs here",
-                 adapters::disk_error("cannot make", folder, error).context);
+    spdlog::warn(
+        "{}; the guard cannot start, so this node will not run services that write to a replicated "
+        "drive",
+        adapters::disk_error("cannot create", folder, error).context);
   }
   // The program that runs, even if another one has taken its place on the disk since.
   std::vector<std::string> start{"/proc/self/exe", "guard",   "--directory",
@@ -330,9 +337,10 @@ void ContainerDaemon::hear(int number) {
 
 void ContainerDaemon::on_signal(int number, bool machine_goes_off) {
   if (machine_goes_off) {
-    spdlog::info("stopping: the machine is going off; what runs here goes to other nodes");
+    spdlog::info(
+        "stopping: the machine is shutting down; this node's instances will move to other nodes");
   } else {
-    spdlog::info("stopping: signal {}; containers go on", number);
+    spdlog::info("stopping: received signal {}; containers keep running", number);
   }
   must_step_down_ = machine_goes_off;
   is_stop_asked_ = true;
@@ -354,8 +362,9 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   // What runs here already is judged by the drives that are there: they have to be known first.
   co_await drives_->try_all();
   if (!co_await prepare_guard()) {
-    spdlog::warn("Docker does not answer at {}: this node runs nothing until it does",
-                 options_.config.docker_socket);
+    spdlog::warn(
+        "Docker is not responding at {}; this node cannot run containers until Docker responds",
+        options_.config.docker_socket);
     asio::co_spawn(logic_, prepare_guard_later(), asio::detached);
   }
   CO_TRY_VOID(co_await node_->start());
@@ -378,7 +387,7 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   door_->open(*api_, *node_, logic_.get_executor());
   release_free_memory();  // What loading the log needed.
   spdlog::info("listening: API on {}, peers on {}", door_->text(), options_.config.address.text());
-  spdlog::info("started: {} is node {}; it runs containers once it is sure of a quorum",
+  spdlog::info("started: {} is node {}; containers will run once the node has confirmed a quorum",
                options_.config.name, core::raw(identity_.node));
   co_return core::Result<void>{};
 }
@@ -404,7 +413,7 @@ ports::Task<void> ContainerDaemon::run_warnings() {
 ports::Task<void> ContainerDaemon::stop() {
   guard_.enter("requests in flight");
   co_await door_->close(kDrainLimit);
-  guard_.enter("the node's loops to end");
+  guard_.enter("the node's background tasks to finish");
   co_await node_->stop();
   peers_->stop();
   spdlog::info("stopped");

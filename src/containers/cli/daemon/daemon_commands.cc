@@ -42,15 +42,16 @@ core::Result<DaemonOptions> daemon_options(const Flags& flags) {
   TRY(options.trusts_everybody, flags.on("insecure-allow-remote"));
   const NodeConfig& config = options.config;
   if (options.trusts_everybody && config.asks_loopback) {
-    return flags.refuse("insecure-allow-remote", "api.loopback: token says the opposite");
+    return flags.refuse("insecure-allow-remote",
+                        "cannot be combined with `api.loopback: token` in the configuration file");
   }
   const bool is_open = !config.api_listen.is_loopback() && config.api_certificate.empty();
   if (is_open && !options.trusts_everybody) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("{}: api.listen: {} reaches beyond this machine, where clients show tokens, "
-                    "which others could read on the way: it needs api.tls_cert and api.tls_key. "
-                    "--insecure-allow-remote permits everybody everything instead",
+        fmt::format("{}: api.listen: {} is not a loopback address, so access tokens would cross "
+                    "the network unencrypted. Set api.tls_cert and api.tls_key, or pass "
+                    "--insecure-allow-remote to give every client full access without a token",
                     find_config(flags), config.api_listen.text()));
   }
   options.log_level = flags.text("log-level");
@@ -90,8 +91,8 @@ std::string note_role(const NodeConfig& config, const adapters::NodeIdentity& id
   const NodeRole role = identity.signer() ? NodeRole::voter : NodeRole::learner;
   if (!config.role || *config.role == role) return "";
   return fmt::format(
-      "the token makes {} a {}, and node.role is {}: `clouduler node {} {}` on a "
-      "member changes it\n",
+      "{} joined as a {} because the join token sets the role, but node.role is {}. To change the "
+      "role, run `clouduler node {} {}` on a cluster member\n",
       config.name, name_of(role), name_of(*config.role),
       role == NodeRole::voter ? "demote" : "promote", config.name);
 }
@@ -120,7 +121,7 @@ core::Result<bool> write_config_if_missing(const Flags& flags, const std::string
   TRY(const std::string text, new_config_text(flags, read_machine_defaults(), file));
   const std::filesystem::path path = std::filesystem::absolute(file);
   if (const int error = adapters::make_directories(path.parent_path()); error != 0) {
-    return adapters::disk_failure("cannot make", path.parent_path(), error);
+    return adapters::disk_failure("cannot create", path.parent_path(), error);
   }
   TRY_VOID(adapters::replace_file(path.parent_path(), path.filename(), text));
   return true;
@@ -150,7 +151,9 @@ int make_node(const std::string& command, const Flags& flags, const EnterCluster
     if (*is_new) (void)adapters::remove_file(file);  // The next attempt may have other flags.
     return complain(command, identity.error());
   }
-  if (*is_new) tell("wrote {}; other nodes reach this one at {}\n", file, config->address.text());
+  if (*is_new) {
+    tell("wrote {}; other nodes will connect to this node at {}\n", file, config->address.text());
+  }
   tell("{}{}", note_role(*config, *identity), mark_drives(*config, command == "init"));
   const std::string cluster = text_of(identity->cluster);
   return end_with(command, flags,
@@ -168,12 +171,12 @@ core::Result<std::string> read_token(const Flags& flags) {
   TRY(const std::string given, flags.either("token", "token-file"));
   if (given.empty()) {
     return core::fail(core::Errc::invalid,
-                      "give --token-file: `clouduler node token` on a member prints what "
-                      "belongs there");
+                      "a join token is required: create one with `clouduler node token` on a "
+                      "cluster member and pass it with --token-file");
   }
   if (given == "token") return flags.text("token");
   auto text = read_text(flags.text("token-file"));
-  if (!text) return flags.refuse("token-file", "it cannot be read");
+  if (!text) return flags.refuse("token-file", "cannot read the file");
   while (text->ends_with('\n')) text->pop_back();
   return text;
 }
@@ -193,7 +196,8 @@ int run_mark_drive(const Invocation& invocation) {
   const std::string& name = invocation.arguments.at(0);
   const auto drive = config->drives.find(name);
   if (drive == config->drives.end()) {
-    return complain(command, fmt::format("{}: the configuration has no such drive", name), kUsage);
+    return complain(
+        command, fmt::format("drive '{}' is not defined in the configuration file", name), kUsage);
   }
   const auto id = adapters::mark_drive(drive->second.path);
   if (!id) return complain(command, id.error());
@@ -207,54 +211,71 @@ CommandSpec daemon_command() {
           .summary = "Run a container node",
           .arguments = {},
           .flags = config_flags(
-              {{"log-level", "LEVEL", "info", "trace, debug, info, warn or error; to stderr"},
+              {{"log-level", "LEVEL", "info",
+                "Minimum level of messages logged to stderr: trace, debug, info, warn or error"},
                {"insecure-allow-remote", "", "",
-                "Ask nobody for a token, whatever machine they come from"}}),
+                "Give clients on other machines full API access without an access token"}}),
           .examples =
+              "  # Create a single-node cluster and run it\n"
               "  clouduler init && clouduler daemon\n"
-              "      a cluster of one node\n"
-              "SIGTERM or Ctrl-C ends the daemon alone: containers go on, and the next start\n"
-              "adopts them if it comes within failover.fence_timeout.\n",
-          .run = run_daemon};
+              "  # Run a node with a specific configuration file\n"
+              "  clouduler daemon --config /etc/clouduler/clouduler.yaml\n",
+          .run = run_daemon,
+          .details =
+              "SIGTERM or Ctrl-C stops only the daemon. Its containers keep running, and a daemon "
+              "that restarts within failover.fence_timeout adopts them."};
 }
 
 CommandSpec init_command() {
   return {.path = "init",
-          .summary = "Make a container cluster whose first node this machine is",
+          .summary = "Create a container cluster with this machine as its first node",
           .arguments = {},
           .flags = new_node_flags({kJson}),
           .examples =
+              "  # Create a cluster with the default settings\n"
               "  clouduler init\n"
-              "      without a configuration it writes one: /etc/clouduler/clouduler.yaml as root\n"
+              "  # Set the node's name, peer address and a label\n"
               "  clouduler init --name a --address 10.0.0.1 --label zone=east\n",
-          .run = run_init};
+          .run = run_init,
+          .details =
+              "If there is no configuration file, this command writes one. For root, the file is "
+              "/etc/clouduler/clouduler.yaml."};
 }
 
 CommandSpec join_command() {
   return {.path = "join",
-          .summary = "Enter a container cluster with a token from one of its nodes",
+          .summary = "Join this machine to an existing container cluster",
           .arguments = {},
-          .flags = new_node_flags({{"token", "TOKEN", "",
-                                    "What `clouduler node token` printed; a shell keeps it in its "
-                                    "history, so rather use the next one"},
-                                   {"token-file", "FILE", "", "A file that holds it; - is stdin"},
-                                   kJson}),
+          .flags = new_node_flags(
+              {{"token", "TOKEN", "",
+                "Join token from `clouduler node token`; prefer --token-file, which stays out of "
+                "shell history"},
+               {"token-file", "FILE", "", "File that contains the join token, or - for stdin"},
+               kJson}),
           .examples =
-              "  clouduler node token > token           on a member\n"
-              "  clouduler join --token-file token      here, then: clouduler daemon\n",
-          .run = run_join};
+              "  # Join with a token that `clouduler node token > token` created on a member\n"
+              "  clouduler join --token-file token\n"
+              "  # Join under a specific name and peer address\n"
+              "  clouduler join --token-file token --name b --address 10.0.0.2\n",
+          .run = run_join,
+          .details =
+              "If there is no configuration file, this command writes one. After joining, start "
+              "the node with `clouduler daemon`."};
 }
 
 CommandSpec mark_drive_command() {
   return {.path = "mark-drive",
-          .summary = "Name a new drive, so that nodes know it from an empty folder",
+          .summary = "Write an ID file to a new drive so that nodes can use it",
           .arguments = {"NAME"},
           .flags = config_flags({kJson}),
           .examples =
-              "  clouduler mark-drive shared\n"
-              "      once it is mounted, on any one node; init and join do it for the drives\n"
-              "      that are configured then\n",
-          .run = run_mark_drive};
+              "  # Mark the drive named shared, after mounting it\n"
+              "  clouduler mark-drive shared\n",
+          .run = run_mark_drive,
+          .details =
+              "Nodes use the ID file to distinguish a mounted drive from an empty mount point. "
+              "Mark a replicated drive once, on any node. `init` marks all drives in the "
+              "configuration file, and `join` marks the local ones."};
 }
 
 }  // namespace app

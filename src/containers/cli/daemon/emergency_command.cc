@@ -73,10 +73,10 @@ ports::Task<core::Result<Witness>> ask(ports::Timers& timers, adapters::NodeIden
   witness.problem = answer.error().context;
   const Errc code = answer.error().code;
   if (code == Errc::unavailable || code == Errc::unknown) co_return witness;
-  co_return core::fail(code,
-                       fmt::format("node {} is there, and does not take this one for a member: "
-                                   "{}",
-                                   core::raw(node), witness.problem));
+  co_return core::fail(
+      code,
+      fmt::format("node {} is reachable but does not accept this node as a cluster member: {}",
+                  core::raw(node), witness.problem));
 }
 
 using Addresses = std::map<core::NodeId, std::string>;
@@ -159,8 +159,7 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
   if (!lock) {
     return core::fail(
         lock.error().code,
-        fmt::format("{}. Stop the daemon of this node first: without a quorum it runs "
-                    "nothing anyway",
+        fmt::format("{}. Stop this node's daemon first; a node without a quorum runs no containers",
                     lock.error().context));
   }
   TRY(adapters::NodeIdentity identity, adapters::load_identity(config.data_dir));
@@ -180,7 +179,7 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
   if (flags.text("confirm") != name) {
     return core::fail(
         Errc::invalid,
-        fmt::format("nothing was changed. If that is what you want, add --confirm {}", name));
+        fmt::format("nothing was changed. To proceed with the recovery, add --confirm {}", name));
   }
   return begin_emergency(config, identity, kept);
 }
@@ -191,7 +190,7 @@ int run_emergency(const Invocation& invocation) {
   if (!config) return complain(kCommand, config.error());
   const auto done = end_quorumless(*config, invocation.flags);
   if (!done) return complain(kCommand, done.error());
-  return finish(kCommand, print(fmt::format("{} is the only voter now; start it with\n"
+  return finish(kCommand, print(fmt::format("{} is now the only voter; start it with\n"
                                             "  clouduler daemon --config {}\n",
                                             config->name, file)));
 }
@@ -199,22 +198,25 @@ int run_emergency(const Invocation& invocation) {
 }  // namespace
 
 CommandSpec emergency_command() {
-  return {
-      .path = kCommand,
-      .summary = "Make this node the only voter of a cluster that lost its majority for good",
-      .arguments = {},
-      .flags = {config_flag(),
-                {"confirm", "NAME", "", "The cluster's name: you have read what will happen"},
-                {"recovery-key-file", "FILE", "",
-                 "On a learner: what `recovery-key create` printed; others need not join again"}},
-      .examples =
-          "  clouduler emergency\n"
-          "      with its daemon stopped: asks all other voters, says what would happen, and\n"
-          "      changes nothing\n"
-          "  clouduler emergency --confirm shop\n"
-          "      does it, unless a majority is there after all\n"
-          "Choose the node that has most of the log; docs/containers.md tells the whole way.\n",
-      .run = run_emergency};
+  return {.path = kCommand,
+          .summary = "Force quorum recovery by making this node the only voter",
+          .arguments = {},
+          .flags = {config_flag(),
+                    {"confirm", "NAME", "",
+                     "Name of the cluster, to confirm the recovery; omit it for a preview"},
+                    {"recovery-key-file", "FILE", "",
+                     "File with the recovery key; on a learner, keeps the cluster's CA so that "
+                     "other learners need not rejoin"}},
+          .examples =
+              "  # Probe the other voters and preview the recovery without changing anything\n"
+              "  clouduler emergency\n"
+              "  # Make this node the only voter of the cluster named shop\n"
+              "  clouduler emergency --confirm shop\n",
+          .run = run_emergency,
+          .details =
+              "Use this command only when a majority of the voters is permanently lost; it fails "
+              "if a majority responds. Run it on the node with the longest command log, after "
+              "stopping that node's daemon. See docs/how-to/containers-disaster-recovery.md."};
 }
 
 }  // namespace app

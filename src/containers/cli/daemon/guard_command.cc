@@ -23,18 +23,24 @@ int run(const Invocation& invocation) {
 }  // namespace
 
 CommandSpec guard_command() {
-  return {
-      .path = kGuardCommand,
-      .summary = "Start what kills this machine's containers if the daemon cannot",
-      .arguments = {},
-      .flags = {{"directory", "DIR", "/run/clouduler", "Of its socket and of what it remembers"},
-                {"group", "NAME", "node", "This node in the names of cgroups: letters, digits"},
-                {"slices", "", "", "Docker has systemd make its cgroups"},
-                {"watchdog", "DEVICE", "", "The machine's watchdog, to be kicked every second"}},
-      .examples =
-          "  clouduler guard --directory /run/clouduler/a --group a\n"
-          "The daemon does this by itself. docs/guard.md says what comes of it.\n",
-      .run = run};
+  return {.path = kGuardCommand,
+          .summary = "Start the guard, which kills containers if the daemon cannot",
+          .arguments = {},
+          .flags = {{"directory", "DIR", "/run/clouduler",
+                     "Directory for the guard's socket and state file"},
+                    {"group", "NAME", "node",
+                     "Name of this node in cgroup names; letters and digits only"},
+                    {"slices", "", "",
+                     "Use systemd slices, as required when Docker uses the systemd cgroup driver"},
+                    {"watchdog", "DEVICE", "",
+                     "Hardware watchdog device that the guard resets every second"}},
+          .examples =
+              "  # Start a guard for node a\n"
+              "  clouduler guard --directory /run/clouduler/a --group a\n",
+          .run = run,
+          .details =
+              "The daemon starts the guard automatically, so you do not need to run this command "
+              "yourself. See docs/internals/guard.md."};
 }
 
 }  // namespace app

@@ -115,15 +115,14 @@ core::Result<void> enter_generation(
 core::Result<adapters::NodeIdentity> found_cluster(const NodeConfig& config) {
   if (config.role == container::NodeRole::learner) {
     return fail(Errc::invalid,
-                "node.role is learner: a cluster's first node has to decide, so it is "
-                "a voter");
+                "node.role is learner, but the first node of a cluster must be a voter");
   }
   TRY(const auto lock, adapters::DirectoryLock::take(config.data_dir));
   TRY(auto present, find_present(config));
   if (present && !present->is_half_made) {
     return fail(Errc::conflict,
-                fmt::format("{} belongs to node {} of a cluster already: start it with `clouduler "
-                            "daemon`, or choose another data_dir",
+                fmt::format("the data directory {} already belongs to node {} of a cluster; start "
+                            "that node with `clouduler daemon`, or choose another data_dir",
                             config.data_dir, core::raw(present->identity.node)));
   }
   if (!present) {

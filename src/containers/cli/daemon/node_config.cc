@@ -41,7 +41,8 @@ void read_name(const yaml::Place& place, Written& into) {
   into.name = yaml::read_text_or_number(place);
   if (!container::is_node_name(into.name)) {
     place.refuse(yaml::shown(into.name) +
-                 " must be letters, digits, '-', '_' and '.', 63 at most, a letter or digit first");
+                 " is not a valid node name: use at most 63 letters, digits, '-', '_' and '.', "
+                 "starting with a letter or digit");
   }
 }
 
@@ -55,7 +56,9 @@ void check_no_variable(const yaml::Place& place, std::string_view text) {
   if (dollar == std::string_view::npos || dollar + 1 == text.size()) return;
   const char next = text[dollar + 1];
   if (next != '{' && next != '_' && std::isalpha(static_cast<unsigned char>(next)) == 0) return;
-  note_mistake(place, text, "has a variable, which this file does not expand: write out its value");
+  note_mistake(
+      place, text,
+      "contains a variable, but variables are not expanded in this file; write the value itself");
 }
 
 bool is_host_name(std::string_view host) {
@@ -84,7 +87,9 @@ HostPort read_address(const yaml::Place& place, std::string_view example, bool a
 
 void read_node_address(const yaml::Place& place, Written& into) {
   into.address = read_address(place, "10.0.0.1:8421", true);
-  if (into.address.port == 0) place.refuse("the other nodes need to know the port: not 0");
+  if (into.address.port == 0) {
+    place.refuse("the port must not be 0, because other nodes need a fixed port to connect to");
+  }
   if (into.address.host.find_first_not_of("0.:") == std::string::npos) {
     note_mistake(place, into.address.text(),
                  "is a wildcard address, but other nodes connect to node.address: use this "
@@ -105,10 +110,10 @@ void read_role(const yaml::Place& place, Written& into) {
 
 std::string read_path(const yaml::Place& place) {
   std::string path = yaml::read_text_or_number(place);
-  if (path.empty()) place.refuse("a path is missing");
+  if (path.empty()) place.refuse("the path must not be empty");
   if (path.starts_with('~')) {
     note_mistake(place, path,
-                 "starts with ~, which this file does not expand: write the full path");
+                 "starts with ~, which is not expanded in this file; write the full path");
   }
   check_no_variable(place, path);
   return path;
@@ -117,7 +122,9 @@ std::string read_path(const yaml::Place& place) {
 void read_fence_command(const yaml::Place& place, DriveConfig& into) {
   into.fence_command = yaml::read_words(place);
   const bool has_program = !into.fence_command.empty() && into.fence_command[0].starts_with('/');
-  if (!has_program) place.refuse("must be a list: the path of a program, and its arguments");
+  if (!has_program) {
+    place.refuse("must be a list with the absolute path of a program, followed by its arguments");
+  }
 }
 
 constexpr yaml::Key<DriveConfig> kDriveKeys[] = {
@@ -131,13 +138,16 @@ void read_drives(const yaml::Place& place, Written& into) {
   if (!yaml::check_map(place)) return;
   for (const yaml::Place& drive : place.items()) {
     if (!container::is_node_name(drive.key())) {
-      drive.refuse("a drive's name must be letters, digits, '-', '_' and '.'");
+      drive.refuse("a drive name may contain only letters, digits, '-', '_' and '.'");
     }
     DriveConfig& config = into.drives[drive.key()];
     yaml::read_map(drive, kDriveKeys, config);
-    if (config.path.empty()) drive.refuse("a drive needs a path: where it is mounted here");
+    if (config.path.empty()) {
+      drive.refuse("a drive needs a path, which is its mount point on this machine");
+    }
     if (!config.fence_command.empty() && !config.is_replicated) {
-      drive.refuse("fence_command is for replicated drives: nobody else writes to this one");
+      drive.refuse(
+          "fence_command applies only to replicated drives; remove it or set `replicated: true`");
     }
   }
 }
@@ -170,11 +180,11 @@ constexpr yaml::Key<Written> kApiKeys[] = {
 /// A certificate that nobody would see is a mistake, and may be believed to protect something.
 void check_api(const yaml::Place& place, const Written& written) {
   if (written.api_certificate.empty() != written.api_key.empty()) {
-    place.refuse("a certificate and its key come together: tls_cert and tls_key");
+    place.refuse("tls_cert and tls_key must be set together");
   } else if (!written.api_key.empty() && written.api_listen.is_loopback()) {
     place.refuse(
-        "nothing is encrypted on loopback, so nobody would see the certificate: "
-        "listen: 0.0.0.0:8420 lets other machines in");
+        "TLS is not used on a loopback address; remove tls_cert and tls_key, or set `listen: "
+        "0.0.0.0:8420` to accept other machines");
   }
 }
 
@@ -226,8 +236,7 @@ core::Result<void> check_drives(const std::string& file,
       if (name == other || !lies_in(drive.path, outer.path)) continue;
       return core::fail(
           core::Errc::invalid,
-          fmt::format("{}: drives.{}.path: {} lies in the drive '{}', {}: drives must "
-                      "not overlap",
+          fmt::format("{}: drives.{}.path: {} is inside drive '{}' ({}); drives must not overlap",
                       file, name, drive.path, other, outer.path));
     }
   }
@@ -249,7 +258,7 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
   }
   if (written.name.empty()) {
     return core::fail(core::Errc::invalid,
-                      file + ": node.name is missing: what the cluster calls this machine");
+                      file + ": node.name is missing; set it to this node's name in the cluster");
   }
   const fs::path folder = fs::path(file).parent_path();
   const auto beside = [&](const std::string& path) {
@@ -284,7 +293,7 @@ core::Result<NodeConfig> read_node_config(const std::string& file) {
   if (!text) {
     return core::fail(
         core::Errc::invalid,
-        file + ": there is no such file; `clouduler init` or `clouduler join` writes one");
+        file + ": no such file; run `clouduler init` or `clouduler join` to create it");
   }
   return parse_node_config(*text, file);
 }
