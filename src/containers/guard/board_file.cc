@@ -44,9 +44,9 @@ core::Result<BoardFile> BoardFile::open(const std::string& path) {
   if (file < 0) return fail("open");
   if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return fail("lock");
-    return core::fail(core::Errc::conflict, "a guard is there already");
+    return core::fail(core::Errc::conflict, "another guard is already running");
   }
-  if (::ftruncate(file, sizeof(Layout)) != 0) return fail("make room in");
+  if (::ftruncate(file, sizeof(Layout)) != 0) return fail("set the size of");
   void* memory = ::mmap(nullptr, sizeof(Layout), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   if (memory == MAP_FAILED) return fail("map");
   auto* layout = static_cast<Layout*>(memory);

@@ -197,7 +197,7 @@ core::Result<Cgroups> Cgroups::open(const std::string& group, bool has_slices) {
   }
   if (groups.unified_ < 0 && groups.freezer_ < 0) {
     return core::fail(core::Errc::unavailable,
-                      "this machine has neither cgroup v2 nor the freezer of v1");
+                      "this machine has neither cgroup v2 nor the cgroup v1 freezer");
   }
   return groups;
 }
@@ -284,12 +284,12 @@ std::vector<std::string> Cgroups::found() const {
 core::Result<void> Cgroups::prove() const {
   constexpr std::string_view kRun = "proof";
   const auto fail = [](const char* why) {
-    return core::fail(core::Errc::unavailable, fmt::format("cgroups cannot be relied on: {}", why));
+    return core::fail(core::Errc::unavailable, fmt::format("the cgroup self-test failed: {}", why));
   };
   remove(kRun);  // Of a guard that was killed right here.
-  if (!make(kRun)) return fail("none can be made");
+  if (!make(kRun)) return fail("cannot create a cgroup");
   const pid_t child = ::fork();
-  if (child < 0) return fail("no process can be started");
+  if (child < 0) return fail("cannot start a test process");
   if (child == 0) {
     for (;;) ::pause();
   }
@@ -308,10 +308,12 @@ core::Result<void> Cgroups::prove() const {
   }
   if (!is_dead) {
     ::kill(child, SIGKILL);
-    return fail("a process in one was not killed with it");
+    return fail("killing a cgroup did not kill its process");
   }
   const bool is_empty = !is_populated(kRun) && remove(kRun);
-  if (!is_in || !is_seen || !is_empty) return fail("they do not show what is in them");
+  if (!is_in || !is_seen || !is_empty) {
+    return fail("the test cgroup did not report its processes correctly");
+  }
   return {};
 }
 

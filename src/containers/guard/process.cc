@@ -268,7 +268,7 @@ core::Result<int> listen_at(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path) {
-    return core::fail(core::Errc::invalid, fmt::format("{} is too long for a socket", path));
+    return core::fail(core::Errc::invalid, fmt::format("the socket path {} is too long", path));
   }
   std::memcpy(address.sun_path, path.data(), path.size());
   ::unlink(path.c_str());  // Of a guard that is gone: this one has the board.
@@ -290,7 +290,7 @@ core::Result<void> guard_until_idle(const ProcessOptions& options,
   if (options.group.find_first_of("-/.") != std::string::npos || !Board::is_name(options.group)) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("the group '{}' has more than letters and digits", options.group));
+        fmt::format("the group name '{}' may contain only letters and digits", options.group));
   }
   std::error_code ignored;  // Opening a file in it says what is wrong.
   std::filesystem::create_directories(options.directory, ignored);
@@ -307,7 +307,7 @@ core::Result<void> guard_until_idle(const ProcessOptions& options,
     TRY(watchdog, Watchdog::open(options.watchdog));
   }
   const int timer = ::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-  if (timer < 0) return failed("have a timer");
+  if (timer < 0) return failed("create a timer");
   const auto process = std::make_unique<Process>(*file.board, cgroups, watchdog, listener, timer);
   become_hard_to_stop();
   ready();
@@ -354,7 +354,7 @@ core::Result<void> start(const ProcessOptions& options) {
   }
   ::close(pipe[0]);
   if (said.size() == 1 && said[0] == '\0') return {};
-  if (said.empty()) return core::fail(core::Errc::unavailable, "the guard ended at its start");
+  if (said.empty()) return core::fail(core::Errc::unavailable, "the guard exited during startup");
   return core::fail(static_cast<core::Errc>(said[0] - 1), said.substr(1));
 }
 

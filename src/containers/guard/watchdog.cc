@@ -17,7 +17,7 @@ core::Result<Watchdog> Watchdog::open(const std::string& path) {
   // A regular file would take every kick and do nothing.
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 || !S_ISCHR(facts.st_mode)) {
-    return core::fail(core::Errc::invalid, fmt::format("{} is no watchdog", path));
+    return core::fail(core::Errc::invalid, fmt::format("{} is not a watchdog device", path));
   }
   Watchdog watchdog(::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NOCTTY));
   if (!watchdog.is_open()) {

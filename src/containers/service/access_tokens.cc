@@ -20,7 +20,7 @@ void AccessTokens::update(const container::State& state) {
     if (token) {
       tokens.emplace(name, std::move(*token));
     } else {
-      spdlog::error("access: a token is passed over: {}", token.error().context);
+      spdlog::error("access: ignoring a malformed access token: {}", token.error().context);
     }
   }
   book_.replace(std::move(tokens));
@@ -32,20 +32,23 @@ ports::Task<core::Result<void>> AccessKeeper::add(permit::Token token) {
         grant.right == Right::view || grant.right == Right::operate || grant.right == Right::admin;
     if (is_ours) continue;
     co_return fail(Errc::invalid, text_of(grant) +
-                                      ": is about streams; what a container cluster "
-                                      "grants is viewer, operator or admin");
+                                      ": this grant applies only to streams; a container cluster "
+                                      "accepts viewer, operator or admin");
   }
   const container::GrantAccess command{
       .name = token.name, .fields = permit::fields_of(token), .at_ms = timers_.wall_now()};
   CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
   using cmdlog::Verdict;
   if (outcome.verdict == Verdict::exists) {
-    co_return fail(Errc::conflict,
-                   fmt::format("there is a token '{}': take it back first", token.name));
+    co_return fail(
+        Errc::conflict,
+        fmt::format("an access token named '{}' already exists; revoke it first", token.name));
   }
   if (!outcome.holds()) {
-    co_return fail(Errc::conflict, fmt::format("the cluster has {} tokens, and takes no more",
-                                               service_.view()->access.size()));
+    co_return fail(
+        Errc::conflict,
+        fmt::format("the cluster already has the maximum of {} access tokens; revoke one first",
+                    service_.view()->access.size()));
   }
   co_return core::Result<void>{};
 }
@@ -54,7 +57,7 @@ ports::Task<core::Result<void>> AccessKeeper::remove(std::string name) {
   const container::RevokeAccess command{.name = name, .at_ms = timers_.wall_now()};
   CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
   if (!outcome.holds()) {
-    co_return fail(Errc::not_found, fmt::format("there is no token '{}'", name));
+    co_return fail(Errc::not_found, fmt::format("access token '{}' does not exist", name));
   }
   co_return core::Result<void>{};
 }

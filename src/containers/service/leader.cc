@@ -66,10 +66,10 @@ Task<void> Leader::run() {
 Task<void> Leader::lead(std::uint64_t term) {
   using namespace ports::asio::experimental::awaitable_operators;
   if (!co_await take_lead(term)) co_return;
-  log_line(fmt::format("leads, in term {}", term));
+  log_line(fmt::format("this node became the leader in term {}", term));
   lead_ = std::make_shared<Lead>(term, ports_);
   co_await (listen(lead_) || rule(lead_));
-  log_line(fmt::format("leads no more, after term {}", term));
+  log_line(fmt::format("this node is no longer the leader of term {}", term));
 }
 
 /// However long the log takes for what follows from it.
@@ -146,7 +146,7 @@ Task<bool> Leader::decide(LeadPtr lead) {
   std::vector<Command> commands;
   for (container::SetReachable& flag : plan_reachability(*view, lead->tracker, at_ms)) {
     log_line(fmt::format("node {} {}", core::raw(flag.node),
-                         flag.reachable ? "answers again" : "is silent"));
+                         flag.reachable ? "is reachable again" : "is unreachable"));
     commands.emplace_back(std::move(flag));
   }
   // What is planned from a view is planned from it once.
@@ -165,7 +165,8 @@ Task<bool> Leader::decide(LeadPtr lead) {
     commands.push_back(std::move(reclaiming));
   }
   for (container::RemoveNode& removal : lead->joins.look(*view, ports_.timers.now(), at_ms)) {
-    log_line(fmt::format("node {} has joined and never started: it goes", core::raw(removal.node)));
+    log_line(fmt::format("removing node {}, which joined the cluster but never started",
+                         core::raw(removal.node)));
     commands.emplace_back(removal);
   }
   // The rest follows from the view that has these.
@@ -241,11 +242,11 @@ Task<void> Leader::carry_out(container::GroupChange change) {
     case Kind::remove: done = co_await ports_.consensus.remove(change.node); break;
   }
   if (!done) {
-    log_line(fmt::format("the log's group keeps node {} as it is: {}", core::raw(change.node),
-                         done.error().context));
+    log_line(fmt::format("cannot change the Raft membership of node {}, will retry: {}",
+                         core::raw(change.node), done.error().context));
     co_await ports_.timers.sleep_until(ports_.timers.now() + kGroupAgain);
   } else if (change.kind == Kind::promote) {
-    log_line(fmt::format("node {} has caught up and votes", core::raw(change.node)));
+    log_line(fmt::format("node {} has caught up and is now a voter", core::raw(change.node)));
   }
 }
 

@@ -252,23 +252,25 @@ std::string ContainerNode::foreign_drive() const {
     const auto known = view->drive_ids.find(name);
     if (known == view->drive_ids.end() || known->second == drive.id) {
       return fmt::format(
-          "it does not use the drive {}: on some nodes it is replicated, on others not", name);
+          "the node does not use drive {} because the drive is configured as replicated on some "
+          "nodes but not on others",
+          name);
     }
     return fmt::format(
-        "it does not use the drive {}: that is other storage, with the id {} instead "
-        "of {}",
+        "the node does not use drive {} because different storage is mounted there: its ID is {} "
+        "instead of {}",
         name, drive.id, known->second);
   }
   return "";
 }
 
 std::string ContainerNode::problem() const {
-  if (is_stepping_down_) return "its machine is going off";
-  if (!reconciler_.has_engine()) return "its Docker does not answer";
-  if (reconciler_.has_stuck_run()) return "something did not stop when it was killed";
+  if (is_stepping_down_) return "the node's machine is shutting down";
+  if (!reconciler_.has_engine()) return "Docker on the node is not responding";
+  if (reconciler_.has_stuck_run()) return "a container on the node did not stop when it was killed";
   if (reconciler_.has_stray_run()) {
-    return "its Docker runs containers outside of the guard's cgroups: nothing writes to a "
-           "replicated drive there until that is mended and its daemon is started again";
+    return "Docker on the node runs containers outside the guard's cgroups; services that write to "
+           "a replicated drive cannot run there until you fix that and restart the daemon";
   }
   if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
   return reconciler_.fence().because();
@@ -341,10 +343,9 @@ ContainerStatus ContainerNode::status() const {
 Task<Result<cmdlog::Outcome>> ContainerNode::propose(Command command) {
   const std::uint32_t level = proposer_.view()->cluster.format_level;
   if (level != 0 && format_of(command) > level) {
-    co_return core::fail(
-        Errc::conflict,
-        "nodes of an earlier release may be in the cluster, and would not understand "
-        "this: say `clouduler node finalize-upgrade` when all are replaced");
+    co_return core::fail(Errc::conflict,
+                         "this change needs a newer command log format; upgrade all nodes, then "
+                         "run `clouduler node finalize-upgrade`");
   }
   co_return co_await proposer_.propose(std::move(command));
 }
@@ -364,11 +365,11 @@ Task<Result<std::string>> ContainerNode::logs(container::InstanceKey instance, s
   const StatePtr view = proposer_.view();
   const auto row = view->instances.find(instance);
   if (row == view->instances.end()) {
-    co_return core::fail(Errc::not_found, "there is no instance " + text_of(instance));
+    co_return core::fail(Errc::not_found, "no such instance: " + text_of(instance));
   }
   const core::NodeId node = row->second.node;
   if (node == core::NodeId{}) {
-    co_return core::fail(Errc::not_found, text_of(instance) + " waits for a node");
+    co_return core::fail(Errc::not_found, text_of(instance) + " has not been placed on a node yet");
   }
   if (node == options_.node) co_return co_await local_logs(std::move(instance), lines, exited);
   const LogsQuestion question{.instance = std::move(instance), .lines = lines, .exited = exited};
@@ -406,7 +407,7 @@ Task<Result<std::string>> ContainerNode::local_logs(container::InstanceKey insta
     if (auto saved = reconciler_.exit_logs().find(run, lines)) co_return std::move(*saved);
   }
   co_return core::fail(Errc::not_found,
-                       "there is no log of an exited container of " + text_of(instance));
+                       "no log of an exited container is available for " + text_of(instance));
 }
 
 }  // namespace drivers

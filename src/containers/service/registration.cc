@@ -28,11 +28,12 @@ constexpr core::Time kLookAgain = seconds(1);
 std::string why_refused(const container::State& state, cmdlog::Verdict verdict) {
   const std::uint32_t level = state.cluster.format_level;
   if (level <= container::kNewestFormat) {
-    return fmt::format("the cluster says {}", cmdlog::name_of(verdict));
+    return fmt::format("the cluster rejected its registration ({})", cmdlog::name_of(verdict));
   }
   return fmt::format(
-      "the cluster writes format {}, and this release reads up to {}: start a newer one", level,
-      container::kNewestFormat);
+      "the cluster uses format {}, but this release supports only formats up to {}; install a "
+      "newer release",
+      level, container::kNewestFormat);
 }
 
 }  // namespace
@@ -88,10 +89,11 @@ Task<Result<void>> Registration::keep_up_to_date() {
   const auto row = view->nodes.find(options_.node);
   if (row == view->nodes.end()) co_return Result<void>();  // Removed: the fence knows what to do.
   if (row->second.epoch > life_->epoch) {
-    co_return core::fail(Errc::fenced,
-                         fmt::format("node {} was started again, at epoch {}: another "
-                                     "process uses its number",
-                                     core::raw(options_.node), core::raw(row->second.epoch)));
+    co_return core::fail(
+        Errc::fenced,
+        fmt::format(
+            "node {} was started again, at epoch {}: another process is using the same node ID",
+            core::raw(options_.node), core::raw(row->second.epoch)));
   }
   // What does not come to be in the log is said again with the next look.
   container::NodeFacts facts = options_.facts();

@@ -38,8 +38,9 @@ ports::Task<core::Result<DockerAnswer>> DockerCall::finish() {
     if (piece.empty()) co_return std::move(answer_);
     answer_.body += piece;
     if (answer_.body.size() > kLongestAnswer) {
-      co_return core::fail(core::Errc::limit,
-                           fmt::format("Docker's answer has more than {} bytes", kLongestAnswer));
+      co_return core::fail(
+          core::Errc::limit,
+          fmt::format("the response from Docker is larger than {} bytes", kLongestAnswer));
     }
   }
 }

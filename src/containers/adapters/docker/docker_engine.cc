@@ -75,8 +75,10 @@ Task<Result<std::string>> DockerEngine::version() {
     std::from_chars(newest.data() + 2, newest.data() + newest.size(), minor);
   }
   if (minor < kOldestMinor) {
-    co_return fail(Errc::invalid, fmt::format("Docker at {} speaks API {}; 1.{} is the least",
-                                              path_, newest, kOldestMinor));
+    co_return fail(
+        Errc::invalid,
+        fmt::format("Docker at {} supports API version {}, but 1.{} or later is required", path_,
+                    newest, kOldestMinor));
   }
   version_ = fmt::format("/v1.{}", std::min(minor, kNewestMinor));
   co_return version_;
@@ -326,7 +328,7 @@ Task<Result<std::string>> DockerEngine::digest(std::string image) {
   }
   if (answer.status != 200) co_return tl::unexpected(error_of(answer));
   std::string digest = digest_in(answer.body);
-  if (digest.empty()) co_return fail(Errc::unknown, "Docker tells no digest of " + image);
+  if (digest.empty()) co_return fail(Errc::unknown, "Docker returned no digest for image " + image);
   co_return digest;
 }
 
@@ -342,7 +344,7 @@ Task<Result<void>> DockerEngine::fetch(std::string image) {
   if (status != 200) {
     CO_TRY(const DockerAnswer answer, co_await call.finish());
     const core::Error error = error_of(answer);
-    co_return fail(error.code, fmt::format("cannot fetch {}: {}", image, error.context));
+    co_return fail(error.code, fmt::format("cannot pull {}: {}", image, error.context));
   }
   std::string line;  // Of progress; an error comes as one, too.
   std::string error;
@@ -360,7 +362,7 @@ Task<Result<void>> DockerEngine::fetch(std::string image) {
   }
   if (std::string why = error_in_progress(line); !why.empty()) error = std::move(why);
   if (error.empty()) co_return Result<void>();
-  co_return fail(Errc::unavailable, fmt::format("cannot fetch {}: Docker: {}", image, error));
+  co_return fail(Errc::unavailable, fmt::format("cannot pull {}: Docker: {}", image, error));
 }
 
 }  // namespace adapters

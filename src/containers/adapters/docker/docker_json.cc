@@ -91,7 +91,7 @@ Json health_of(const ContainerConfig::Health& health) {
 }
 
 tl::unexpected<core::Error> nonsense(const char* why) {
-  return core::fail(core::Errc::corrupt, fmt::format("Docker's answer makes no sense: {}", why));
+  return core::fail(core::Errc::corrupt, fmt::format("malformed response from Docker: {}", why));
 }
 
 ContainerSeen::State state_named(std::string_view name) {

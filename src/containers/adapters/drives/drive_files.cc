@@ -39,7 +39,7 @@ core::Result<std::string> prepare_path(const std::string& root, const std::strin
   TRY(const bool is_there, exists(whole));
   if (!is_there) {
     if (const int error = make_shared_directories(whole); error != 0) {
-      return tl::unexpected<core::Error>(disk_error("cannot make", whole, error));
+      return tl::unexpected<core::Error>(disk_error("cannot create", whole, error));
     }
   }
   // A link would lead out of the drive, or to where another service writes (rule Q28).
@@ -49,7 +49,7 @@ core::Result<std::string> prepare_path(const std::string& root, const std::strin
   if (error || real != real_root / path) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("{} leads elsewhere: symbolic links are not followed on a drive", whole));
+        fmt::format("{} goes through a symbolic link, which is not allowed on a drive", whole));
   }
   return whole;
 }
@@ -61,7 +61,7 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
   TRY(const bool is_there, exists(path));
   if (is_there) return path;
   if (const int error = make_shared_directories(folder); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", folder, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", folder, error));
   }
   TRY_VOID(replace_file(folder, name, content, is_executable ? 0755 : 0644));
   return path;
@@ -81,7 +81,7 @@ core::Result<void> create_directory(const std::string& path) {
 }
 
 std::string hang_text(const DriveMount& mount) {
-  return fmt::format("the drive {} hangs: {} does not answer", mount.name, mount.path);
+  return fmt::format("drive {} hangs: {} is not responding", mount.name, mount.path);
 }
 
 }  // namespace
@@ -144,8 +144,8 @@ ports::Task<void> DriveFiles::try_one(Drive& drive) {
   const std::string problem = mark ? "" : mark.error().context;
   drive.mark = mark.value_or(DriveMark{});
   if (problem == drive.problem) co_return;
-  log_line(problem.empty() ? fmt::format("drive {} can be used again", drive.mount.name)
-                           : fmt::format("drive {} cannot be used: {}", drive.mount.name, problem));
+  log_line(problem.empty() ? fmt::format("drive {} is available again", drive.mount.name)
+                           : fmt::format("drive {} is unavailable: {}", drive.mount.name, problem));
   drive.problem = problem;
 }
 
@@ -181,7 +181,7 @@ core::Result<DriveFiles::Drive*> DriveFiles::usable_drive(const std::string& nam
   const auto found = drives_.find(name);
   if (found != drives_.end() && !found->second->mark.id.empty()) return found->second.get();
   return core::fail(core::Errc::unavailable,
-                    fmt::format("the drive {} cannot be used here now", name));
+                    fmt::format("drive {} is currently unavailable on this node", name));
 }
 
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {

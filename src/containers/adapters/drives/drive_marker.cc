@@ -30,10 +30,11 @@ std::string id_file(const std::string& path) {
 core::Result<DriveMark> read_drive_mark(const std::string& path) {
   TRY(auto text, read_file(id_file(path)));
   if (!text) {
-    return core::fail(core::Errc::not_found,
-                      fmt::format("{} is missing: the drive is not mounted there, or was never "
-                                  "marked (clouduler mark-drive)",
-                                  id_file(path)));
+    return core::fail(
+        core::Errc::not_found,
+        fmt::format(
+            "{} is missing: mount the drive, or run `clouduler mark-drive` if the drive is new",
+            id_file(path)));
   }
   while (text->ends_with('\n')) text->pop_back();
   DriveMark mark;
@@ -46,7 +47,8 @@ core::Result<DriveMark> read_drive_mark(const std::string& path) {
   const bool is_sound = mark.id.size() == kIdDigits && mark.generation != 0 &&
                         mark.id.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!is_sound) {
-    return core::fail(core::Errc::corrupt, fmt::format("{} is no drive's id", id_file(path)));
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("{} does not contain a valid drive ID", id_file(path)));
   }
   return mark;
 }
@@ -72,7 +74,7 @@ core::Result<std::string> mark_drive(const std::string& path) {
                                   path));
   }
   if (const int error = make_shared_directories(marker_folder(path)); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", marker_folder(path), error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", marker_folder(path), error));
   }
   const std::string id = make_secret().substr(0, kIdDigits);
   const std::string making = "making-" + id;
@@ -83,7 +85,7 @@ core::Result<std::string> mark_drive(const std::string& path) {
   const int error = errno;
   ::unlink(made.c_str());
   if (linked != 0 && error != EEXIST) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", id_file(path), error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", id_file(path), error));
   }
   sync_directory_or_die(marker_folder(path));
   return read_drive_id(path);

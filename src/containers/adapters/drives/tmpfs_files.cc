@@ -19,34 +19,36 @@ namespace {
 core::Result<bool> is_mounted(const std::string& folder) {
   struct stat here {};
   struct stat above {};
-  if (::stat(folder.c_str(), &here) != 0) return disk_failure("cannot look at", folder, errno);
-  if (::stat((folder + "/..").c_str(), &above) != 0)
-    return disk_failure("cannot look at", folder, errno);
+  if (::stat(folder.c_str(), &here) != 0) return disk_failure("cannot inspect", folder, errno);
+  if (::stat((folder + "/..").c_str(), &above) != 0) {
+    return disk_failure("cannot inspect", folder, errno);
+  }
   return here.st_dev != above.st_dev;
 }
 
 core::Result<void> ensure_mounted(const std::string& folder) {
   if (const int error = make_directories(folder); error != 0) {
-    return disk_failure("cannot make", folder, error);
+    return disk_failure("cannot create", folder, error);
   }
   TRY(const bool is_there, is_mounted(folder));
   if (is_there) return {};
   for (const char* options : {"mode=0700,noswap", "mode=0700"}) {
-    if (::mount("clouduler", folder.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, options) == 0)
+    if (::mount("clouduler", folder.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, options) == 0) {
       return {};
+    }
     if (errno != EINVAL) break;
   }
-  return disk_failure("cannot mount memory for configs and secrets at", folder, errno);
+  return disk_failure("cannot mount a tmpfs for configs and secrets at", folder, errno);
 }
 
 core::Result<void> write_file(const std::string& path, const ports::MemoryFile& file) {
   const File made = File::open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (!made) return disk_failure("cannot make", path, errno);
+  if (!made) return disk_failure("cannot create", path, errno);
   if (const int error = write_all_at(made.fd(), file.content, 0); error != 0) {
     return disk_failure("cannot write", path, error);
   }
   if (::fchown(made.fd(), file.uid, file.gid) != 0 || ::fchmod(made.fd(), file.mode) != 0) {
-    return disk_failure("cannot give away", path, errno);
+    return disk_failure("cannot set the owner and mode of", path, errno);
   }
   return {};
 }
@@ -57,7 +59,8 @@ core::Result<std::string> folder_of(const std::string& folder, const std::string
   if (!owner.empty() && owner.front() != '.' && owner.find('/') == std::string::npos) {
     return folder + "/" + owner;
   }
-  return core::fail(core::Errc::invalid, "'" + owner + "' can have no files in memory");
+  return core::fail(core::Errc::invalid,
+                    "'" + owner + "' is not a valid directory name for configs and secrets");
 }
 
 core::Result<void> remove_files(const std::string& folder, const std::string& owner) {
@@ -74,7 +77,7 @@ core::Result<std::vector<std::string>> write_files(const std::string& folder,
   TRY_VOID(ensure_mounted(folder));
   TRY_VOID(remove_files(folder, owner));
   TRY(const std::string its, folder_of(folder, owner));
-  if (::mkdir(its.c_str(), 0700) != 0) return disk_failure("cannot make", its, errno);
+  if (::mkdir(its.c_str(), 0700) != 0) return disk_failure("cannot create", its, errno);
   std::vector<std::string> paths;
   for (const ports::MemoryFile& file : files) {
     paths.push_back(its + "/" + std::to_string(paths.size()));

@@ -39,7 +39,7 @@ core::Result<GitPtr<git_repository>> open_cache(const std::string& cache) {
   // One that is there already stays as it is.
   const int code = git_repository_init(&made, cache.c_str(), 1);
   GitPtr<git_repository> repository(made);
-  if (code < 0) return git_failure(Errc::corrupt, "cannot keep a repository at " + cache);
+  if (code < 0) return git_failure(Errc::corrupt, "cannot create the local git cache at " + cache);
   return repository;
 }
 
@@ -73,7 +73,7 @@ core::Result<GitPtr<git_commit>> find_commit(git_repository& repository, const g
   GitPtr<git_commit> commit(found);
   if (code == 0) return commit;
   if (wanted.empty()) return git_failure(Errc::corrupt, text_of(head));
-  return git_failure(Errc::not_found, fmt::format("there is no commit {} on the branch", wanted));
+  return git_failure(Errc::not_found, fmt::format("commit {} is not on the branch", wanted));
 }
 
 core::Result<std::optional<ports::GitCommit>> read(const std::string& cache,
@@ -115,7 +115,7 @@ core::Result<git_oid> write_commit(git_repository& repository, const ports::NewG
     code = git_commit_create(&id, &repository, nullptr, author.get(), author.get(), "UTF-8",
                              commit.message.c_str(), tree.get(), parent ? 1 : 0, parents);
   }
-  if (code < 0) return git_failure(Errc::corrupt, "cannot make a commit");
+  if (code < 0) return git_failure(Errc::corrupt, "cannot create a commit");
   return id;
 }
 
@@ -126,7 +126,7 @@ core::Result<std::string> add(const std::string& cache, const ports::GitBranch& 
   TRY(const std::optional<git_oid> head, remote.find_head());
   if ((head ? text_of(*head) : "") != commit.parent) {
     return core::fail(Errc::conflict,
-                      branch.url + ": somebody else has changed the branch just now");
+                      branch.url + ": another client changed the branch during the backup");
   }
   // The parent is in the cache, unless that was made anew since it was read.
   if (head) TRY_VOID(remote.fetch());

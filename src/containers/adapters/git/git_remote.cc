@@ -93,9 +93,8 @@ int GitRemote::give_credentials(git_credential** out, const std::string& user, u
                       "ed25519`",
                       user));
     }
-    return refuse(GIT_EAUTH,
-                  fmt::format("the host does not let {} in with the {} that it was given", user,
-                              branch_.ssh_key.empty() ? "password" : "SSH key"));
+    return refuse(GIT_EAUTH, fmt::format("the git server rejected user {} with the configured {}",
+                                         user, branch_.ssh_key.empty() ? "password" : "SSH key"));
   }
   if ((allowed & GIT_CREDENTIAL_SSH_KEY) != 0 && !branch_.ssh_key.empty()) {
     return git_credential_ssh_key_memory_new(out, user.c_str(), nullptr, branch_.ssh_key.c_str(),
@@ -104,7 +103,7 @@ int GitRemote::give_credentials(git_credential** out, const std::string& user, u
   if ((allowed & GIT_CREDENTIAL_USERPASS_PLAINTEXT) != 0 && !branch_.password.empty()) {
     return git_credential_userpass_plaintext_new(out, user.c_str(), branch_.password.c_str());
   }
-  return refuse(GIT_EAUTH, "the host lets nobody in without an SSH key or a password");
+  return refuse(GIT_EAUTH, "the git server requires an SSH key or a password");
 }
 
 int GitRemote::on_certificate(git_cert* certificate, int is_valid, const char* host, void* self) {
@@ -115,7 +114,7 @@ int GitRemote::on_certificate(git_cert* certificate, int is_valid, const char* h
   }
   if (is_valid != 0) return 0;
   return remote.refuse(GIT_ECERTIFICATE,
-                       fmt::format("{} has no certificate that this machine trusts", name));
+                       fmt::format("this machine does not trust the TLS certificate of {}", name));
 }
 
 int GitRemote::check_host_key(const git_cert_hostkey& key, const std::string& host) {
@@ -123,14 +122,15 @@ int GitRemote::check_host_key(const git_cert_hostkey& key, const std::string& ho
       (key.type & GIT_CERT_SSH_SHA256) != 0 ? fingerprint_of(key) : std::string("unknown");
   if (lists(branch_.host_key, shown)) return 0;
   return refuse(GIT_ECERTIFICATE,
-                fmt::format("{} shows the key {}, and {} is expected: somebody may be in between",
+                fmt::format("{} presented the SSH host key {}, but {} is expected; the key has "
+                            "changed or the connection is being intercepted",
                             host, shown, branch_.host_key));
 }
 
 int GitRemote::on_pushed(const char*, const char* refusal, void* self) {
   if (refusal == nullptr) return 0;
-  return static_cast<GitRemote*>(self)->refuse(GIT_EUSER,
-                                               fmt::format("the host refuses it: {}", refusal));
+  return static_cast<GitRemote*>(self)->refuse(
+      GIT_EUSER, fmt::format("the git server rejected the push: {}", refusal));
 }
 
 git_remote_callbacks GitRemote::callbacks() {
@@ -155,7 +155,7 @@ core::Result<void> GitRemote::open() {
   std::error_code error;
   if (branch_.url.starts_with('/') && !std::filesystem::is_directory(branch_.url, error)) {
     return core::fail(Errc::unavailable,
-                      fmt::format("{}: there is no such folder on this machine", branch_.url));
+                      fmt::format("{}: no such directory on this machine", branch_.url));
   }
   git_remote* made = nullptr;
   const int code = git_remote_create_anonymous(&made, &repository_, url_of(branch_.url).c_str());

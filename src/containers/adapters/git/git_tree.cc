@@ -48,11 +48,12 @@ class TreeReader {
 
   core::Result<void> read_entry(std::string path, const git_tree_entry& entry) {
     if (++entries_ > kMostEntries) {
-      return core::fail(Errc::limit, fmt::format("{}: this is more than {} files and folders", path,
-                                                 kMostEntries));
+      return core::fail(
+          Errc::limit,
+          fmt::format("{}: the backup has more than {} files and directories", path, kMostEntries));
     }
     if (path.size() > kLongestPath) {
-      return core::fail(Errc::limit, fmt::format("{}...: this path has more than {} bytes",
+      return core::fail(Errc::limit, fmt::format("{}...: the path is longer than {} bytes",
                                                  path.substr(0, 80), kLongestPath));
     }
     const git_oid& id = *git_tree_entry_id(&entry);
@@ -60,8 +61,7 @@ class TreeReader {
       case GIT_FILEMODE_TREE: folders_.emplace_back(std::move(path), id); return {};
       case GIT_FILEMODE_BLOB: return read_file(path, id, false);
       case GIT_FILEMODE_BLOB_EXECUTABLE: return read_file(path, id, true);
-      default:
-        return core::fail(Errc::corrupt, path + ": this is a link, and a backup has files only");
+      default: return core::fail(Errc::corrupt, path + ": links are not allowed in a backup");
     }
   }
 
@@ -88,9 +88,9 @@ class TreeReader {
     }
     bytes_ += size;
     if (size > kMostFileBytes || bytes_ > kMostBytes) {
-      return core::fail(Errc::limit, fmt::format("{}: with its {} bytes this is too large for a "
-                                                 "backup",
-                                                 path, size));
+      return core::fail(
+          Errc::limit,
+          fmt::format("{}: the file ({} bytes) exceeds the size limit of a backup", path, size));
     }
     git_blob* found = nullptr;
     const int code = git_blob_lookup(&found, &repository_, &id);
@@ -139,7 +139,7 @@ core::Result<git_oid> write_tree(git_repository& repository, const core::FileTre
   git_index* made = nullptr;
   int code = git_index_new(&made);
   const GitPtr<git_index> index(made);
-  if (code < 0) return git_failure(Errc::corrupt, "cannot make a tree");
+  if (code < 0) return git_failure(Errc::corrupt, "cannot create a git tree");
   for (const auto& [path, file] : files) {
     git_index_entry entry{};
     code = git_blob_create_from_buffer(&entry.id, &repository, file.content.data(),
@@ -151,7 +151,7 @@ core::Result<git_oid> write_tree(git_repository& repository, const core::FileTre
   }
   git_oid id{};
   if (git_index_write_tree_to(&id, index.get(), &repository) < 0) {
-    return git_failure(Errc::corrupt, "cannot write a tree");
+    return git_failure(Errc::corrupt, "cannot write a git tree");
   }
   return id;
 }

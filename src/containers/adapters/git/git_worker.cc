@@ -133,7 +133,8 @@ Task<Result<std::string>> GitWorker::add(ports::GitBranch branch, ports::NewGitC
 Task<Result<std::string>> GitWorker::ask(std::string request) {
   if (!has_ended()) {
     co_return fail(Errc::unavailable,
-                   "the last try hangs, and could not even be killed: does a file system hang?");
+                   "the previous git operation hangs and could not be killed; check for an "
+                   "unresponsive file system");
   }
   CO_TRY(const int socket, start());
   const auto link = std::make_shared<Link>(executor_, asio::local::stream_protocol(), socket);
@@ -162,10 +163,13 @@ Task<Result<std::string>> GitWorker::ask(std::string request) {
   if (*is_late) {
     co_return fail(
         Errc::unknown,
-        fmt::format("{} s were not enough: is the host slow, or gone?",
-                    std::chrono::duration_cast<std::chrono::seconds>(options_.patience).count()));
+        fmt::format(
+            "the git operation timed out after {} s; check that the git server is reachable",
+            std::chrono::duration_cast<std::chrono::seconds>(options_.patience).count()));
   }
-  if (answer.empty()) co_return fail(Errc::unavailable, "the process that speaks git has failed");
+  if (answer.empty()) {
+    co_return fail(Errc::unavailable, "the git worker process exited without a result");
+  }
   co_return answer;
 }
 

@@ -69,7 +69,8 @@ Task<Result<GuardReply>> GuardClient::ask(guard::Request request) {
 
 Task<Result<std::string>> GuardClient::watch(std::string run, core::Time grace) {
   if (!guard::Board::is_name(run)) {
-    co_return fail(Errc::invalid, fmt::format("'{}' cannot be the name of a run", run));
+    co_return fail(Errc::invalid,
+                   fmt::format("'{}' is not a valid container name for the guard", run));
   }
   guard::Request request = request_for(Deed::watch, run);
   request.time_us = grace.count();
@@ -102,7 +103,7 @@ Task<Result<void>> GuardClient::kill(std::string run) {
     co_await pause.async_wait(kAwait);
   }
   co_return fail(Errc::unknown,
-                 fmt::format("{} was killed, and something of it is still there", run));
+                 fmt::format("{} was killed, but some of its processes are still running", run));
 }
 
 Task<Result<void>> GuardClient::renew(core::Time deadline, bool opens) {
@@ -118,7 +119,7 @@ Task<Result<std::vector<ports::FenceGuard::Watched>>> GuardClient::list() {
   guard::Request request = request_for(Deed::list);
   do {
     CO_TRY(const GuardReply reply, co_await ask(request));
-    CO_TRY_VOID(guard::result_of(reply.head.verdict, "a list"));
+    CO_TRY_VOID(guard::result_of(reply.head.verdict, "the list request"));
     for (std::string_view text = reply.text; text.size() > 2;) all.push_back(take_entry(text));
     request.flag = reply.head.next;
   } while (request.flag != 0);

@@ -80,7 +80,7 @@ Task<void> GuardLink::run(std::shared_ptr<GuardLink> self) {
 }
 
 Task<Result<GuardReply>> GuardLink::exchange(const guard::Request& request) {
-  if (is_closed_) co_return fail(Errc::unavailable, "nobody asks the guard any more");
+  if (is_closed_) co_return fail(Errc::unavailable, "the connection to the guard is closed");
   if (!socket_) CO_TRY_VOID(co_await connect());
   const std::shared_ptr<Socket> socket = socket_;
   const auto is_late = std::make_shared<bool>(false);
@@ -106,7 +106,7 @@ Task<Result<GuardReply>> GuardLink::exchange(const guard::Request& request) {
   if (!error) co_return reply;
   if (*is_late) kill_hung_guard();
   socket_.reset();
-  co_return fail(Errc::unavailable, fmt::format("the guard at {} does not answer", path_));
+  co_return fail(Errc::unavailable, fmt::format("the guard at {} is not responding", path_));
 }
 
 /// It is there and does nothing. While it is, no other one can take its place.
@@ -131,18 +131,18 @@ bool GuardLink::try_connect() {
 
 Task<Result<void>> GuardLink::connect() {
   if (path_.size() >= sizeof(sockaddr_un::sun_path)) {
-    co_return fail(Errc::invalid, fmt::format("{} is too long for a socket", path_));
+    co_return fail(Errc::invalid, fmt::format("the socket path {} is too long", path_));
   }
   if (try_connect()) co_return Result<void>();
   CO_TRY_VOID(co_await start_guard());
   if (try_connect()) co_return Result<void>();
-  co_return fail(Errc::unavailable, fmt::format("the guard does not listen at {}", path_));
+  co_return fail(Errc::unavailable, fmt::format("the guard is not listening at {}", path_));
 }
 
 Task<Result<void>> GuardLink::start_guard() {
   const std::vector<std::string> start = start_;  // It may be replaced meanwhile.
   if (start.empty()) {
-    co_return fail(Errc::unavailable, "no guard runs, and none can be started yet");
+    co_return fail(Errc::unavailable, "the guard is not running and cannot be started yet");
   }
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) co_return fail(Errc::unavailable, std::strerror(errno));
@@ -176,7 +176,7 @@ Task<Result<void>> GuardLink::start_guard() {
   ::waitpid(child, &status, 0);
   if (status == 0) co_return Result<void>();
   while (said.ends_with('\n')) said.pop_back();
-  co_return fail(Errc::unavailable, fmt::format("the guard does not start: {}", said));
+  co_return fail(Errc::unavailable, fmt::format("cannot start the guard: {}", said));
 }
 
 }  // namespace adapters

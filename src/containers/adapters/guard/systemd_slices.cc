@@ -24,7 +24,7 @@ core::Result<bool> write_drop_in(const std::string& unit) {
   TRY(const auto there, read_file(folder + "/" + kDropInName));
   if (there == kDropIn) return false;
   if (const int error = make_directories(folder); error != 0) {
-    return disk_failure("cannot make", folder, error);
+    return disk_failure("cannot create", folder, error);
   }
   TRY_VOID(replace_file(folder, kDropInName, kDropIn));
   return true;

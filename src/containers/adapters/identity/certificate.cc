@@ -101,13 +101,13 @@ core::Result<std::string> issue_certificate(const Authority& authority, Certific
   TRY(const OpensslPtr<EVP_PKEY> signer, read_private_key(authority.key));
   TRY(const OpensslPtr<X509> issuer, read_x509(authority.certificate));
   if (X509_check_private_key(issuer.get(), signer.get()) != 1) {
-    return core::fail(Errc::invalid, "the authority's key does not belong to its certificate");
+    return core::fail(Errc::invalid, "the CA key does not match the CA certificate");
   }
   const auto* at = reinterpret_cast<const unsigned char*>(public_key.data());
   const OpensslPtr<EVP_PKEY> key(d2i_PUBKEY(nullptr, &at, static_cast<long>(public_key.size())));
   // Only what nodes make: nobody signs keys of kinds that they have not thought about.
   if (!key || EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_ED25519) {
-    return core::fail(Errc::invalid, "this is no Ed25519 public key");
+    return core::fail(Errc::invalid, "the public key is not an Ed25519 key");
   }
   const OpensslPtr<X509> certificate = begin_certificate(key.get(), now, kNodeLife);
   X509_NAME* name = X509_get_subject_name(certificate.get());
@@ -129,7 +129,7 @@ core::Result<CertificateFacts> read_certificate(std::string_view certificate) {
   std::uint32_t node = 0;
   if (!cluster || !take_number(name_entry(x509.get(), NID_commonName), node) ||
       !take_number(name_entry(x509.get(), NID_organizationalUnitName), facts.subject.generation)) {
-    return core::fail(Errc::invalid, "its subject names no node of a cluster");
+    return core::fail(Errc::invalid, "the certificate's subject does not identify a cluster node");
   }
   facts.subject.cluster = *cluster;
   facts.subject.node = core::NodeId{node};

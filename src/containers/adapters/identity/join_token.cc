@@ -50,17 +50,20 @@ std::string text_of(const JoinToken& token) {
 
 core::Result<JoinToken> parse_join_token(std::string_view text) {
   if (!text.starts_with(kTokenPrefix) || text.size() > kLongest) {
-    return core::fail(Errc::invalid, "this is no join token of this version: one begins with " +
-                                         std::string(kTokenPrefix));
+    return core::fail(Errc::invalid,
+                      "invalid join token: a join token for this release begins with " +
+                          std::string(kTokenPrefix));
   }
   const std::string bytes = decoded_word(std::string(text.substr(kTokenPrefix.size())));
   const auto checked = core::before_crc32c(bytes);
   if (!checked || checked->empty()) {
-    return core::fail(Errc::invalid, "the join token is damaged: copy it again, all of it");
+    return core::fail(Errc::invalid,
+                      "the join token is corrupt or incomplete; copy the whole token again");
   }
   auto token = core::decoded<JoinToken>(*checked);
   if (!token || token->addresses.empty()) {
-    return core::fail(Errc::invalid, "the join token makes no sense to this version");
+    return core::fail(Errc::invalid,
+                      "the join token has a format that this release does not support");
   }
   return token;
 }

@@ -27,14 +27,16 @@ std::string encode_node_file(const NodeFile& content) {
 
 core::Result<NodeFile> decode_node_file(std::string_view bytes) {
   if (!bytes.starts_with(kMagic) || bytes.size() < kMagic.size() + 1 + core::kCrc32cSize) {
-    return core::fail(Errc::corrupt, "it does not begin as a node file does");
+    return core::fail(Errc::corrupt, "the file does not have the header of a node file");
   }
   const auto checked = core::before_crc32c(bytes);
-  if (!checked) return core::fail(Errc::corrupt, "it does not match its checksum");
+  if (!checked) return core::fail(Errc::corrupt, "the file does not match its checksum");
   const auto version = static_cast<std::uint8_t>(bytes[kMagic.size()]);
   if (version != kVersion) {
-    return core::fail(Errc::invalid,
-                      fmt::format("it is of version {}, this build reads {}", version, kVersion));
+    return core::fail(
+        Errc::invalid,
+        fmt::format("the file has format version {}, but this release supports only version {}",
+                    version, kVersion));
   }
   return core::decoded<NodeFile>(checked->substr(kMagic.size() + 1));
 }

@@ -49,7 +49,7 @@ std::string directory_of(const std::string& data_dir) {
 core::Result<std::string> directory_in(const std::string& data_dir) {
   std::string directory = directory_of(data_dir);
   if (const int error = make_directories(directory); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", directory, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", directory, error));
   }
   return directory;
 }
@@ -61,8 +61,9 @@ core::Error about(const std::string& path, core::Error error) {
 core::Result<std::string> read_part(const std::string& directory, const char* name) {
   TRY(std::optional<std::string> bytes, read_file(directory + "/" + name));
   if (bytes) return std::move(*bytes);
-  return core::fail(Errc::corrupt, fmt::format("{}/{} is missing, beside files that belong to it",
-                                               directory, name));
+  return core::fail(
+      Errc::corrupt,
+      fmt::format("{}/{} is missing, but the node's other identity files exist", directory, name));
 }
 
 /// Whether the parts are of one node, and say the same as the node file.
@@ -77,29 +78,34 @@ core::Result<void> check(const std::string& directory, const NodeIdentity& ident
   const auto authority = read_x509(identity.authority);
   if (!authority) return wrong(kAuthorityFile, authority.error().context);
   if (facts->key != fingerprint_of(*public_key)) {
-    return wrong(kKeyFile, "it is not the key of node.crt");
+    return wrong(kKeyFile, "the key does not match node.crt");
   }
   if (facts->subject != CertificateSubject{identity.node, identity.cluster, identity.generation}) {
-    return wrong(kCertificateFile, "it is of another node or cluster than the file `node` says");
+    return wrong(
+        kCertificateFile,
+        "the certificate is for a different node or cluster than the file `node` specifies");
   }
   const auto certificate = read_x509(identity.certificate);
   if (X509_verify(certificate->get(), X509_get0_pubkey(authority->get())) != 1) {
-    return wrong(kCertificateFile, "it was not signed by authority.crt");
+    return wrong(kCertificateFile, "the certificate was not signed by authority.crt");
   }
   for (const auto& [name, text] : optional_parts(identity)) {
     const bool is_certificate = std::string_view(name).ends_with(".crt") && !text->empty();
-    if (is_certificate && !read_x509(*text)) return wrong(name, "it is no certificate");
+    if (is_certificate && !read_x509(*text)) {
+      return wrong(name, "the file does not contain a valid certificate");
+    }
   }
   constexpr std::size_t kDigits = 64;
   if (identity.sealing_key.size() % (kDigits + 1) != kDigits) {
-    return wrong(kSealingKeyFile,
-                 "it is no key of 64 digits; all nodes of the cluster have the same");
+    return wrong(
+        kSealingKeyFile,
+        "the file does not contain a 64-digit key; copy it from another node of the cluster");
   }
   if (identity.authority_key.empty()) return {};
   const auto signer = read_private_key(identity.authority_key);
   if (!signer) return wrong(kAuthorityKeyFile, signer.error().context);
   if (X509_check_private_key(authority->get(), signer->get()) != 1) {
-    return wrong(kAuthorityKeyFile, "it is not the key of authority.crt");
+    return wrong(kAuthorityKeyFile, "the key does not match authority.crt");
   }
   return {};
 }
@@ -149,8 +155,8 @@ core::Result<NodeIdentity> found_identity(const std::string& data_dir,
   const auto present = load_identity(data_dir);
   if (present) {
     return core::fail(Errc::conflict,
-                      fmt::format("{} belongs to node {} of cluster {} already", data_dir,
-                                  core::raw(present->node), text_of(present->cluster)));
+                      fmt::format("the data directory {} already belongs to node {} of cluster {}",
+                                  data_dir, core::raw(present->node), text_of(present->cluster)));
   }
   if (present.error().code != Errc::not_found) return present;
 
@@ -175,10 +181,11 @@ core::Result<NodeIdentity> load_identity(const std::string& data_dir) {
   const std::string path = directory + "/" + kNodeFile;
   TRY(const std::optional<std::string> bytes, read_file(path));
   if (!bytes) {
-    return core::fail(Errc::not_found,
-                      fmt::format("{} is no node's yet: there is no {}. `clouduler init` makes a "
-                                  "cluster, `clouduler join` takes part in one",
-                                  data_dir, path));
+    return core::fail(
+        Errc::not_found,
+        fmt::format("the data directory {} does not belong to a node yet ({} is missing); run "
+                    "`clouduler init` to create a cluster or `clouduler join` to join one",
+                    data_dir, path));
   }
   const auto content = decode_node_file(*bytes);
   if (!content) return tl::unexpected<core::Error>(about(path, content.error()));
@@ -211,11 +218,11 @@ core::Result<void> exchange_identity(const std::string& data_dir, const NodeIden
   std::error_code failed;
   std::filesystem::remove_all(making, failed);  // Of a try that did not get to its end.
   if (const int error = make_directories(making); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", making, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", making, error));
   }
   TRY_VOID(write_identity(making, identity));
   if (::renameat2(AT_FDCWD, making.c_str(), AT_FDCWD, directory.c_str(), RENAME_EXCHANGE) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot exchange", directory, errno));
+    return tl::unexpected<core::Error>(disk_error("cannot replace", directory, errno));
   }
   sync_directory_or_die(data_dir);
   std::filesystem::remove_all(making, failed);

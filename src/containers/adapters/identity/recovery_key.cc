@@ -74,14 +74,14 @@ core::Result<std::string> parse_recovery_word(std::string_view word) {
   }
   if (!plain.starts_with(kPrefix)) {
     return core::fail(Errc::invalid,
-                      "this is no recovery key: one begins with " + std::string(kPrefix));
+                      "invalid recovery key: a recovery key begins with " + std::string(kPrefix));
   }
   const std::string bytes = from_hex(std::string_view(plain).substr(kPrefix.size()));
   const auto secret = core::before_crc32c(bytes);
   if (!secret || secret->size() != crypto_box_SECRETKEYBYTES) {
-    return core::fail(Errc::invalid,
-                      "the recovery key has a wrong digit, or one too few or too many: compare it "
-                      "with what was printed");
+    return core::fail(
+        Errc::invalid,
+        "the recovery key has a wrong, missing or extra digit; compare it with the original");
   }
   return std::string(*secret);
 }
@@ -99,8 +99,9 @@ core::Result<std::string> seal_to_recovery_key(std::string_view public_key, std:
       half.size() == crypto_box_PUBLICKEYBYTES &&
       crypto_box_seal(bytes_of(sealed), bytes_of(text), text.size(), bytes_of(half)) == 0;
   if (is_sealed) return sealed;
-  return core::fail(Errc::invalid,
-                    "the public half of a recovery key must be 64 hexadecimal digits of a point");
+  return core::fail(
+      Errc::invalid,
+      "the public part of a recovery key must be a valid public key of 64 hexadecimal digits");
 }
 
 core::Result<std::string> open_with_recovery_key(std::string_view secret, std::string_view sealed) {
@@ -112,7 +113,8 @@ core::Result<std::string> open_with_recovery_key(std::string_view secret, std::s
       return text;
     }
   }
-  return core::fail(Errc::conflict, "it was sealed to another recovery key, or is damaged");
+  return core::fail(Errc::conflict,
+                    "the data is corrupt or was encrypted with a different recovery key");
 }
 
 }  // namespace adapters

@@ -84,24 +84,25 @@ void PeerConnection::expect_within(core::Time limit) {
 }
 
 core::Error PeerConnection::explain(const boost::system::error_code& error) {
-  if (is_late_) return {Errc::unavailable, "it did not answer in time"};
-  if (is_cut_) return {Errc::unavailable, "the connection was cut"};
+  if (is_late_) return {Errc::unavailable, "the peer did not respond in time"};
+  if (is_cut_) return {Errc::unavailable, "this node closed the connection"};
   if (error == asio::error::eof || error == asio::ssl::error::stream_truncated ||
       error == asio::error::connection_reset) {
-    return {Errc::unavailable, "it hung up"};
+    return {Errc::unavailable, "the peer closed the connection"};
   }
   if (error.category() == asio::error::get_ssl_category()) {
     const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
     if (reason == SSL_R_TLSV1_ALERT_UNKNOWN_CA) {
-      return {Errc::invalid, "it belongs to another cluster: it does not know who signed for us"};
+      return {Errc::invalid,
+              "the peer belongs to another cluster and does not trust this node's CA"};
     }
     if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
       const bool is_early =
           SSL_get_verify_result(stream_.native_handle()) == X509_V_ERR_CERT_NOT_YET_VALID;
-      return {Errc::invalid,
-              is_early ? "its certificate begins in the future: the clocks of the two nodes differ "
-                         "by more than an hour"
-                       : "its certificate was not given by this cluster"};
+      return {Errc::invalid, is_early
+                                 ? "the peer's certificate is not valid yet; the clocks of the two "
+                                   "nodes differ by more than an hour"
+                                 : "the peer's certificate was not issued by this cluster's CA"};
     }
   }
   return {Errc::unavailable, error.message()};
@@ -120,7 +121,7 @@ ports::Task<core::Result<void>> PeerConnection::connect(std::string address) {
   tcp::resolver resolver(stream_.get_executor());
   const auto [unknown, endpoints] = co_await resolver.async_resolve(host, port, kAwait);
   if (unknown) co_return tl::unexpected<core::Error>(explain(unknown));
-  if (is_cut_) co_return core::fail(Errc::unavailable, "the connection was cut");
+  if (is_cut_) co_return core::fail(Errc::unavailable, "this node closed the connection");
   const auto [error, endpoint] =
       co_await asio::async_connect(stream_.next_layer(), endpoints, kAwait);
   if (error) co_return tl::unexpected<core::Error>(explain(error));
@@ -187,7 +188,7 @@ ports::Task<core::Result<PeerHello>> exchange_hellos(std::shared_ptr<PeerConnect
     co_return tl::unexpected<core::Error>(parse_failure(reply.payload));
   }
   if (reply.head.kind != FrameKind::hello) {
-    co_return core::fail(Errc::invalid, "it answered a hello with something else");
+    co_return core::fail(Errc::invalid, "the peer sent an unexpected response to the handshake");
   }
   co_return parse_hello(reply.payload);
 }

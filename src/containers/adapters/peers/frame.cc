@@ -46,11 +46,12 @@ core::Result<FrameHead> parse_frame_head(std::string_view bytes, std::size_t mos
   const auto reserved = in.le<std::uint16_t>();
   head.number = in.le<std::uint64_t>();
   if (!in.at_end() || reserved != 0 || kind < 1 || kind > 5) {
-    return core::fail(Errc::invalid, "it sent something that is no frame");
+    return core::fail(Errc::invalid, "the peer sent a malformed frame");
   }
   if (head.length > most) {
-    return core::fail(Errc::invalid, fmt::format("it announced a frame of {} bytes, {} are allowed",
-                                                 head.length, most));
+    return core::fail(Errc::invalid,
+                      fmt::format("the peer announced a frame of {} bytes; the maximum is {}",
+                                  head.length, most));
   }
   return head;
 }
@@ -72,7 +73,7 @@ std::string encode_hello(const PeerHello& hello) {
 
 core::Result<PeerHello> parse_hello(std::string_view bytes) {
   if (!bytes.starts_with(kMagic)) {
-    return core::fail(Errc::invalid, "it did not say hello as a clouduler node does");
+    return core::fail(Errc::invalid, "the peer did not send a Clouduler handshake");
   }
   core::ByteReader in(bytes.substr(kMagic.size()));
   PeerHello hello;
@@ -85,7 +86,8 @@ core::Result<PeerHello> parse_hello(std::string_view bytes) {
   hello.generation = in.le<std::uint64_t>();
   hello.node = core::NodeId{in.le<std::uint32_t>()};
   if (!in.ok() || hello.version == 0 || wish < 1 || wish > 3) {
-    return core::fail(Errc::invalid, "its hello makes no sense to this version");
+    return core::fail(Errc::invalid,
+                      "the peer's handshake is malformed or from an unsupported release");
   }
   // Earlier builds end here.
   if (in.left() < sizeof(std::uint16_t)) return hello;
@@ -107,7 +109,7 @@ core::Error parse_failure(std::string_view bytes) {
   core::ByteReader in(bytes);
   const auto number = in.le<std::uint8_t>();
   if (!in.ok() || number >= kErrors.size()) {
-    return {Errc::unknown, "a failure that this version does not know"};
+    return {Errc::unknown, "the peer returned an error code that this release does not know"};
   }
   return {kErrors[number], std::string(in.bytes(in.left()))};
 }

@@ -67,7 +67,7 @@ void PeerHub::note(core::NodeId node, const std::string& address, const std::str
   if (told == problem) return;
   told = problem;
   if (problem.empty()) {
-    spdlog::info("{} answers at {}", name_of(node), address);
+    spdlog::info("connected to {} at {}", name_of(node), address);
   } else {
     spdlog::warn("no connection to {} at {}: {}", name_of(node), address, problem);
   }
@@ -109,44 +109,45 @@ core::Result<void> PeerHub::check(const PeerHello& hello,
                                   const std::optional<PeerProof>& proof) const {
   const std::string name = name_of(hello.node);
   if (!proof) {
-    return core::fail(Errc::invalid, name + " shows no certificate: only who joins may do without");
+    return core::fail(Errc::invalid,
+                      name + " presented no certificate, which is allowed only when joining");
   }
   const CertificateSubject& subject = proof->certificate.subject;
   if (hello.cluster != identity.cluster || subject.cluster != identity.cluster) {
     return core::fail(Errc::invalid,
-                      fmt::format("{} is of cluster {}, this is cluster {}", name,
+                      fmt::format("{} belongs to cluster {}, not to cluster {}", name,
                                   text_of(hello.cluster), text_of(identity.cluster)));
   }
   if (subject.node != hello.node) {
-    return core::fail(Errc::invalid,
-                      fmt::format("{} shows the certificate of {}", name, name_of(subject.node)));
+    return core::fail(Errc::invalid, fmt::format("{} presented the certificate of {}", name,
+                                                 name_of(subject.node)));
   }
   const bool is_of_this =
       hello.generation == identity.generation && subject.generation == identity.generation;
   if (!is_of_this && !may_follow(hello, subject)) {
     return core::fail(
         Errc::fenced,
-        fmt::format("{} is of the cluster's generation {}, {} of generation {}: an emergency came "
-                    "between, and the older one has to join again (clouduler join)",
-                    name, hello.generation, name_of(identity.node), identity.generation));
+        fmt::format(
+            "{} is in cluster generation {}, but {} is in generation {}. After a forced quorum "
+            "recovery, the node with the older generation must rejoin with `clouduler join`",
+            name, hello.generation, name_of(identity.node), identity.generation));
   }
   if (hello.node == identity.node) {
     return core::fail(Errc::conflict, name +
-                                          " is here already: its data_dir was copied, or it is "
-                                          "told to reach itself");
+                                          " is also this node's ID; a data_dir was copied, or this "
+                                          "node is connecting to its own address");
   }
   if (!belongs(hello.node)) {
-    return core::fail(Errc::invalid, fmt::format("{} is no member of the cluster, as far as {} "
-                                                 "knows",
-                                                 name, name_of(identity.node)));
+    return core::fail(Errc::invalid, fmt::format("{} is not in the member list of {}", name,
+                                                 name_of(identity.node)));
   }
   if (!may_talk(hello.node, proof->certificate.key)) {
-    return core::fail(Errc::invalid,
-                      name + " shows a certificate for another key than it joined with");
+    return core::fail(
+        Errc::invalid,
+        name + " presented a certificate for a different key than the one it joined with");
   }
   if (proof->is_expired && hello.wish != PeerWish::renew) {
-    return core::fail(Errc::invalid,
-                      name + "'s certificate has expired, and waits for its renewal");
+    return core::fail(Errc::invalid, name + "'s certificate has expired and must be renewed first");
   }
   return {};
 }

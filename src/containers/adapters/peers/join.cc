@@ -74,9 +74,10 @@ ports::Task<core::Result<NodeIdentity>> join_cluster(ports::Timers& timers, std:
                                                      std::string address) {
   const auto present = load_identity(data_dir);
   if (present) {
-    co_return core::fail(Errc::conflict,
-                         fmt::format("{} belongs to node {} of cluster {} already", data_dir,
-                                     core::raw(present->node), text_of(present->cluster)));
+    co_return core::fail(
+        Errc::conflict,
+        fmt::format("the data directory {} already belongs to node {} of cluster {}", data_dir,
+                    core::raw(present->node), text_of(present->cluster)));
   }
   if (present.error().code != Errc::not_found) co_return present;
   Applying applying{.token = std::move(token),
@@ -100,7 +101,7 @@ ports::Task<core::Result<NodeIdentity>> rejoin_cluster(ports::Timers& timers, No
                     .cluster = present.cluster};
   CO_TRY(NodeIdentity joined, co_await ask_all(timers, std::move(applying)));
   if (joined.generation > present.generation) co_return joined;
-  co_return core::fail(Errc::conflict, fmt::format("it is node {} of this cluster already",
+  co_return core::fail(Errc::conflict, fmt::format("this machine is already node {} of the cluster",
                                                    core::raw(present.node)));
 }
 

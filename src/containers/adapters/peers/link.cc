@@ -114,7 +114,8 @@ ports::Task<core::Result<std::string>> PeerLink::ask(PeerTopic topic, std::strin
   outgoing.queued = begin;
   outgoing.question = number;
   if (!enqueue(std::move(outgoing))) {
-    co_return core::fail(Errc::unavailable, fmt::format("too much waits for {}", name_of(to_)));
+    co_return core::fail(Errc::unavailable,
+                         fmt::format("the send queue for {} is full", name_of(to_)));
   }
 
   // Gone with this frame, whatever ends it.
@@ -139,7 +140,7 @@ ports::Task<core::Result<std::string>> PeerLink::ask(PeerTopic topic, std::strin
   }
   if (waiting.answer) co_return std::move(*waiting.answer);
   if (waiting.is_sent) {
-    co_return core::fail(Errc::unknown, name_of(to_) + " did not answer in time");
+    co_return core::fail(Errc::unknown, name_of(to_) + " did not respond in time");
   }
   co_return core::fail(Errc::unavailable, fmt::format("no connection to {} at {}: {}", name_of(to_),
                                                       address_, problem_));
@@ -200,8 +201,8 @@ ports::Task<core::Result<void>> PeerLink::dial(std::shared_ptr<PeerConnection> c
   CO_TRY(const std::optional<PeerProof> proof, proof_of(connection->stream()));
   hub_->notice(proof);
   if (proof && proof->certificate.subject.node != to_) {
-    co_return core::fail(Errc::invalid,
-                         fmt::format("{} answers there", name_of(proof->certificate.subject.node)));
+    co_return core::fail(Errc::invalid, fmt::format("the address belongs to {}",
+                                                    name_of(proof->certificate.subject.node)));
   }
   const PeerHello hello = hub_->hello(PeerWish::talk, lane_);
   CO_TRY(const PeerHello reply, co_await exchange_hellos(connection, hello));

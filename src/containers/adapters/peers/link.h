@@ -64,7 +64,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool is_connected_ = false;
   bool is_closed_ = false;
   std::uint64_t failures_ = 0;  // Since it last worked.
-  std::string problem_ = "it has not answered yet";
+  std::string problem_ = "the peer has not responded yet";
   ports::Signal work_;  // Something waits, or this is closed, or the connection broke.
   std::deque<Outgoing> queue_;
   std::size_t queued_bytes_ = 0;

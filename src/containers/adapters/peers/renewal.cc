@@ -42,13 +42,13 @@ ports::Task<core::Result<NodeIdentity>> ask_voter(PeerHubPtr hub, core::NodeId n
   // A node that was removed still has a certificate, and may say anything.
   CO_TRY(const std::optional<PeerProof> proof, proof_of(connection->stream()));
   if (!proof || !hub->may_talk(node, proof->certificate.key)) {
-    co_return core::fail(Errc::invalid, "somebody else answers at its address");
+    co_return core::fail(Errc::invalid, "a different node responded at the voter's address");
   }
   const PeerHello hello = hub->hello(PeerWish::renew, PeerLane::quick);
   CO_TRY(NodeIdentity given,
          co_await ask_for_identity(connection, hello, std::move(public_key), hub->identity.key));
   if (given.node == hub->identity.node) co_return given;
-  co_return core::fail(Errc::invalid, "it answered with what is another node's");
+  co_return core::fail(Errc::invalid, "the voter returned a certificate for a different node");
 }
 
 /// What this node makes of what a voter gave it.
@@ -58,7 +58,7 @@ using Take = std::function<core::Result<NodeIdentity>(const NodeIdentity& given)
 ports::Task<core::Result<NodeIdentity>> ask_voters(PeerHubPtr hub, Take take) {
   std::map<core::NodeId, std::string> others = hub->members;
   others.erase(hub->identity.node);
-  std::string problems = "there is no other node";
+  std::string problems = "the cluster has no other node";
   for (const auto& [node, address] : others) {
     const core::Result<NodeIdentity> given = co_await ask_voter(hub, node, address);
     core::Result<NodeIdentity> taken = given.and_then(take);
@@ -74,7 +74,7 @@ core::Result<NodeIdentity> certified(NodeIdentity own, const NodeIdentity& given
   const bool is_next = !given.authority.empty() && given.authority == own.next.certificate;
   if (is_next) own = using_next_keys(std::move(own));
   if (given.authority != own.authority) {
-    return core::fail(Errc::invalid, "it answered with a certificate of another authority");
+    return core::fail(Errc::invalid, "the voter returned a certificate from a different CA");
   }
   own.generation = given.generation;
   own.certificate = given.certificate;
@@ -110,7 +110,7 @@ ports::Task<core::Result<NodeIdentity>> change_keys(PeerHubPtr hub, KeyChange ch
   if (change.drawn) co_return trusting(std::move(own), *change.drawn);
   const Take take = [&](const NodeIdentity& given) -> core::Result<NodeIdentity> {
     if (given.next.certificate == change.authority) return trusting(own, next_keys_of(given));
-    return core::fail(Errc::unavailable, "it has not got the new keys");
+    return core::fail(Errc::unavailable, "the voter does not have the new keys yet");
   };
   co_return co_await ask_voters(hub, take);
 }
@@ -121,11 +121,12 @@ ports::Task<core::Result<NodeIdentity>> ask_successor(PeerHubPtr hub) {
   const core::NodeId node = hub->successor->node;
   const auto member = hub->members.find(node);
   if (member == hub->members.end()) {
-    co_return core::fail(Errc::unavailable, "nobody knows where " + name_of(node) + " is");
+    co_return core::fail(Errc::unavailable, "the address of " + name_of(node) + " is unknown");
   }
   CO_TRY(const NodeIdentity given, co_await ask_voter(hub, node, member->second));
   if (given.generation > hub->identity.generation) co_return certified(hub->identity, given);
-  co_return core::fail(Errc::invalid, name_of(node) + " answered with a certificate of the past");
+  co_return core::fail(Errc::invalid,
+                       name_of(node) + " returned a certificate for an old cluster generation");
 }
 
 /// Whom to listen to, and whom `clouduler emergency` asks, if the log does not say so.
@@ -160,7 +161,7 @@ ports::Task<bool> rotate(PeerHubPtr hub, WorkerPool& disk, std::string data_dir,
     if (hub->is_stopped) co_return false;
     if (!done && done.error().context != told) {
       told = done.error().context;
-      spdlog::info("the rotation of keys waits here: {}", told);
+      spdlog::info("key rotation is waiting on this node: {}", told);
     }
   }
   co_await hub->roster.report_keys(hub->identity);
@@ -183,7 +184,7 @@ ports::Task<void> run_renewal(PeerHubPtr hub, ports::Signal& stopped, WorkerPool
       }
       if (given.error().context != told) {
         told = given.error().context;
-        spdlog::warn("this node has no part in the cluster's generation {} yet: {}",
+        spdlog::warn("this node cannot join cluster generation {} yet: {}",
                      hub->successor->generation, told);
       }
     }
@@ -194,10 +195,10 @@ ports::Task<void> run_renewal(PeerHubPtr hub, ports::Signal& stopped, WorkerPool
       const auto done = co_await become(hub, disk, data_dir, renew(hub, hub->identity));
       if (hub->is_stopped) co_return;
       if (done) {
-        spdlog::info("this node has a new certificate");
+        spdlog::info("renewed this node's certificate");
       } else if (done.error().context != told) {
         told = done.error().context;
-        spdlog::warn("the certificate, good for {} more days, was not renewed: {}",
+        spdlog::warn("cannot renew this node's certificate, which expires in {} days: {}",
                      (facts->ends_ms - now) / kDayMs, told);
       }
     }

@@ -42,7 +42,7 @@ ports::Task<void> PeerSession::run() {
     if (connection_->is_cut()) break;
     if (!frame) {
       if (frame.error().code == Errc::invalid) {
-        spdlog::warn("cut the connection of {}: {}", name_of(from_), frame.error().context);
+        spdlog::warn("closed the connection from {}: {}", name_of(from_), frame.error().context);
       }
       break;
     }
@@ -76,19 +76,19 @@ ports::Task<void> PeerSession::answer(PeerFrame question) {
   if (found != hub_->answerers.end()) answerer = found->second;
 
   core::Result<std::string> text =
-      core::fail(Errc::unavailable, fmt::format("{} answers no questions of this kind, or not yet",
-                                                name_of(hub_->identity.node)));
+      core::fail(Errc::unavailable,
+                 fmt::format("{} does not handle this type of request, or is still starting",
+                             name_of(hub_->identity.node)));
   if (under_way_ > kMostUnderWay || held_ > kMostHeld) {
-    text = core::fail(
-        Errc::unavailable,
-        fmt::format("{} has more questions to answer than it takes", name_of(hub_->identity.node)));
+    text = core::fail(Errc::unavailable, fmt::format("{} has too many requests in progress",
+                                                     name_of(hub_->identity.node)));
   } else if (answerer) {
     text = co_await answerer(from_, std::move(question.payload));
   }
   held_ -= size;
   under_way_ -= 1;
   if (text && text->size() > ports::kLongestPeerMessage) {
-    text = core::fail(Errc::limit, fmt::format("the answer has {} bytes, {} are allowed",
+    text = core::fail(Errc::limit, fmt::format("the response has {} bytes; the maximum is {}",
                                                text->size(), ports::kLongestPeerMessage));
   }
   FrameHead head{

@@ -44,7 +44,7 @@ core::Result<std::shared_ptr<TlsContext>> make_member_context(const NodeIdentity
                        SSL_CTX_use_PrivateKey(native, key.get()) == 1 &&
                        X509_STORE_add_cert(SSL_CTX_get_cert_store(native), authority.get()) == 1;
   ERR_clear_error();
-  if (!is_good) return core::fail(Errc::invalid, "the node's key and certificate do not fit");
+  if (!is_good) return core::fail(Errc::invalid, "the node's key does not match its certificate");
   for (const std::string& other : {identity.next.certificate, identity.former_authority}) {
     if (other.empty()) continue;
     TRY(const OpensslPtr<X509> believed, read_x509(other));
@@ -86,8 +86,8 @@ core::Result<void> check_authority(TlsStream& stream, const std::string& fingerp
   }
   if (shown == nullptr || authority == nullptr) {
     return core::fail(Errc::invalid,
-                      "it belongs to another cluster than the token: its authority has not the "
-                      "token's fingerprint. Nothing was sent to it");
+                      "the peer belongs to a different cluster: its CA does not match the "
+                      "fingerprint in the join token. The token was not sent");
   }
   const OpensslPtr<X509_STORE> store(X509_STORE_new());
   const OpensslPtr<X509_STORE_CTX> judge(X509_STORE_CTX_new());
@@ -99,7 +99,7 @@ core::Result<void> check_authority(TlsStream& stream, const std::string& fingerp
   if (is_good) return {};
   return core::fail(
       Errc::invalid,
-      fmt::format("its certificate is not good: {}",
+      fmt::format("the peer's certificate is invalid: {}",
                   X509_verify_cert_error_string(X509_STORE_CTX_get_error(judge.get()))));
 }
 

@@ -119,7 +119,8 @@ void TlsPeers::Node::drop_stale_links() {
 void TlsPeers::Node::learn_address(const PeerHello& hello) {
   const std::string* known = hub->address_of(hello.node);
   if (hello.address.empty() || known == nullptr || *known == hello.address) return;
-  spdlog::info("{} is at {} now, and not at {}", name_of(hello.node), hello.address, *known);
+  spdlog::info("the address of {} changed to {} from {}", name_of(hello.node), hello.address,
+               *known);
   hub->moved[hello.node] = hello.address;
   drop_stale_links();
 }
@@ -197,12 +198,13 @@ ports::Task<core::Result<PeerHello>> TlsPeers::Node::recognize(ConnectionPtr con
   hub->notice(proof);
   CO_TRY(const PeerFrame frame, co_await connection->read(kLongestHello));
   if (frame.head.kind != FrameKind::hello) {
-    co_return core::fail(Errc::invalid, "it did not begin with a hello");
+    co_return core::fail(Errc::invalid, "the peer did not begin with a handshake");
   }
   CO_TRY(const PeerHello hello, parse_hello(frame.payload));
   if (hello.wish != PeerWish::join) CO_TRY_VOID(hub->check(hello, proof));
   if (hello.wish == PeerWish::talk && hello.lane > static_cast<std::uint8_t>(PeerLane::bulk)) {
-    co_return core::fail(Errc::invalid, "it asks for a lane that this version does not have");
+    co_return core::fail(Errc::invalid,
+                         "the peer requested a connection type that this release does not support");
   }
   co_return hello;
 }
@@ -327,7 +329,7 @@ ports::Task<core::Result<std::string>> TlsPeers::ask(NodeId to, PeerTopic topic,
   const auto node = node_;
   const std::shared_ptr<PeerLink> link = node->link_to(to, topic);
   if (!link) {
-    co_return core::fail(Errc::unavailable, name_of(to) + " is no other member of the cluster");
+    co_return core::fail(Errc::unavailable, name_of(to) + " is not a peer of this node");
   }
   co_return co_await link->ask(topic, std::move(question), timeout);
 }

@@ -25,7 +25,7 @@ constexpr core::Time kAnswerLimit = std::chrono::seconds(30);
 core::Result<GivenIdentity> give(const PeerHub& hub, const Admission& admission,
                                  std::string_view public_key) {
   const std::optional<Authority> signer = hub.identity.signer();
-  if (!signer) return core::fail(Errc::unavailable, "this node can sign no certificate any more");
+  if (!signer) return core::fail(Errc::unavailable, "this node can no longer sign certificates");
   const CertificateSubject subject{admission.node, hub.identity.cluster, hub.identity.generation};
   GivenIdentity given;
   TRY(given.certificate, issue_certificate(*signer, subject, public_key, hub.timers.wall_now()));
@@ -44,7 +44,10 @@ core::Result<GivenIdentity> give(const PeerHub& hub, const Admission& admission,
 
 ports::Task<core::Result<GivenIdentity>> take_in(PeerHubPtr hub, std::string payload) {
   const auto request = core::decoded<JoinRequest>(payload);
-  if (!request) co_return core::fail(Errc::invalid, "its request makes no sense to this version");
+  if (!request) {
+    co_return core::fail(Errc::invalid,
+                         "the join request is malformed or from an unsupported release");
+  }
   Applicant applicant;
   applicant.token_hash = fingerprint_of(request->secret);
   applicant.name = request->name;
@@ -52,8 +55,11 @@ ports::Task<core::Result<GivenIdentity>> take_in(PeerHubPtr hub, std::string pay
   applicant.key = fingerprint_of(request->public_key);
   const core::Result<Admission> admission = co_await hub->roster.admit(std::move(applicant));
   if (!admission) co_return tl::unexpected<core::Error>(admission.error());
-  if (hub->is_stopped) co_return core::fail(Errc::unknown, "the node that was asked is stopping");
-  spdlog::info("{} joins as {}, {}", request->name, name_of(admission->node), request->address);
+  if (hub->is_stopped) {
+    co_return core::fail(Errc::unknown, "the node that received the join request is stopping");
+  }
+  spdlog::info("{} is joining as {} with address {}", request->name, name_of(admission->node),
+               request->address);
   co_return give(*hub, *admission, request->public_key);
 }
 
@@ -64,7 +70,8 @@ core::Result<GivenIdentity> serve_renewal(const PeerHub& hub, const PeerProof& p
   const std::optional<KnownNode> known = hub.known(node);
   if (!known || known->key != proof.certificate.key ||
       fingerprint_of(public_key) != proof.certificate.key) {
-    return core::fail(Errc::invalid, fmt::format("{} is not known by this key", name_of(node)));
+    return core::fail(Errc::invalid,
+                      fmt::format("{} is not registered with this key", name_of(node)));
   }
   return give(hub, Admission{node, known->is_voter, hub.members}, public_key);
 }
@@ -78,9 +85,10 @@ ports::Task<void> usher_in(PeerHubPtr hub, std::shared_ptr<PeerConnection> conne
   connection->relax();
   if (!request || hub->is_stopped) co_return;
 
-  core::Result<GivenIdentity> given = core::fail(
-      Errc::unavailable, fmt::format("{} is no voter and can sign no certificate: ask another node",
-                                     name_of(hub->identity.node)));
+  core::Result<GivenIdentity> given =
+      core::fail(Errc::unavailable,
+                 fmt::format("{} is not a voter and cannot sign certificates; contact a voter",
+                             name_of(hub->identity.node)));
   if (hub->identity.signer() && wish == PeerWish::renew) {
     given = serve_renewal(*hub, *proof, request->payload);
   } else if (hub->identity.signer() && hub->roster.admit) {
@@ -97,9 +105,10 @@ ports::Task<core::Result<NodeIdentity>> ask_for_identity(std::shared_ptr<PeerCon
                                                          std::string key) {
   CO_TRY(const PeerHello there, co_await exchange_hellos(connection, hello));
   if (hello.cluster.is_known() && there.cluster != hello.cluster) {
-    co_return core::fail(Errc::conflict,
-                         fmt::format("it is of cluster {}, and this node of cluster {}",
-                                     text_of(there.cluster), text_of(hello.cluster)));
+    co_return core::fail(
+        Errc::conflict,
+        fmt::format("the peer belongs to cluster {}, but this node belongs to cluster {}",
+                    text_of(there.cluster), text_of(hello.cluster)));
   }
   connection->expect_within(kAnswerLimit);
   std::vector<std::string> frames;

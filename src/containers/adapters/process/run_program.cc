@@ -89,7 +89,7 @@ core::Result<void> run_program(const Words& command, Words variables, core::Time
     return fail(Errc::unavailable,
                 fmt::format("cannot run {}: {}", command[0], std::strerror(refused)));
   }
-  if (is_late) return fail(Errc::unknown, fmt::format("{} took too long", command[0]));
+  if (is_late) return fail(Errc::unknown, fmt::format("{} timed out", command[0]));
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
   return fail(Errc::unavailable,
               fmt::format("{} failed{}", command[0], line.empty() ? "" : ": " + line));

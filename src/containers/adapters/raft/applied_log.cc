@@ -114,7 +114,7 @@ std::string AppliedLog::encode() const {
 
 core::Result<void> AppliedLog::restore(std::string_view bytes) {
   if (bytes.empty() || bytes.front() != kAppliedVersion) {
-    return core::fail(Errc::invalid, "the snapshot of the log is of another version");
+    return core::fail(Errc::invalid, "the command log snapshot has an unsupported format version");
   }
   TRY(Stored stored, core::decoded<Stored>(bytes.substr(1)));
   const std::lock_guard lock(mutex_);

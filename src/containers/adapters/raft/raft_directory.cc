@@ -46,19 +46,19 @@ core::Result<void> make_raft_directory(
   namespace fs = std::filesystem;
   TRY(const bool is_there, exists(options.directory));
   if (is_there) {
-    return core::fail(Errc::conflict,
-                      fmt::format("{} exists: a log is made once", options.directory));
+    return core::fail(Errc::conflict, fmt::format("cannot create the Raft log: {} already exists",
+                                                  options.directory));
   }
   const std::string making = options.directory + ".making";
   std::error_code failed;
   fs::remove_all(making, failed);  // Of a try that did not get to its end.
   if (const int error = make_directories(making); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make directory", making, error));
+    return tl::unexpected<core::Error>(disk_error("cannot create directory", making, error));
   }
   TRY_VOID(fill(making));
   TRY_VOID(replace_file(making, "member", encode_owner(options)));
   if (::rename(making.c_str(), options.directory.c_str()) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot make", options.directory, errno));
+    return tl::unexpected<core::Error>(disk_error("cannot create", options.directory, errno));
   }
   sync_directory_or_die(fs::path(options.directory).parent_path().string());
   return {};
@@ -68,11 +68,12 @@ core::Result<void> check_raft_directory(const RaftOptions& options) {
   const std::string path = options.directory + "/member";
   TRY(const auto bytes, read_file(path));
   if (!bytes) {
-    return core::fail(Errc::not_found,
-                      fmt::format("no {}: this node has lost its part of the log. It can join the "
-                                  "cluster again with an empty data_dir; if no node has any of it "
-                                  "left, see `clouduler emergency`",
-                                  path));
+    return core::fail(
+        Errc::not_found,
+        fmt::format(
+            "{} is missing, so this node has lost its Raft log. Rejoin the cluster with an empty "
+            "data_dir or, if no node has a copy of the log, see `clouduler emergency`",
+            path));
   }
   TRY(const std::string_view owner, without_checksum(*bytes, path));
   core::ByteReader in(owner);
@@ -83,13 +84,14 @@ core::Result<void> check_raft_directory(const RaftOptions& options) {
   cluster.low = in.le<std::uint64_t>();
   const core::NodeId node{in.le<std::uint32_t>()};
   if (!is_known || !in.at_end()) {
-    return core::fail(Errc::invalid, fmt::format("{} was written by another version", path));
+    return core::fail(Errc::invalid, fmt::format("{} has an unsupported format version", path));
   }
   if (cluster != options.cluster || node != options.self) {
-    return core::fail(Errc::conflict,
-                      fmt::format("{} is of node {} in cluster {}, this is node {} in cluster {}",
-                                  options.directory, core::raw(node), text_of(cluster),
-                                  core::raw(options.self), text_of(options.cluster)));
+    return core::fail(
+        Errc::conflict,
+        fmt::format("{} belongs to node {} of cluster {}, but this is node {} of cluster {}",
+                    options.directory, core::raw(node), text_of(cluster), core::raw(options.self),
+                    text_of(options.cluster)));
   }
   return {};
 }
@@ -127,7 +129,7 @@ core::Result<std::optional<ports::LogSnapshot>> load_log_snapshot(const std::str
   if (!bytes) return std::nullopt;
   TRY(const std::string_view stored, without_checksum(*bytes, path));
   if (stored.empty() || stored.front() != static_cast<char>(kDirectoryVersion)) {
-    return core::fail(Errc::invalid, fmt::format("{} was written by another version", path));
+    return core::fail(Errc::invalid, fmt::format("{} has an unsupported format version", path));
   }
   TRY(ports::LogSnapshot snapshot, core::decoded<ports::LogSnapshot>(stored.substr(1)));
   return std::optional(std::move(snapshot));

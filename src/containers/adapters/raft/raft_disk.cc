@@ -104,7 +104,7 @@ core::Result<void> RaftDisk::checked(int status, const char* what) const {
 
 core::Result<void> RaftDisk::open() {
   if (is_open_) return {};
-  TRY_VOID(checked(io_.init(&io_, core::raw(node_), ""), "open the log"));
+  TRY_VOID(checked(io_.init(&io_, core::raw(node_), ""), "open the Raft log"));
   is_open_ = true;
   return {};
 }
@@ -118,16 +118,17 @@ core::Result<StoredRaftLog> RaftDisk::load() {
   raft_entry* entries = nullptr;
   std::size_t count = 0;
   const int status = io_.load(&io_, &term, &voted_for, &snapshot, &first_index, &entries, &count);
-  TRY_VOID(checked(status, "read the log"));
+  TRY_VOID(checked(status, "read the Raft log"));
   StoredRaftLog stored{{term, voted_for}, std::nullopt, first_index, take_loaded(entries, count)};
   if (snapshot != nullptr) stored.snapshot = take_loaded(snapshot);
 
   // The library skips a damaged snapshot, and would then misnumber the entries that follow it.
   TRY(const std::uint64_t newest, newest_snapshot_index(directory_));
   if (newest != (stored.snapshot ? stored.snapshot->point.index : 0)) {
-    return core::fail(core::Errc::corrupt,
-                      fmt::format("cannot read the log in {}: the snapshot at entry {} is damaged",
-                                  directory_, newest));
+    return core::fail(
+        core::Errc::corrupt,
+        fmt::format("cannot read the Raft log in {}: the snapshot at entry {} is corrupt",
+                    directory_, newest));
   }
   term_ = term;
   next_index_ = first_index + count;
@@ -168,7 +169,7 @@ RaftDisk::Write& RaftDisk::begin_write(const char* what, Done done) {
 }
 
 void RaftDisk::write_entries(std::uint64_t first_index, std::vector<RaftEntry> entries, Done done) {
-  begin_write("write to the log", std::move(done)).entries = std::move(entries);
+  begin_write("write to the Raft log", std::move(done)).entries = std::move(entries);
   if (const auto submitted = submit_entries(first_index); !submitted) end_write(submitted);
 }
 
@@ -177,14 +178,14 @@ core::Result<void> RaftDisk::submit_entries(std::uint64_t first_index) {
   if (first_index < next_index_) {  // The library writes the entries after the truncation.
     write.is_change = true;
     TRY_VOID(change_.begin_truncation(first_index));
-    TRY_VOID(checked(io_.truncate(&io_, first_index), "truncate the log"));
+    TRY_VOID(checked(io_.truncate(&io_, first_index), "truncate the Raft log"));
   }
   next_index_ = first_index + write.entries.size();
   for (const RaftEntry& entry : write.entries)
     write.library_entries.push_back(library_entry(entry));
   const auto on_written = [](raft_io_append* request, int status) {
     RaftDisk& self = *static_cast<RaftDisk*>(request->data);
-    self.end_write(self.checked(status, "write to the log"));
+    self.end_write(self.checked(status, "write to the Raft log"));
   };
   return checked(io_.append(&io_, &write.append, write.library_entries.data(),
                             static_cast<unsigned>(write.entries.size()), on_written),
@@ -279,7 +280,7 @@ core::Result<void> RaftDisk::bootstrap(const std::string& directory, core::NodeI
     raft_configuration members = library_configuration(alone.servers);
     const int status = disk.io_.bootstrap(&disk.io_, &members);
     raft_configuration_close(&members);
-    TRY_VOID(disk.checked(status, "begin a log"));
+    TRY_VOID(disk.checked(status, "create the Raft log"));
     if (!snapshot) return {};
 
     TRY_VOID(disk.load());

@@ -26,7 +26,8 @@ constexpr std::size_t kLongestBatch = std::size_t{32} << 20;
 constexpr std::size_t kLongestPath = 800;
 
 void end_process(const std::string& why) {
-  std::fprintf(stderr, "fatal: the cluster's log: %s. This process stops; start it again\n",
+  std::fprintf(stderr,
+               "fatal: the Raft log failed: %s. The daemon is exiting and must be restarted\n",
                why.c_str());
   std::fflush(stderr);
   std::abort();
@@ -78,17 +79,22 @@ RaftLog::~RaftLog() = default;
 // ---- the command log -------------------------------------------------------------------------
 
 Task<core::Result<Index>> RaftLog::append(std::vector<std::string> batch, ports::LogSpace space) {
-  if (batch.empty()) co_return core::fail(Errc::invalid, "a batch without entries");
+  if (batch.empty()) {
+    co_return core::fail(Errc::invalid, "cannot append an empty batch to the command log");
+  }
   const std::uint64_t count = batch.size();
   std::string encoded = encode_batch(batch);
   if (encoded.size() > kLongestBatch) {
-    co_return core::fail(Errc::limit, fmt::format("a batch of {} bytes; at most {} may be appended "
-                                                  "at once",
-                                                  encoded.size(), kLongestBatch));
+    co_return core::fail(
+        Errc::limit,
+        fmt::format("cannot append a batch of {} bytes to the command log; the maximum is {}",
+                    encoded.size(), kLongestBatch));
   }
   const ports::Standing standing = parts_->bulletin.standing();
   if (!standing.leader) {
-    co_return core::fail(Errc::unavailable, "this node knows of no leader of the log");
+    co_return core::fail(
+        Errc::unavailable,
+        "this node knows of no leader; the cluster may be holding an election or have no quorum");
   }
   auto task = standing.is_leader ? parts_->propose(std::move(encoded), space)
                                  : parts_->forward(*standing.leader, std::move(encoded), space);
@@ -96,10 +102,10 @@ Task<core::Result<Index>> RaftLog::append(std::vector<std::string> batch, ports:
   if (!first) co_return first;
   const Index last{core::raw(*first) + count - 1};
   if (co_await parts_->reach(last)) co_return first;
-  co_return core::fail(Errc::unknown,
-                       fmt::format("appended as entry {}, which has not reached this "
-                                   "node yet",
-                                   core::raw(*first)));
+  co_return core::fail(
+      Errc::unknown,
+      fmt::format("the change was committed as entry {}, but has not reached this node yet",
+                  core::raw(*first)));
 }
 
 Task<core::Result<std::vector<ports::LogEntry>>> RaftLog::read(Index after, std::size_t limit) {

@@ -97,10 +97,10 @@ core::Result<void> LogChange::end() {
     TRY(const std::vector<Segment> segments, closed_segments(directory_));
     for (const Segment& segment : segments) {
       if (segment.last < index) continue;
-      return core::fail(Errc::corrupt,
-                        fmt::format("{}/{} is still there, though all entries from {} "
-                                    "on had to go",
-                                    directory_, segment.name, index));
+      return core::fail(
+          Errc::corrupt,
+          fmt::format("{}/{} still exists after the Raft log was truncated at entry {}", directory_,
+                      segment.name, index));
     }
   }
   return forget();
@@ -115,7 +115,7 @@ core::Result<void> LogChange::finish_after_crash() {
   } else if (std::sscanf(note->c_str(), "install %llu", &index) == 1) {
     TRY_VOID(finish_installation(index));
   } else {
-    return core::fail(Errc::corrupt, fmt::format("{}/change makes no sense", directory_));
+    return core::fail(Errc::corrupt, fmt::format("{}/change is corrupt", directory_));
   }
   sync_directory_or_die(directory_);
   return forget();

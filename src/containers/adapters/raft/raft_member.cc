@@ -24,11 +24,12 @@ unsigned milliseconds(core::Time time) {
 }
 
 auto not_the_leader() {
-  return core::fail(Errc::unavailable, "this node does not lead the log");
+  return core::fail(Errc::unavailable, "this node is not the leader");
 }
 
 auto lost_the_lead() {
-  return core::fail(Errc::unknown, "this node lost the lead of the log meanwhile");
+  return core::fail(Errc::unknown,
+                    "this node lost leadership during the request, so the outcome is unknown");
 }
 
 }  // namespace
@@ -97,7 +98,8 @@ void RaftMember::propose(std::string batch, Answer<core::Index> answer) {
   if (!replica_.is_alive() || !leads()) return answer(not_the_leader());
   if (queue_.size() >= kMostQueued || queued_bytes_ + batch.size() > kMostQueuedBytes) {
     return answer(core::fail(
-        Errc::limit, fmt::format("{} batches of {} bytes wait for the log, at most {} of {} may",
+        Errc::limit, fmt::format("the command log queue is full: {} batches with {} bytes are "
+                                 "waiting, and the limit is {} batches or {} bytes",
                                  queue_.size(), queued_bytes_, kMostQueued, kMostQueuedBytes)));
   }
   queued_bytes_ += batch.size();

@@ -75,7 +75,8 @@ std::vector<ports::Consensus::Progress> RaftMember::progress() const {
 void RaftMember::change(Change what, NodeId node, const std::string& address, Answer<void> answer) {
   // Rule Q47: before its barrier is applied it does not know which members were agreed on.
   if (!replica_.is_alive() || !is_settled()) {
-    return answer(core::fail(Errc::unavailable, "this node does not lead the log, or not yet"));
+    return answer(core::fail(Errc::unavailable,
+                             "this node is not the leader, or has only just been elected"));
   }
   const RaftEntries& entries = replica_.entries();
   if (is_so(entries.configuration(), what, node) &&
@@ -86,8 +87,9 @@ void RaftMember::change(Change what, NodeId node, const std::string& address, An
   if (node == settings_.self) {
     // Its log would be the only one to say that it is out, and from then on it neither runs for the
     // lead nor votes: two voters would be stuck if it crashed now.
-    answer(core::fail(Errc::unavailable,
-                      "this node led the log until now; the next leader can do it"));
+    answer(core::fail(
+        Errc::unavailable,
+        "this node is giving up leadership so that the next leader can make the change"));
     return replica_.resign();
   }
   auto servers = servers_after(entries.configuration().servers, what, node, address);
@@ -103,27 +105,27 @@ void RaftMember::change(Change what, NodeId node, const std::string& address, An
 core::Result<void> RaftMember::may_change(Change what, NodeId node) const {
   const RaftConfiguration& configuration = replica_.entries().configuration();
   if (change_ || configuration.index > replica_.applied_index()) {
-    return core::fail(Errc::conflict, "another change of members is under way");
+    return core::fail(Errc::conflict, "another membership change is in progress");
   }
   if (what == Change::add) return {};
   if (configuration.find(node) == nullptr) {
-    return core::fail(Errc::not_found, fmt::format("node {} is no member", core::raw(node)));
+    return core::fail(Errc::not_found,
+                      fmt::format("node {} is not a member of the Raft group", core::raw(node)));
   }
   if (what == Change::give_vote) {
     for (const auto& [other, behind] : progress()) {
       if (other != node || behind <= kMostBehind) continue;
       return core::fail(
           Errc::conflict,
-          fmt::format("node {} lacks {} entries of the log, and may lack {} at most to "
-                      "get a vote",
+          fmt::format("node {} is {} log entries behind; a new voter may be at most {} behind",
                       core::raw(node), behind, kMostBehind));
     }
     return {};
   }
   if (configuration.has_vote(node) && configuration.voters() == 1) {
-    return core::fail(Errc::conflict, fmt::format("node {} is the only one that votes: without it "
-                                                  "nothing could be agreed on",
-                                                  core::raw(node)));
+    return core::fail(Errc::conflict,
+                      fmt::format("node {} is the only voter, and the cluster needs at least one",
+                                  core::raw(node)));
   }
   return {};
 }
@@ -136,7 +138,7 @@ void RaftMember::advance_change() {
     change_->index = replica_.entries().last_index() + 1;
     replica_.submit(kRaftConfiguration, {encode_servers(change_->servers)});
   } else if (replica_.now_ms() >= change_->deadline_ms) {
-    end_change(core::fail(Errc::conflict, "the member does not keep up with the log"));
+    end_change(core::fail(Errc::conflict, "the node did not catch up with the Raft log in time"));
   }
 }
 

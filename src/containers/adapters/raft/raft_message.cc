@@ -24,7 +24,7 @@ core::Result<T> without_version(std::string_view bytes, const char* what) {
   if (bytes.empty() || bytes.front() != kVersion) {
     return core::fail(
         Errc::invalid,
-        fmt::format("{} of version {}, this program knows version {}", what,
+        fmt::format("received {} of version {}, but this release supports only version {}", what,
                     bytes.empty() ? 0 : int{static_cast<unsigned char>(bytes.front())},
                     int{kVersion}));
   }
@@ -55,13 +55,13 @@ core::Result<void> check(const AppendEntries& append) {
     const bool is_known = entry.kind >= 1 && entry.kind <= kRaftConfiguration &&
                           !entry.data.empty() && entry.data.size() % kAlignment == 0;
     if (!is_known || entry.term < term || entry.term > append.term) {
-      return core::fail(Errc::corrupt,
-                        fmt::format("an entry of kind {}, term {} and {} bytes in a "
-                                    "message of term {}",
-                                    entry.kind, entry.term, entry.data.size(), append.term));
+      return core::fail(
+          Errc::corrupt,
+          fmt::format("invalid Raft entry (kind {}, term {}, {} bytes) in a message of term {}",
+                      entry.kind, entry.term, entry.data.size(), append.term));
     }
     if (entry.kind == kRaftConfiguration && !is_configuration(entry.data)) {
-      return core::fail(Errc::corrupt, "a configuration that makes no sense");
+      return core::fail(Errc::corrupt, "malformed Raft configuration entry");
     }
     term = entry.term;
   }
@@ -79,15 +79,15 @@ std::string encode_snapshot_piece(const SnapshotPiece& piece) {
 }
 
 core::Result<RaftMessage> decode_raft_message(std::string_view bytes) {
-  TRY(RaftMessage message, without_version<RaftMessage>(bytes, "a raft message"));
+  TRY(RaftMessage message, without_version<RaftMessage>(bytes, "a Raft message"));
   const std::uint64_t term = std::visit([](const auto& held) { return held.term; }, message);
-  if (term == 0) return core::fail(Errc::corrupt, "a raft message without a term");
+  if (term == 0) return core::fail(Errc::corrupt, "received a Raft message without a term");
   if (const auto* append = std::get_if<AppendEntries>(&message)) TRY_VOID(check(*append));
   return message;
 }
 
 core::Result<SnapshotPiece> decode_snapshot_piece(std::string_view bytes) {
-  TRY(SnapshotPiece piece, without_version<SnapshotPiece>(bytes, "a piece of a snapshot"));
+  TRY(SnapshotPiece piece, without_version<SnapshotPiece>(bytes, "a snapshot chunk"));
   const SnapshotHead& head = piece.head;
   bool is_whole = head.term > 0 && head.last_index > 0 && head.last_term > 0 &&
                   head.last_term <= head.term && head.configuration_index > 0 &&
@@ -99,10 +99,11 @@ core::Result<SnapshotPiece> decode_snapshot_piece(std::string_view bytes) {
   const bool fits = head.size > 0 && head.size <= kLongestSnapshot && !piece.bytes.empty() &&
                     piece.position <= head.size && piece.bytes.size() <= head.size - piece.position;
   if (!is_whole || !fits) {
-    return core::fail(Errc::corrupt,
-                      fmt::format("{} bytes at {} of a snapshot of {} bytes as of "
-                                  "entry {} make no sense",
-                                  piece.bytes.size(), piece.position, head.size, head.last_index));
+    return core::fail(
+        Errc::corrupt,
+        fmt::format(
+            "invalid snapshot chunk: {} bytes at offset {} of a snapshot of {} bytes at entry {}",
+            piece.bytes.size(), piece.position, head.size, head.last_index));
   }
   return piece;
 }
@@ -121,7 +122,8 @@ std::string encode_batch(const std::vector<std::string>& payloads) {
 core::Result<std::vector<std::string>> decode_batch(std::string_view bytes) {
   if (bytes.size() < kAlignment || bytes.size() % kAlignment != 0 || bytes[0] != kVersion ||
       static_cast<unsigned char>(bytes[1]) >= kAlignment) {
-    return core::fail(Errc::invalid, "no batch of the log, or one of another version");
+    return core::fail(Errc::invalid,
+                      "the command log batch is malformed or has an unsupported version");
   }
   return core::decoded<std::vector<std::string>>(
       bytes.substr(2, bytes.size() - 2 - static_cast<std::size_t>(bytes[1])));

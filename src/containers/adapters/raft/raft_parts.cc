@@ -107,10 +107,10 @@ Task<core::Result<Index>> RaftLog::Parts::propose(std::string batch, ports::LogS
   auto begin = [this, batch = std::move(batch), space, place = runner.get()](
                    RaftMember& member, RaftMember::Answer<Index> answer) mutable {
     if (space == ports::LogSpace::ordinary && !place->has_room()) {
-      return answer(core::fail(
-          Errc::full, fmt::format("the disk of {} has little space left: free some, it goes on by "
-                                  "itself",
-                                  options.directory)));
+      return answer(
+          core::fail(Errc::full, fmt::format("the disk that holds {} is almost full; free some "
+                                             "space, and the node will resume automatically",
+                                             options.directory)));
     }
     member.propose(std::move(batch), std::move(answer));
   };
@@ -126,7 +126,7 @@ Task<core::Result<Index>> RaftLog::Parts::forward(NodeId leader, std::string bat
   core::ByteReader in(answer);
   const Index first{in.le<std::uint64_t>()};
   if (in.at_end() && core::raw(first) > 0) co_return first;
-  co_return core::fail(Errc::unknown, "the leader's answer makes no sense");
+  co_return core::fail(Errc::unknown, "the leader sent a malformed response");
 }
 
 /// Refuses what no member could apply.
@@ -134,7 +134,7 @@ Task<core::Result<std::string>> RaftLog::Parts::answer_proposal(std::string ques
   const std::string_view batch = std::string_view(question).substr(question.empty() ? 0 : 1);
   const auto payloads = decode_batch(batch);
   if (question.empty() || !payloads || payloads->empty()) {
-    co_return core::fail(Errc::invalid, "this is no batch of the log");
+    co_return core::fail(Errc::invalid, "the forwarded command log batch is malformed");
   }
   const bool is_ordinary = question.front() == static_cast<char>(ports::LogSpace::ordinary);
   auto task = propose(std::string(batch),
@@ -187,7 +187,9 @@ Task<core::Result<std::string>> RaftLog::Parts::answer_piece(NodeId from, std::s
   const auto found = incoming.find(from);
   const bool follows = found != incoming.end() && found->second.head == piece.head &&
                        found->second.bytes.size() == piece.position;
-  if (!follows) co_return core::fail(Errc::conflict, "this piece does not follow the last one");
+  if (!follows) {
+    co_return core::fail(Errc::conflict, "the snapshot chunk does not follow the previous chunk");
+  }
   found->second.bytes += piece.bytes;
   if (found->second.bytes.size() < piece.head.size) co_return std::string();
   runner->post([from, whole = std::move(found->second)](RaftMember& member) mutable {

@@ -33,14 +33,15 @@ Outcome apply_one(State& state, const GrantAccess& command) {
   if (state.access.size() >= kMostHolders) return {.verdict = Verdict::invalid};
 
   state.access.emplace(command.name, AccessRow{command.fields});
-  note(state, command.at_ms, "access-granted", fmt::format("the token {} was made", command.name));
+  note(state, command.at_ms, "access-granted",
+       fmt::format("access token {} was created", command.name));
   return {};
 }
 
 Outcome apply_one(State& state, const RevokeAccess& command) {
   if (state.access.erase(command.name) == 0) return {.verdict = Verdict::not_found};
   note(state, command.at_ms, "access-revoked",
-       fmt::format("the token {} was taken back", command.name));
+       fmt::format("access token {} was revoked", command.name));
   return {};
 }
 

@@ -37,9 +37,8 @@ Outcome apply_one(State& state, const SetRecoveryKey& command) {
   state.recovery = key;
   note_backup_change(state, key.made_ms);
   note(state, key.made_ms, "recovery-key-changed",
-       is_first
-           ? "the cluster has a recovery key"
-           : "the cluster has another recovery key; the earlier one opens earlier backups only");
+       is_first ? "a recovery key was created"
+                : "the recovery key was replaced; the old key decrypts only earlier backups");
   return {};
 }
 
@@ -53,7 +52,7 @@ Outcome apply_one(State& state, const SetBackup& command) {
   const core::Index version = next(state.applied);
   if (is_off) {
     row = {};
-    note(state, command.at_ms, "backup-changed", "nothing is backed up any more");
+    note(state, command.at_ms, "backup-changed", "backups were turned off");
   } else if (command.place != row.place) {
     BackupRow made;
     made.place = command.place;
@@ -62,7 +61,8 @@ Outcome apply_one(State& state, const SetBackup& command) {
     row = std::move(made);
     note_backup_change(state, command.at_ms);
     note(state, command.at_ms, "backup-changed",
-         fmt::format("the backup goes to {}, branch {}", row.place.url, row.place.branch));
+         fmt::format("the backup repository was set to {}, branch {}", row.place.url,
+                     row.place.branch));
   }
   row.version = is_off ? core::Index{} : version;
   return {.verdict = Verdict::applied, .value = core::raw(version)};
@@ -84,9 +84,9 @@ Outcome apply_one(State& state, const ReportBackup& command) {
   }
   if (told == row) return {.verdict = Verdict::redundant};
   if (!told.problem.empty() && row.problem.empty()) {
-    note(state, command.at_ms, "backup-failed", "the backup fails: " + command.problem);
+    note(state, command.at_ms, "backup-failed", "the backup failed: " + command.problem);
   } else if (told.problem.empty() && !row.problem.empty()) {
-    note(state, command.at_ms, "backup-works", "the backup works again");
+    note(state, command.at_ms, "backup-works", "the backup succeeded after an earlier failure");
   }
   row = std::move(told);
   return {};

@@ -53,9 +53,11 @@ Outcome apply_one(State& state, const GiveUpRun& command) {
   const std::string run = text_of(command.run.instance);
   note(state, command.at_ms, "run-given-up",
        command.why == GivenUp::prompt
-           ? fmt::format("{} may still run on node {}, and nobody waits for it", run, node->name)
-           : fmt::format("{} cannot be running on node {} any more, silent for {}", run, node->name,
-                         core::duration_text(command.waited_ms)));
+           ? fmt::format("{} may still be running on node {}, but the cluster does not wait for it "
+                         "because failover.handover is prompt",
+                         run, node->name)
+           : fmt::format("{} is considered stopped on node {}, which has been unresponsive for {}",
+                         run, node->name, core::rounded_duration_text(command.waited_ms)));
   forget(state, leaving);
   return {};
 }
@@ -70,7 +72,7 @@ Outcome apply_one(State& state, const ConfirmDown& command) {
                         std::any_of(state.leaving.begin(), state.leaving.end(), is_its);
   if (!has_runs) return {.verdict = Verdict::redundant};
   note(state, command.at_ms, "node-confirmed-down",
-       fmt::format("an operator says that node {} is off", node->name));
+       fmt::format("an operator confirmed that node {} is down", node->name));
   for (auto& [key, row] : state.instances) {
     if (row.node == command.node) withdraw(state, key, row);
   }

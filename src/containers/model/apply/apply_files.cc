@@ -48,7 +48,7 @@ Outcome apply_one(State& state, const PutFile& command) {
   renew_users(state, file);
   note_backup_change(state, command.at_ms);
   note(state, command.at_ms, "file-changed",
-       fmt::format("the {} was {}", text_of(file), is_new ? "created" : "changed"));
+       fmt::format("{} was {}", text_of(file), is_new ? "created" : "changed"));
   return {.verdict = Verdict::applied, .value = core::raw(version)};
 }
 
@@ -58,8 +58,7 @@ Outcome apply_one(State& state, const RemoveFile& command) {
 
   state.files.erase(command.file);
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "file-removed",
-       fmt::format("the {} was removed", text_of(command.file)));
+  note(state, command.at_ms, "file-removed", fmt::format("{} was removed", text_of(command.file)));
   return {};
 }
 

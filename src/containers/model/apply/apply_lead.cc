@@ -74,13 +74,14 @@ Outcome apply_one(State& state, const SetReachable& command) {
     if (FailoverRow* failover = open_failover(state, command.node)) {
       failover->back_ms = command.at_ms;
     }
-    note(state, command.at_ms, "node-reachable", fmt::format("node {} answers again", node.name));
+    note(state, command.at_ms, "node-reachable",
+         fmt::format("node {} is reachable again", node.name));
     return {};
   }
   note_loss(state, command.node, command.silent_ms, command.at_ms);
   note(state, command.at_ms, "node-unreachable",
-       fmt::format("node {} has not answered for {}: its work goes elsewhere", node.name,
-                   core::duration_text(command.silent_ms)));
+       fmt::format("node {} has not responded for {}; its instances will move to other nodes",
+                   node.name, core::rounded_duration_text(command.silent_ms)));
   return {};
 }
 
@@ -92,7 +93,7 @@ Outcome apply_one(State& state, const StopNode& command) {
   node.flagged = next(state.applied);
   note_loss(state, command.life.node, 0, command.at_ms);
   note(state, command.at_ms, "node-stopping",
-       fmt::format("the machine of node {} goes off: its work goes elsewhere", node.name));
+       fmt::format("node {} is shutting down; its instances will move to other nodes", node.name));
   return {};
 }
 
@@ -114,7 +115,7 @@ Outcome apply_one(State& state, const PlaceInstance& command) {
   place(state, key, found->second, command.node);
   note_moved(state, from, command.at_ms);
   note(state, command.at_ms, "instance-placed",
-       fmt::format("{} runs on node {}", text_of(key), node->second.name));
+       fmt::format("{} was placed on node {}", text_of(key), node->second.name));
   return {.verdict = Verdict::applied, .value = row.epoch};
 }
 
@@ -125,8 +126,9 @@ Outcome apply_one(State& state, const ReclaimDrive& command) {
     return {.verdict = Verdict::redundant};
   }
   note(state, command.at_ms, "drive-reclaimed",
-       fmt::format("nobody of an earlier generation writes to the drive {} any more, after {}",
-                   command.drive, core::duration_text(command.waited_ms)));
+       fmt::format("drive {} is writable again after a wait of {} for containers from before the "
+                   "forced quorum recovery to stop",
+                   command.drive, core::rounded_duration_text(command.waited_ms)));
   return {};
 }
 

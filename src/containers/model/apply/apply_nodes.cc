@@ -51,7 +51,7 @@ Outcome take_back(State& state, core::NodeId id, NodeRow& row, const AddNode& co
   row.facts.address = command.address;
   state.tokens.erase(token);
   settle_global_slots(state);
-  note(state, command.at_ms, "node-added", fmt::format("node {} joined again", row.name));
+  note(state, command.at_ms, "node-added", fmt::format("node {} rejoined the cluster", row.name));
   return {.verdict = Verdict::applied, .value = core::raw(id)};
 }
 
@@ -82,15 +82,17 @@ Outcome apply_one(State& state, const FoundCluster& command) {
                         is_node_name(command.node) && !command.address.empty() &&
                         !command.key.empty();
   if (!is_sound) return {.verdict = Verdict::invalid};
-  if (state.cluster.identity == command.identity)
+  if (state.cluster.identity == command.identity) {
     return {.verdict = Verdict::redundant, .value = 1};
+  }
   if (state.cluster.identity.is_known()) return {.verdict = Verdict::exists};
 
   state.cluster = {command.identity, command.label, command.format_level};
   state.last_node = 1;
   state.nodes.emplace(core::NodeId{1},
                       new_node(state, command.node, command.key, NodeRole::voter, command.address));
-  note(state, command.at_ms, "cluster-founded", fmt::format("node {} founded it", command.node));
+  note(state, command.at_ms, "cluster-founded",
+       fmt::format("node {} created the cluster", command.node));
   return {.verdict = Verdict::applied, .value = 1};
 }
 
@@ -133,7 +135,7 @@ Outcome apply_one(State& state, const AddNode& command) {
       id, new_node(state, command.name, command.key, token->second.role, command.address));
   state.tokens.erase(token);
   settle_global_slots(state);
-  note(state, command.at_ms, "node-added", fmt::format("node {} joined", command.name));
+  note(state, command.at_ms, "node-added", fmt::format("node {} joined the cluster", command.name));
   return {.verdict = Verdict::applied, .value = core::raw(id)};
 }
 
@@ -223,9 +225,9 @@ Outcome apply_one(State& state, const SetFormatLevel& command) {
   const bool had_ids = state.cluster.format_level >= kFormatOfDriveIds;
   state.cluster.format_level = command.level;
   if (!had_ids && command.level >= kFormatOfDriveIds) settle_all_drives(state);
-  note(
-      state, command.at_ms, "format-raised",
-      fmt::format("the log is written in format {}: earlier builds cannot read it", command.level));
+  note(state, command.at_ms, "format-raised",
+       fmt::format("the command log now uses format {}, which earlier releases cannot read",
+                   command.level));
   return {};
 }
 

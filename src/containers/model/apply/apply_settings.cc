@@ -33,7 +33,7 @@ Outcome apply_one(State& state, const SetFailoverSettings& command) {
   for (auto& [id, node] : state.nodes) expect_longer(node, command.settings);
   for (auto& [id, node] : state.removed) expect_longer(node, command.settings);
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "settings-changed", "the settings of failover were changed");
+  note(state, command.at_ms, "settings-changed", "the failover settings were changed");
   return {.verdict = Verdict::applied, .value = core::raw(state.settings_version)};
 }
 
@@ -54,7 +54,7 @@ Outcome apply_one(State& state, const SetDefaultDrive& command) {
 
   state.default_drive = command.drive;
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "settings-changed", "the default drive of volumes was changed");
+  note(state, command.at_ms, "settings-changed", "the default drive for volumes was changed");
   return {};
 }
 

@@ -184,7 +184,8 @@ Outcome apply_one(State& state, const MoveInstance& command) {
     if (command.leaves_volumes) state.homes.erase(member->first);
   }
   note(state, command.at_ms, "instance-moved",
-       fmt::format("an operator moves {} to node {}", text_of(command.instance), to->second.name));
+       fmt::format("an operator requested a move of {} to node {}", text_of(command.instance),
+                   to->second.name));
   return {};
 }
 
@@ -200,7 +201,7 @@ Outcome apply_one(State& state, const ReportInstances& command) {
     if (has_ended && row.seen.state != seen.state) {
       const bool has_failed = seen.state == RunState::failed;
       note(state, seen.at_ms, has_failed ? "instance-failed" : "instance-completed",
-           fmt::format("{} has {}, with status {}", text_of(run.instance), name_of(seen.state),
+           fmt::format("{} {} with exit code {}", text_of(run.instance), name_of(seen.state),
                        seen.exit_code));
     }
     const bool is_of_before = row.is_outdated && state.cluster.format_level >= kLevelOfOutdatedEnds;

@@ -38,7 +38,7 @@ core::Result<void> check_references(const StackSpec& stack, const std::string& n
   }
   for (const Dependency& dependency : spec.depends_on) {
     if (!dependency.is_required || stack.services.contains(dependency.service)) continue;
-    return refuse("service {} depends on {}, which the stack does not have", name,
+    return refuse("service {} depends on {}, which is not a service of the stack", name,
                   dependency.service);
   }
   return {};
@@ -48,19 +48,19 @@ core::Result<void> check_services(const StackSpec& stack) {
   std::uint64_t instances = 0;
   for (const auto& [name, spec] : stack.services) {
     if (!is_service_name(name)) {
-      return refuse(
-          "'{}' cannot be a service's name: letters, digits, '.', '-' and '_', at most 63", name);
+      return refuse("invalid service name '{}': use at most 63 letters, digits, '.', '-' and '_'",
+                    name);
     }
     if (spec.image.empty()) return refuse("service {} has no image", name);
     if (spec.stop_grace_ms.value_or(0) > kMostGraceMs) {
-      return refuse("service {} has a stop_grace_period of {}: at most {}", name,
+      return refuse("service {} has a stop_grace_period of {}; the maximum is {}", name,
                     core::duration_text(*spec.stop_grace_ms), core::duration_text(kMostGraceMs));
     }
     TRY_VOID(check_references(stack, name, spec));
     instances += spec.is_global ? 0 : spec.replicas;
   }
   if (instances > kMostInstances) {
-    return refuse("the stack asks for {} instances: at most {}", instances, kMostInstances);
+    return refuse("the stack has {} instances; the maximum is {}", instances, kMostInstances);
   }
   return {};
 }
@@ -93,23 +93,26 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
       add(other, name, claims_of(service, drives));
     }
   }
-  constexpr const char* kWay = "x-clouduler: {shared_writers: true} allows it";
+  constexpr const char* kWay = "set `x-clouduler: {shared_writers: true}`";
   for (const auto& [name, service] : spec.services) {
     const std::vector<Claim> claims = claims_of(service, drives);
     if (claims.empty()) continue;
     const std::string place = fmt::format("{}:{}", claims.front().drive, claims.front().path);
     if (!service.may_share_writers && (service.is_global || service.replicas > 1)) {
-      return refuse("service {} would have several instances that write to {}: {}", name, place,
-                    kWay);
+      return refuse("service {} would have several instances that write to {}; to allow that, {}",
+                    name, place, kWay);
     }
     const std::string way = service.may_share_writers ? "" : way_out(service);
     if (!way.empty()) {
-      return refuse("service {} writes to {} and {}, so that nothing would stop it for sure: {}",
-                    name, place, way, kWay);
+      return refuse(
+          "service {} writes to {} and {}, so the cluster cannot guarantee that it stops before a "
+          "failover; to accept that risk, {}",
+          name, place, way, kWay);
     }
     if (const auto other = find_writer(writers, claims)) {
-      return refuse("service {} would write to {}, and so does {}.{}: {} if both say so", name,
-                    place, other->instance.stack, other->instance.service, kWay);
+      return refuse(
+          "service {} would write to {}, and so does {}.{}; to allow that, {} on both services",
+          name, place, other->instance.stack, other->instance.service, kWay);
     }
     add(stack, name, claims);
   }
@@ -120,19 +123,20 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
 
 core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec) {
   if (!is_stack_name(stack)) {
-    return refuse("'{}' cannot be a stack's name: letters, digits, '-' and '_', at most 63", stack);
+    return refuse("invalid stack name '{}': use at most 63 letters, digits, '-' and '_'", stack);
   }
   if (spec.services.empty()) return refuse("stack {} has no services", stack);
   for (const auto& [name, secret] : spec.secrets) {
     if (secret.sealed.empty() && secret.external.empty()) {
-      return refuse("the secret {} was not sealed", name);
+      return refuse("secret {} was not encrypted", name);
     }
   }
   TRY_VOID(check_services(spec));
   if (const FileUse* missing = find_missing_file(state, spec)) {
     const FileKey file = kept_file(spec, *missing);
     return refuse(
-        "there is no {}, which the stack calls external: make it with clouduler {} create",
+        "the stack declares {} as external, but it does not exist; create it with `clouduler {} "
+        "create`",
         text_of(file), file.is_secret ? "secret" : "config");
   }
   return check_writers(state, stack, spec);

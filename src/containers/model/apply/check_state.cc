@@ -16,9 +16,9 @@ class StateCheck {
   explicit StateCheck(const State& state) : state_(state) {}
 
   std::string run() {
-    expect(check(state_.settings).has_value(), "the settings of failover contradict each other");
+    expect(check(state_.settings).has_value(), "the failover settings are invalid");
     expect(state_.settings_version <= state_.applied && state_.lead.index <= state_.applied,
-           "the settings or the lead are of an entry to come");
+           "the settings or the leader record refer to a future log entry");
     for (const auto& [id, node] : state_.nodes) check_node(id, node);
     for (const auto& [id, node] : state_.removed) check_removed(id, node);
     for (const auto& [key, row] : state_.instances) check_instance(key, row);
@@ -26,7 +26,8 @@ class StateCheck {
     check_slots();
     check_files();
     check_backup();
-    expect(writers_ == state_.writers, "the writers are not those of the runs");
+    expect(writers_ == state_.writers,
+           "the index of drive writers does not match the running containers");
     check_writers();
     return broken_;
   }
@@ -41,46 +42,49 @@ class StateCheck {
     expect(core::raw(id) != 0 && core::raw(id) <= state_.last_node, "node {} was never added",
            core::raw(id));
     expect(names_.insert(node.name).second && keys_.insert(node.key).second,
-           "two nodes have the name {} or its key", node.name);
+           "node {} has the same name or key as another node", node.name);
     // Rules Q12 and Q29: whoever waits for the node waits for as long as the present settings say.
     expect(node.fence_timeout_ms >= state_.settings.fence_timeout_ms &&
                node.stop_grace_ms >= state_.settings.stop_grace_ms,
-           "node {} is expected to be quicker than the settings", node.name);
-    expect(node.flagged <= state_.applied, "node {} was flagged by an entry to come", node.name);
+           "node {} has shorter timeouts than the cluster's settings", node.name);
+    expect(node.flagged <= state_.applied,
+           "the reachability of node {} refers to a future log entry", node.name);
     for (const auto& [name, drive] : node.facts.drives) {
-      expect(is_the_drive(state_, id, name, drive), "node {} has other storage behind the drive {}",
+      expect(is_the_drive(state_, id, name, drive), "node {} uses different storage for drive {}",
              node.name, name);
     }
   }
 
   void check_removed(core::NodeId id, const NodeRow& node) {
     expect(!state_.nodes.contains(id) && core::raw(id) <= state_.last_node && !node.is_reachable,
-           "node {} was removed and is there", core::raw(id));
+           "node {} was removed but is still a member or marked reachable", core::raw(id));
     const auto is_its = [id = id](const auto& entry) { return entry.second.node == id; };
     expect(std::any_of(state_.leaving.begin(), state_.leaving.end(), is_its),
-           "node {} was removed, runs nothing and is remembered", core::raw(id));
+           "node {} was removed and has no containers, but its record remains", core::raw(id));
   }
 
   void check_instance(const InstanceKey& key, const InstanceRow& row) {
     const auto stack = state_.stacks.find(key.stack);
     expect(stack != state_.stacks.end() && stack->second.version == row.version,
-           "{} is not of its stack's version", text_of(key));
-    expect(find_spec(state_, key) != nullptr, "{} is of no service", text_of(key));
-    expect(row.epoch <= core::raw(state_.applied), "{} has an epoch to come", text_of(key));
+           "{} does not have its stack's version", text_of(key));
+    expect(find_spec(state_, key) != nullptr, "{} belongs to no service", text_of(key));
+    expect(row.epoch <= core::raw(state_.applied), "{} has an epoch from a future log entry",
+           text_of(key));
     if (row.node == core::NodeId{}) {
-      expect(row.claims.empty() && !row.is_outdated, "{} waits and claims something", text_of(key));
+      expect(row.claims.empty() && !row.is_outdated,
+             "{} has no node but holds a drive claim or is marked outdated", text_of(key));
       return;
     }
     expect(state_.nodes.contains(row.node) && row.last == row.node && row.epoch != 0,
-           "{} runs on a node that is not there", text_of(key));
+           "{} is placed on an unknown node", text_of(key));
     add_run({key, row.epoch}, row.claims);
   }
 
   void check_leaving(const Run& run, const LeavingRow& row) {
     const std::string name = text_of(run.instance);
-    expect(find_node(state_, row.node) != nullptr, "{} leaves a node that is not there", name);
+    expect(find_node(state_, row.node) != nullptr, "{} is stopping on an unknown node", name);
     expect(run.epoch < core::raw(row.withdrawn) && row.withdrawn <= state_.applied,
-           "{} left before it was placed", name);
+           "{} was withdrawn before it was placed", name);
     add_run(run, row.claims);
   }
 
@@ -99,29 +103,29 @@ class StateCheck {
         const auto count = static_cast<std::uint64_t>(std::distance(first, beyond));
         const std::uint64_t highest = count == 0 ? 0 : std::prev(beyond)->first.slot;
         expect(spec.is_global || (count == spec.replicas && highest == count),
-               "{}.{} has {} instances up to {} and asks for {}", name, service, count, highest,
-               spec.replicas);
+               "{}.{} has {} instances with slots up to {}, but specifies {} replicas", name,
+               service, count, highest, spec.replicas);
       }
     }
   }
 
   void check_files() {
     for (const auto& [file, row] : state_.files) {
-      expect(row.version <= state_.applied, "the {} is of an entry to come", text_of(file));
+      expect(row.version <= state_.applied, "{} refers to a future log entry", text_of(file));
     }
     for (const auto& [name, stack] : state_.stacks) {
       expect(find_missing_file(state_, stack.spec) == nullptr,
-             "stack {} uses a config or secret that is not there", name);
+             "stack {} uses a config or secret that does not exist", name);
     }
   }
 
   void check_backup() {
     const BackupRow& row = state_.backup;
     expect(row.place.url.empty() || !state_.recovery.public_key.empty(),
-           "there is a backup, and no recovery key that opens it");
+           "a backup is configured without a recovery key");
     expect(row.version <= state_.applied && row.changed <= state_.applied &&
                row.saved <= row.changed && row.tried <= row.version,
-           "the backup is of an entry to come");
+           "the backup status refers to a future log entry");
   }
 
   /// Two overlap if one's path is the other's or above it: so it is enough to look from each to the

@@ -50,7 +50,9 @@ State begin_generation(State state, const Emergency& emergency) {
   survivor.flagged = next(state.applied);
   note_survival(state, before, emergency.at_ms);
   note(state, emergency.at_ms, "generation-begun",
-       fmt::format("the cluster goes on from what node {} had, which alone votes", survivor.name));
+       fmt::format("a forced quorum recovery made node {} the only voter; the cluster continues "
+                   "from that node's state",
+                   survivor.name));
   state.applied = next(state.applied);
   return state;
 }

@@ -103,7 +103,7 @@ bool decode_rows(core::CborReader& in, std::map<K, V>& rows) {
     std::pair<K, V> row{};
     if (!core::decode(in, row.first)) return false;
     if (!rows.empty() && !(rows.rbegin()->first < row.first)) {
-      return in.fail("keys that do not ascend");
+      return in.fail("snapshot keys are out of order");
     }
     if (!core::decode(in, row.second)) return false;
     rows.emplace_hint(rows.end(), std::move(row));
@@ -119,7 +119,7 @@ bool decode_part(core::CborReader& in, std::uint8_t kind, State& state) {
     case kLeaving: return decode_rows(in, state.leaving);
     case kHomes: return decode_rows(in, state.homes);
     case kFiles: return decode_rows(in, state.files);
-    default: return in.fail_newer("a kind of part that this version does not know", kind);
+    default: return in.fail_newer("unknown type of snapshot part", kind);
   }
 }
 
@@ -180,11 +180,11 @@ core::Result<State> decode_snapshot(const std::vector<std::string>& parts) {
   if (found != rows) {
     return core::fail(
         core::Errc::corrupt,
-        fmt::format("it should have {} rows and has {}: a part is missing", rows, found));
+        fmt::format("the snapshot should have {} rows but has {}; a part is missing", rows, found));
   }
   derive(state);
   if (const std::string broken = check_state(state); !broken.empty()) {
-    return core::fail(core::Errc::corrupt, fmt::format("it contradicts itself: {}", broken));
+    return core::fail(core::Errc::corrupt, fmt::format("the snapshot is inconsistent: {}", broken));
   }
   return state;
 }

@@ -13,11 +13,10 @@ core::Result<void> open_text(const SecretBox& secrets, const std::string& place,
                              const std::string& file, std::string& text) {
   auto opened = secrets.open(place, text);
   if (!opened) {
-    return core::fail(
-        core::Errc::corrupt,
-        fmt::format("{}: it does not open with the key of this backup. It is damaged, or "
-                    "comes from elsewhere",
-                    file));
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("{}: cannot decrypt the file with this backup's key; the file is "
+                                  "corrupt or belongs to another backup",
+                                  file));
   }
   text = std::move(*opened);
   return {};

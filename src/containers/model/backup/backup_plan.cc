@@ -70,22 +70,24 @@ core::Result<bool> needs_commit(const std::optional<BackupStamp>& head, const Ba
   if (is_same && head->generation == own.generation && head->entry < own.entry) return true;
   if (is_same && head->generation >= own.generation) {
     return refuse(
-        "the branch has a newer backup, of generation {} and entry {}, and this cluster is at "
-        "{} and {}: is this an old copy of it? Another branch would take its backup",
+        "the branch has a newer backup (generation {}, entry {}) than this cluster's state "
+        "(generation {}, entry {}). The cluster may be running from an old copy of its data; to "
+        "back it up anyway, choose another branch",
         head->generation, head->entry, own.generation, own.entry);
   }
   if (row.place.after == cluster) return true;
   if (!is_same) {
     return refuse(
-        "the branch has the backup of another cluster, {}: choose another branch, or, if that "
-        "cluster is gone, go on with its backup by `clouduler backup set` with --after {}",
+        "the branch holds the backup of another cluster, {}. Choose another branch or, if that "
+        "cluster no longer exists, take over its backup by running `clouduler backup set` with "
+        "--after {}",
         head->name, cluster);
   }
   const auto survived = std::tuple(row.survived_generation, core::raw(row.survived));
   if (std::tuple(head->generation, head->entry) <= survived) return true;
   return refuse(
-      "the branch has changes that the emergency has lost. `clouduler restore` brings them back; "
-      "then go on by `clouduler backup set` with --after {}",
+      "the branch has changes that were lost in the forced quorum recovery. Recover them with "
+      "`clouduler restore`, then resume backups by running `clouduler backup set` with --after {}",
       cluster);
 }
 
@@ -97,11 +99,11 @@ std::string commit_message(const State& state, std::uint64_t after) {
     if (is_new && is_told(event)) told.push_back(&event);
   }
   const std::string& name = state.cluster.label;
-  if (after == 0 || told.empty()) return fmt::format("{}: all there is\n", name);
+  if (after == 0 || told.empty()) return fmt::format("{}: full backup\n", name);
   if (told.size() == 1) return fmt::format("{}: {}\n", name, told.front()->text);
   std::string message = fmt::format("{}: {} changes\n\n", name, told.size());
   const std::size_t first = told.size() - std::min(told.size(), kMostTold);
-  if (first > 0) message += fmt::format("- {} earlier ones\n", first);
+  if (first > 0) message += fmt::format("- {} earlier changes\n", first);
   for (std::size_t i = first; i < told.size(); ++i) {
     message += fmt::format("- {}\n", told[i]->text);
   }

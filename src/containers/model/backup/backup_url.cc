@@ -25,8 +25,8 @@ core::Result<RemoteKind> check_authority(std::string_view rest, RemoteKind kind)
   const std::string_view user = at == std::string_view::npos ? "" : authority.substr(0, at);
   if (user.find(':') != std::string_view::npos) {
     return fail(Errc::invalid,
-                "the URL has a password in it, which all would see who see the backup's state: "
-                "give it by itself");
+                "the URL must not contain a password, because the backup status shows the URL; "
+                "pass the password separately (--password-file)");
   }
   const std::string_view host = at == std::string_view::npos ? authority : authority.substr(at + 1);
   if (host.empty() || authority.size() == rest.size()) {
@@ -52,8 +52,9 @@ core::Result<RemoteKind> check_backup_url(std::string_view url) {
   constexpr std::string_view kSsh = "ssh://";
   constexpr std::string_view kHttps = "https://";
   if (has_controls(url) || url.size() > kLongestUrl) {
-    return fail(Errc::invalid,
-                fmt::format("the URL must have no spaces, and at most {} bytes", kLongestUrl));
+    return fail(
+        Errc::invalid,
+        fmt::format("the URL must not contain spaces or be longer than {} bytes", kLongestUrl));
   }
   if (url.starts_with('/')) return RemoteKind::path;
   if (url.starts_with(kSsh)) return check_authority(url.substr(kSsh.size()), RemoteKind::ssh);
@@ -63,11 +64,9 @@ core::Result<RemoteKind> check_backup_url(std::string_view url) {
   const bool has_host = colon != std::string_view::npos && colon > 0 && colon + 1 < url.size() &&
                         url.substr(0, colon).find('/') == std::string_view::npos;
   if (has_host && url.find("://") == std::string_view::npos) return RemoteKind::ssh;
-  return fail(
-      Errc::invalid,
-      fmt::format("'{}' must be a path on the nodes that begins with a slash, USER@HOST:PATH, "
-                  "ssh:// or https://",
-                  url));
+  return fail(Errc::invalid, fmt::format("invalid repository '{}': use an absolute path on the "
+                                         "nodes, USER@HOST:PATH, or an ssh:// or https:// URL",
+                                         url));
 }
 
 core::Result<void> check_branch_name(std::string_view name) {
@@ -78,10 +77,11 @@ core::Result<void> check_branch_name(std::string_view name) {
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   if (is_good) return {};
-  return fail(Errc::invalid,
-              fmt::format("'{}' cannot be the name of a branch: letters, digits, '-', '_', '.' and "
-                          "'/' between them",
-                          name));
+  return fail(
+      Errc::invalid,
+      fmt::format(
+          "invalid branch name '{}': use letters, digits, '-', '_' and '.', with '/' between parts",
+          name));
 }
 
 }  // namespace container

@@ -12,16 +12,19 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kReadMe = R"(# The backup of a cluster of containers
-
-`clouduler restore` reads it back, with the cluster's recovery key; `clouduler restore --help` tells how.
-
-- `stacks/NAME/compose.yaml` as it was deployed, in `files/` what lay beside it
-- `configs/`, `settings.json`
-- `secrets/`, and `sealed/` and `variables.json` of each stack: sealed, to be opened with the recovery key
-
-The cluster writes here after each change, over what others have changed on this branch.
-)";
+constexpr const char* kReadMe =
+    "# Backup of a Clouduler container cluster\n"
+    "\n"
+    "To restore this backup, run `clouduler restore` with the cluster's recovery key.\n"
+    "See `clouduler restore --help`.\n"
+    "\n"
+    "- `stacks/NAME/compose.yaml` is a stack's compose file as it was deployed.\n"
+    "- `stacks/NAME/files/` holds the files that were deployed with the compose file.\n"
+    "- `configs/` and `settings.json` hold the cluster's configs and settings.\n"
+    "- `secrets/` and each stack's `sealed/` and `variables.json` are encrypted. The recovery key\n"
+    "  decrypts them.\n"
+    "\n"
+    "Do not edit this branch. The cluster commits after every change and overwrites other edits.\n";
 
 std::string text_of(const Json& json) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -25,9 +25,9 @@ tl::unexpected<core::Error> refuse_file(const std::string& file, fmt::format_str
 
 core::Result<Json> read_json(const core::FileTree& files, const std::string& name) {
   const auto found = files.find(name);
-  if (found == files.end()) return refuse_file(name, "it is missing");
+  if (found == files.end()) return refuse_file(name, "the file is missing");
   Json json = Json::parse(found->second.content, nullptr, false);
-  if (!json.is_object()) return refuse_file(name, "it must be a JSON object");
+  if (!json.is_object()) return refuse_file(name, "the file must contain a JSON object");
   return json;
 }
 
@@ -42,7 +42,7 @@ core::Result<std::uint64_t> read_number(const Json& json, const char* key) {
 core::Result<std::string> read_text(const Json& json, const char* key) {
   const auto found = json.find(key);
   if (found == json.end() || !found->is_string()) {
-    return refuse_file(kStampFile, "'{}' must be a text", key);
+    return refuse_file(kStampFile, "'{}' must be a string", key);
   }
   return found->get<std::string>();
 }
@@ -51,7 +51,7 @@ core::Result<std::string> read_text(const Json& json, const char* key) {
 core::Result<Texts> read_texts(const Json& json, const std::string& file) {
   Texts texts;
   for (const auto& [name, value] : json.items()) {
-    if (!value.is_string()) return refuse_file(file, "'{}' must be a text", name);
+    if (!value.is_string()) return refuse_file(file, "'{}' must be a string", name);
     texts[name] = value.get<std::string>();
   }
   return texts;
@@ -60,7 +60,9 @@ core::Result<Texts> read_texts(const Json& json, const std::string& file) {
 core::Result<std::string> read_sealed(const std::string& file, std::string_view text) {
   while (text.ends_with('\n') || text.ends_with('\r')) text.remove_suffix(1);
   auto sealed = core::decode_base64(text);
-  if (!sealed || sealed->empty()) return refuse_file(file, "it must be a sealed text in base64");
+  if (!sealed || sealed->empty()) {
+    return refuse_file(file, "the file must contain base64-encoded encrypted data");
+  }
   return std::move(*sealed);
 }
 
@@ -92,11 +94,11 @@ class BackupReader {
     TRY(Texts of_volumes, read_texts(volumes, kSettingsFile));
     backup_.default_drive = of_volumes["default_drive"];
     const auto key = files.find(kSealingKeyFile);
-    if (key == files.end()) return refuse_file(kSealingKeyFile, "it is missing");
+    if (key == files.end()) return refuse_file(kSealingKeyFile, "the file is missing");
     TRY(backup_.sealing_key, read_sealed(kSealingKeyFile, key->second.content));
     for (const auto& [name, stack] : backup_.stacks) {
       const std::string compose = StackFolder(name).compose();
-      if (!files.contains(compose)) return refuse_file(compose, "it is missing");
+      if (!files.contains(compose)) return refuse_file(compose, "the file is missing");
     }
     return std::move(backup_);
   }
@@ -110,7 +112,7 @@ class BackupReader {
 
   static core::Result<void> check_name(const std::string& path, std::string_view name) {
     if (is_service_name(name)) return {};
-    return refuse_file(path, "'{}' cannot be the name of a config or secret", name);
+    return refuse_file(path, "'{}' is not a valid config or secret name", name);
   }
 
   /// `rest`: NAME/compose.yaml and the like.
@@ -119,7 +121,7 @@ class BackupReader {
     const std::size_t slash = std::min(rest.find('/'), rest.size());
     const std::string name(rest.substr(0, slash));
     if (slash == rest.size() || !is_stack_name(name)) {
-      return refuse_file(path, "'{}' cannot be the folder of a stack", name);
+      return refuse_file(path, "'{}' is not a valid stack directory", name);
     }
     rest.remove_prefix(slash + 1);
     StackBackup& stack = backup_.stacks[name];
@@ -142,7 +144,7 @@ class BackupReader {
   static core::Result<void> take_variables(const std::string& path, const std::string& text,
                                            StackInputs& inputs) {
     const Json json = Json::parse(text, nullptr, false);
-    if (!json.is_object()) return refuse_file(path, "it must be a JSON object");
+    if (!json.is_object()) return refuse_file(path, "the file must contain a JSON object");
     TRY(inputs.variables, read_texts(json, path));
     for (auto& [name, value] : inputs.variables) {
       TRY(value, read_sealed(path + ", " + name, value));
@@ -154,14 +156,15 @@ class BackupReader {
                                       const core::TreeFile& file, bool is_sealed,
                                       StackInputs& inputs) {
     const auto beside = from_git_path(rest);
-    if (!beside) return refuse_file(path, "this is no path beside a compose file");
+    if (!beside) return refuse_file(path, "the path is not valid for a file of a stack");
     StackFile taken{
         .content = file.content, .is_sealed = is_sealed, .is_executable = file.is_executable};
     if (is_sealed) {
       TRY(taken.content, read_sealed(path, file.content));
     }
     if (inputs.files.emplace(*beside, std::move(taken)).second) return {};
-    return refuse_file(path, "the same file is there as well as it is");
+    return refuse_file(path,
+                       "the backup has both an encrypted and an unencrypted copy of this file");
   }
 
   Backup backup_;
@@ -171,15 +174,18 @@ class BackupReader {
 
 core::Result<BackupStamp> read_stamp(const core::FileTree& files) {
   if (!files.contains(kStampFile)) {
-    return core::fail(Errc::not_found,
-                      fmt::format("there is no {}: this is no backup of a cluster", kStampFile));
+    return core::fail(
+        Errc::not_found,
+        fmt::format("{} is missing, so the branch is not a cluster backup", kStampFile));
   }
   TRY(const Json json, read_json(files, kStampFile));
   TRY(const std::uint64_t layout, read_number(json, "layout"));
   if (layout != kBackupLayout) {
-    return core::fail(Errc::invalid,
-                      fmt::format("{}: it is of layout {}, and this version reads layout {}",
-                                  kStampFile, layout, kBackupLayout));
+    return core::fail(
+        Errc::invalid,
+        fmt::format(
+            "{}: the backup has layout version {}, but this release supports only version {}",
+            kStampFile, layout, kBackupLayout));
   }
   BackupStamp stamp;
   TRY(const std::string cluster, read_text(json, "cluster"));

@@ -39,17 +39,18 @@ class Handovers {
   void look_at(const Run& run, const LeavingRow& row) {
     const NodeRow& node = *find_node(state_, row.node);
     if (node.is_reachable) {
-      wait(run, {}, fmt::format("node {} is stopping it", node.name));
+      wait(run, {}, fmt::format("node {} is stopping the old container", node.name));
     } else if (state_.settings.handover == Handover::prompt) {
       give_up(run, node, GivenUp::prompt, now_ - last_heard(row.node));
     } else if (!node.facts.has_guard || contacts_.unsure.contains(row.node)) {
       // Q27: nothing makes sure that it ends by itself.
       wait(run, {},
            fmt::format(
-               "node {} is silent, and {}: it may go on until the node is back, or somebody "
-               "confirms that it is off",
+               "node {} is unresponsive and {}, so the old container may still be running; wait "
+               "for the node to return, or power it off and run `clouduler node confirm-down`",
                node.name,
-               node.facts.has_guard ? "had not got everything to stop" : "had no guard at last"));
+               node.facts.has_guard ? "previously failed to stop a container"
+                                    : "had no guard when it last reported"));
     } else {
       look_at_clock(run, row, node);
     }
@@ -74,8 +75,8 @@ class Handovers {
       return;
     }
     wait(run, ends - now_,
-         fmt::format("node {} is silent: it has stopped by itself in {} at the latest", node.name,
-                     core::duration_text(core::ms_of(ends - now_))));
+         fmt::format("node {} is unresponsive; the old container will have stopped within {}",
+                     node.name, core::rounded_duration_text(core::ms_of(ends - now_))));
   }
 
   void wait(const Run& run, core::Time safe_in, std::string why) {

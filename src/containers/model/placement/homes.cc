@@ -61,10 +61,11 @@ std::vector<std::string> home_warnings(const State& state, const std::string& st
     const auto node = state.nodes.find(id);
     const bool is_gone = find_spec(state, key) == nullptr && !spec.services.contains(key.service);
     if (key.stack != stack || key.slot != 1 || !is_gone || node == state.nodes.end()) continue;
-    warnings.push_back(fmt::format(
-        "warning: {0}.{1} has left volumes on node {2}, and {3} may start elsewhere with empty "
-        "ones: if they are meant, `clouduler instance move ID --to {2} --leave-volumes`",
-        stack, key.service, node->second.name, fmt::join(homeless, ", ")));
+    warnings.push_back(
+        fmt::format("warning: {0}.{1} left volumes on node {2}, and {3} may start on another node "
+                    "with empty volumes. To use the existing volumes, run `clouduler instance move "
+                    "ID --to {2} --leave-volumes`",
+                    stack, key.service, node->second.name, fmt::join(homeless, ", ")));
   }
   return warnings;
 }

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/core/encoding/duration.h"
 #include "containers/model/quorum/timing.h"
 
 namespace container {
@@ -40,25 +41,26 @@ bool Fence::look(const FenceFacts& facts) {
     return turn(FenceState::closed, "this node was removed from the cluster");
   }
   if (state_ == FenceState::open && facts.is_flagged) {
-    return turn(FenceState::closed, "the cluster calls this node unreachable");
+    return turn(FenceState::closed, "the cluster has marked this node unreachable");
   }
   if (facts.now <= *deadline(facts.fence_timeout)) return false;
-  return turn(FenceState::closed, fmt::format("no quorum for longer than {} ms",
-                                              facts.fence_timeout / std::chrono::milliseconds(1)));
+  return turn(FenceState::closed,
+              fmt::format("no quorum for longer than failover.fence_timeout ({})",
+                          core::duration_text(core::ms_of(facts.fence_timeout))));
 }
 
 /// Contact is not enough (Q01): the node must also know what was decided while it had none.
 bool Fence::may_open(const FenceFacts& facts) {
   if (!has_quorum(facts.now) || facts.now > quorum_->as_of + facts.fence_timeout) return false;
   if (facts.applied < quorum_->committed) {
-    because_ = fmt::format("this node has applied entry {} of {}", core::raw(facts.applied),
-                           core::raw(quorum_->committed));
+    because_ = fmt::format("this node is catching up and has applied {} of {} command log entries",
+                           core::raw(facts.applied), core::raw(quorum_->committed));
   } else if (!facts.is_member) {
-    because_ = "this node is not in the cluster's roster";
+    because_ = "this node is not a member of the cluster";
   } else if (facts.is_flagged) {
-    because_ = "the cluster calls this node unreachable";
+    because_ = "the cluster has marked this node unreachable";
   } else if (facts.has_undated_writer) {
-    because_ = "something here writes to a replicated drive that cannot be read";
+    because_ = "a container on this node writes to a replicated drive that the node cannot read";
   } else {
     return true;
   }

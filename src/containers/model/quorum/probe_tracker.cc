@@ -32,12 +32,14 @@ void ProbeTracker::on_answer(core::NodeId from, Probe probe, const ProbeAnswer& 
     return;
   }
   if (answer.applied < probe.needed) {
-    row.problem = fmt::format("it does not follow the log: it has applied entry {} of {}",
-                              core::raw(answer.applied), core::raw(probe.needed));
+    row.problem =
+        fmt::format("the node is behind and has applied only {} of {} command log entries",
+                    core::raw(answer.applied), core::raw(probe.needed));
     return;
   }
   if (answer.pass_age_ms > core::ms_of(kStalePass)) {
-    row.problem = fmt::format("its reconcile loop stands still for {} ms", answer.pass_age_ms);
+    row.problem = fmt::format("the node's reconcile loop has been stalled for {}",
+                              core::rounded_duration_text(answer.pass_age_ms));
     return;
   }
   row.has_answered = true;

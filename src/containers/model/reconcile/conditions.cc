@@ -52,13 +52,13 @@ std::string find_dependency(const State& state, const InstanceKey& instance,
       has_any = true;
       if (is_met(state, at->second, dependency.until)) continue;
       if (!dependency.is_required && has_failed(at->second)) continue;
-      return fmt::format("it waits for {} {}", text_of(at->first), verb_of(dependency.until));
+      return fmt::format("waiting for {} {}", text_of(at->first), verb_of(dependency.until));
     }
     if (has_any || !dependency.is_required) continue;
     // As in compose, a service that is switched off with `replicas: 0` is not waited for.
     const ServiceSpec* other = find_spec(state, {instance.stack, dependency.service, 1});
     if (other != nullptr && !other->is_global && other->replicas == 0) continue;
-    return fmt::format("it waits for {}, which has no instance", dependency.service);
+    return fmt::format("waiting for service {}, which has no instances", dependency.service);
   }
   return {};
 }
@@ -70,21 +70,23 @@ std::string find_obstacle(const State& state, const Run& run,
                           bool waits_for_others) {
   const ServiceSpec* spec = find_spec(state, run.instance);
   const auto row = state.instances.find(run.instance);
-  if (spec == nullptr || row == state.instances.end()) return "its service is gone";
+  if (spec == nullptr || row == state.instances.end()) {
+    return "the service was removed from the stack";
+  }
   for (const Mount& mount : spec->mounts) {
     // Never on an empty folder where a drive should be (rule Q42).
     if (mount.kind == MountKind::drive && !drives.contains(mount.source)) {
-      return fmt::format("drive {} cannot be used on this node: is it mounted?", mount.source);
+      return fmt::format("drive {} is unavailable on this node; check that it is mounted",
+                         mount.source);
     }
   }
   if (!row->second.claims.empty() && !has_guard) {
-    return "it writes to a replicated drive, and this node has no guard that would stop it if the "
-           "daemon cannot (Q07)";
+    return "the service writes to a replicated drive, but this node has no guard to stop the "
+           "container if the daemon fails";
   }
   if (const std::string* drive = find_contested_drive(state, row->second.claims)) {
     return fmt::format(
-        "somebody of the cluster's earlier generation may still write to the drive "
-        "{}: it waits for that to end",
+        "waiting for containers from before the forced quorum recovery to stop writing to drive {}",
         *drive);
   }
   return waits_for_others ? find_dependency(state, run.instance, *spec) : std::string();

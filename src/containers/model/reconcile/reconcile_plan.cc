@@ -158,7 +158,7 @@ class Planner {
                                            (policy.when == RestartWhen::failed && has_failed));
     Seen seen{.state = RunState::waiting,
               .container = found.id,
-              .why = fmt::format("it ended with status {}", found.exit_code),
+              .why = fmt::format("the container exited with code {}", found.exit_code),
               .exit_code = found.exit_code,
               .restarts = std::bit_floor(tried.restarts)};
     if (!goes_on && found.is_uncertain) return;
@@ -176,7 +176,7 @@ class Planner {
     std::string obstacle =
         find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, !tried.has_started);
     if (obstacle.empty() && !row.claims.empty() && leftover_ != nullptr) {
-      obstacle = fmt::format("an old container of {} has not stopped on this node (Q30)",
+      obstacle = fmt::format("an old container of {} has not stopped on this node",
                              text_of(leftover_->run.instance));
     }
     if (!obstacle.empty()) {

@@ -46,10 +46,11 @@ WithoutEnginePlan plan_without_engine(const WithoutEngineFacts& facts) {
     }
     plan.reports.push_back(
         {.run = run,
-         .seen = {.state = RunState::stopped,
-                  .container = {},
-                  .why = "its node's Docker does not answer, and nothing of it runs there",
-                  .at_ms = facts.at_ms}});
+         .seen = {
+             .state = RunState::stopped,
+             .container = {},
+             .why = "Docker on the node is not responding, and the container is no longer running",
+             .at_ms = facts.at_ms}});
   }
   for (const auto& [run, row] : facts.state.leaving) {
     if (row.node != facts.self || facts.busy.contains(run.instance)) continue;

@@ -42,19 +42,21 @@ std::string names_of(const State& state, core::NodeId self, NodeRole role) {
 std::string line_about_drives(const State& state) {
   const auto hold = std::chrono::ceil<std::chrono::seconds>(longest_hold(state));
   return fmt::format(
-      "- Services that write to a replicated drive start after {}, when nobody else "
-      "can be writing there.\n",
-      core::duration_text(static_cast<std::uint64_t>(hold.count()) * 1000));
+      "- Services that write to a replicated drive start after {}, when no old container can still "
+      "be writing.\n",
+      core::rounded_duration_text(static_cast<std::uint64_t>(hold.count()) * 1000));
 }
 
 std::string line_of(const State& state, const Witness& witness) {
   const NodeRow& node = state.nodes.at(witness.node);
   std::string line = fmt::format("  {} at {} ", node.name, node.facts.address);
-  if (!witness.answers) return line + fmt::format("does not answer: {}\n", witness.problem);
-  if (witness.applied <= state.applied) return line + "answers, and has no more of the log\n";
+  if (!witness.answers) return line + fmt::format("does not respond: {}\n", witness.problem);
+  if (witness.applied <= state.applied) {
+    return line + "responds, and its command log is not ahead of this node's\n";
+  }
   return line + fmt::format(
-                    "answers, and has the log up to entry {}: that is more. Rather run this "
-                    "command there\n",
+                    "responds, and its command log is ahead, at entry {}. Run this command on that "
+                    "node instead\n",
                     core::raw(witness.applied));
 }
 
@@ -73,8 +75,7 @@ core::Result<void> check_emergency(const State& state, core::NodeId self,
   if (!state.nodes.contains(self)) {
     return core::fail(
         core::Errc::not_found,
-        fmt::format("node {} is not in the cluster's roster any more: run this on one "
-                    "that is",
+        fmt::format("node {} is no longer a cluster member; run this command on a member",
                     core::raw(self)));
   }
   const std::size_t answering = count_answering(state, self, witnesses);
@@ -83,43 +84,41 @@ core::Result<void> check_emergency(const State& state, core::NodeId self,
   return core::fail(
       core::Errc::conflict,
       fmt::format(
-          "{} of {} voters are there, this node included, which is a majority: the cluster "
-          "can decide by itself. Start the daemon of this node; `clouduler node rm` removes "
-          "those that are gone",
+          "no recovery is needed: {} of {} voters are reachable, including this node, which is a "
+          "majority. Start this node's daemon, and remove lost nodes with `clouduler node rm`",
           answering, voters));
 }
 
 core::Result<void> check_loss(const std::vector<Witness>& witnesses) {
   for (const Witness& witness : witnesses) {
     if (!witness.answers || witness.applied == core::Index{}) continue;
-    return core::fail(
-        core::Errc::conflict,
-        fmt::format("this node has nothing of the cluster's log any more, and node {} "
-                    "has it up to entry {}: run this there, or, if the cluster works, "
-                    "have this node join it again with an empty data_dir",
-                    core::raw(witness.node), core::raw(witness.applied)));
+    return core::fail(core::Errc::conflict,
+                      fmt::format("this node has lost its command log, but node {} has it up to "
+                                  "entry {}. Run this command on that node or, if the cluster is "
+                                  "working, rejoin this node with an empty data_dir",
+                                  core::raw(witness.node), core::raw(witness.applied)));
   }
   return {};
 }
 
 std::string describe_loss(const State& state, core::NodeId self,
                           const std::vector<Witness>& witnesses) {
-  std::string text = fmt::format("This node, {}, has nothing of its cluster's log any more{}\n",
-                                 state.nodes.at(self).name, witnesses.empty() ? "." : ":");
+  std::string text =
+      fmt::format("This node, {}, has lost its copy of the cluster's command log{}\n",
+                  state.nodes.at(self).name, witnesses.empty() ? "." : ":");
   for (const Witness& witness : witnesses) {
     text += fmt::format("  node {} {}\n", core::raw(witness.node),
-                        witness.answers ? "answers, and has nothing either"
-                                        : "does not answer: " + witness.problem);
+                        witness.answers ? "responds, but has no command log either"
+                                        : "does not respond: " + witness.problem);
   }
   text +=
-      "If another one has its data_dir, rather run this there.\n"
-      "An emergency makes this node the only voter of an empty cluster:\n"
-      "- All stacks, configs, secrets and settings are lost. `clouduler restore` brings them back "
+      "If another node still has its data_dir, run this command on that node instead.\n"
+      "A forced quorum recovery makes this node the only voter of an empty cluster:\n"
+      "- All stacks, configs, secrets and settings are lost. `clouduler restore` recovers them "
       "from a backup.\n"
-      "- What still runs here stops when the daemon starts, and elsewhere as soon as it hears of "
-      "this "
-      "cluster.\n"
-      "- All other nodes have to join again: clouduler join, with another token.\n";
+      "- Containers on this node stop when its daemon starts. Containers on other nodes stop when "
+      "those nodes learn of the recovery.\n"
+      "- All other nodes must rejoin with `clouduler join` and a new join token.\n";
   return text + line_about_drives(state);
 }
 
@@ -128,35 +127,37 @@ std::string describe_emergency(const State& state, core::NodeId self,
   const NodeRow& node = state.nodes.at(self);
   const std::size_t answering = count_answering(state, self, witnesses);
   std::string text =
-      fmt::format("Cluster {} has {} voters, of which {} {} there{}:\n", state.cluster.label,
+      fmt::format("Cluster {} has {} voters, of which {} {} reachable{}:\n", state.cluster.label,
                   count_voters(state, self), answering, answering == 1 ? "is" : "are",
-                  is_voter(state, self) ? ", this node included" : "");
+                  is_voter(state, self) ? ", including this node" : "");
   for (const Witness& witness : witnesses) text += line_of(state, witness);
   text += fmt::format(
-      "This node, {}, has the log up to entry {}: {} nodes, {} stacks, {} instances.\n"
-      "An emergency makes it the only voter, and the cluster goes on from there:\n"
-      "- What the others decided after that entry is lost.\n",
+      "This node, {}, has the command log up to entry {}: {} nodes, {} stacks, {} instances.\n"
+      "A forced quorum recovery makes this node the only voter, and the cluster continues from "
+      "that entry:\n"
+      "- Changes that other nodes committed after that entry are lost.\n",
       node.name, core::raw(state.applied), state.nodes.size(), state.stacks.size(),
       state.instances.size());
   const std::string voters = names_of(state, self, NodeRole::voter);
   const std::string learners = names_of(state, self, NodeRole::learner);
   if (!voters.empty()) {
     text += fmt::format(
-        "- {}: whatever still runs there stops as soon as it hears of this one. To "
-        "take part again: clouduler join, with another token.\n",
+        "- {}: must rejoin with `clouduler join` and a new join token. A node stops its containers "
+        "when it learns of the recovery.\n",
         voters);
   }
   if (!learners.empty() && can_sign) {
-    text += fmt::format("- {}: back by {}.\n", learners,
-                        learners.find(' ') == std::string::npos ? "itself" : "themselves");
+    text += fmt::format("- {}: will rejoin automatically.\n", learners);
   } else if (!learners.empty()) {
-    text += fmt::format("- {}: the same.\n", learners);
+    text += fmt::format("- {}: must also rejoin with `clouduler join` and a new join token.\n",
+                        learners);
   }
   if (!can_sign) {
     text += fmt::format(
-        "- The cluster's authority is lost: this node never voted, so it has not that key, and "
-        "makes its own one{}.\n",
-        state.recovery.public_key.empty() ? "" : "; --recovery-key-file would keep it");
+        "- This node was never a voter and does not have the cluster's CA key, so it creates a new "
+        "CA{}.\n",
+        state.recovery.public_key.empty() ? ""
+                                          : "; pass --recovery-key-file to keep the existing CA");
   }
   return text + line_about_drives(state);
 }

@@ -15,7 +15,7 @@ namespace container {
 namespace {
 
 constexpr const char* kNoNodeFits = "no node fits";
-constexpr const char* kBelongsBeside = "belongs beside";
+constexpr const char* kBelongsBeside = "must run with";
 
 /// How many nodes fail which rule first.
 class Failures {
@@ -29,17 +29,21 @@ class Failures {
         return false;
       }
     }
-    if (!has_room) add("with as many of them as a node may have");
+    if (!has_room) add("max_replicas_per_node is reached");
     return has_room;
   }
 
   std::string text() const {
     std::string text;
     for (const auto& [reason, nodes] : counts_) {
-      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", nodes, reason);
+      text += fmt::format("{}{} ({} {})", text.empty() ? "" : "; ", reason, nodes,
+                          nodes == 1 ? "node" : "nodes");
     }
     return text;
   }
+
+  /// The first reason, without its count.
+  std::string first() const { return counts_.empty() ? "" : counts_.front().first; }
 
  private:
   void add(std::string reason) {
@@ -70,8 +74,7 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
   const std::vector<Claim> claims = claims_of(spec, seat.row->facts.drives);
   if (const std::string* drive = find_contested_drive(state, claims)) {
     return fmt::format(
-        "waits until nobody of the cluster's earlier generation can write to the "
-        "drive {} any more",
+        "waiting for containers from before the forced quorum recovery to stop writing to drive {}",
         *drive);
   }
   const auto writer = find_writer(state.writers, claims);
@@ -80,7 +83,7 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
   const std::string name = text_of(writer->instance);
   if (leaving == state.leaving.end()) return fmt::format("{} writes to the same path", name);
   const NodeRow* node = find_node(state, leaving->second.node);
-  return fmt::format("waits until {} is known to have stopped on node {}", name, node->name);
+  return fmt::format("waiting for confirmation that {} has stopped on node {}", name, node->name);
 }
 
 }  // namespace
@@ -92,9 +95,9 @@ bool means_no_node_fits(const std::string& explanation) {
 std::string explain(const Board& board, const InstanceKey& instance) {
   const State& state = board.state();
   const auto row = state.instances.find(instance);
-  if (row == state.instances.end()) return "there is no such instance";
+  if (row == state.instances.end()) return "the instance does not exist";
   if (row->second.node != core::NodeId{}) return "";
-  if (is_completed(row->second)) return "it has completed";
+  if (is_completed(row->second)) return "the instance has completed";
 
   const std::size_t index = board.service_at(instance.stack, instance.service);
   const ServiceSlots& service = board.services()[index];
@@ -119,15 +122,16 @@ std::string explain(const Board& board, const InstanceKey& instance) {
     const Seat& seat = board.seats()[at];
     if (!failures.try_node(need, seat, !spread || spread->has_room(at))) continue;
     const std::string writer = explain_writer(state, *service.spec, seat);
-    return writer.empty() ? "is about to get a node" : writer;
+    return writer.empty() ? "waiting for the leader to assign a node" : writer;
   }
   if (unit.seat != kNowhere) {
-    return fmt::format("{} {} on node {}, a node {}", kBelongsBeside,
+    return fmt::format("{} {} on node {}, which is not eligible: {}", kBelongsBeside,
                        names_of(board, unit.placed, instance), board.seats()[unit.seat].row->name,
-                       failures.text().substr(2));
+                       failures.first());
   }
   const std::string others = names_of(board, unit.waiting, instance);
-  return fmt::format("{}{}{}: {}", kNoNodeFits, others.empty() ? "" : " it together with ", others,
+  return fmt::format("{}{}{}: {}", kNoNodeFits,
+                     others.empty() ? "" : " this instance together with ", others,
                      failures.text());
 }
 

@@ -28,48 +28,56 @@ bool writes_replicated(const Need& need, const Seat& seat) {
                      });
 }
 
+/// Compose files usually name a role as Swarm does. The stack stores the name that `node ls` shows.
+std::string shown_value(const Constraint& constraint) {
+  if (constraint.key != "node.role") return constraint.value;
+  if (constraint.value == name_of(NodeRole::learner)) return "worker (learner)";
+  if (constraint.value == name_of(NodeRole::voter)) return "manager (voter)";
+  return constraint.value;
+}
+
 std::string text_of(const std::vector<Constraint>& constraints) {
   std::string text;
   for (const Constraint& constraint : constraints) {
     text += fmt::format("{}{} {} {}", text.empty() ? "" : " and ", constraint.key,
-                        constraint.is_equal ? "==" : "!=", constraint.value);
+                        constraint.is_equal ? "==" : "!=", shown_value(constraint));
   }
   return text;
 }
 
 constexpr Filter kLasting[] = {
     {always, [](const Need&, const Seat& seat) { return seat.row->epoch != core::Epoch{}; },
-     [](const Need&) { return std::string("never started"); }},
+     [](const Need&) { return std::string("daemon has never started"); }},
     {always, [](const Need&, const Seat& seat) { return seat.row->is_reachable; },
      [](const Need&) { return std::string("unreachable"); }},
     {always,
      [](const Need&, const Seat& seat) { return seat.row->availability == Availability::active; },
      [](const Need&) { return std::string("paused or drained"); }},
     {always, [](const Need&, const Seat& seat) { return seat.row->facts.has_engine; },
-     [](const Need&) { return std::string("whose Docker does not answer"); }},
+     [](const Need&) { return std::string("Docker is not responding"); }},
     {[](const Need& need) { return !need.lasting.constraints.empty(); },
      [](const Need& need, const Seat& seat) {
        return satisfies(seat.id, *seat.row, need.lasting.constraints);
      },
      [](const Need& need) {
-       return fmt::format("for which {} does not hold", text_of(need.lasting.constraints));
+       return fmt::format("constraint {} is not met", text_of(need.lasting.constraints));
      }},
     {[](const Need& need) { return !need.lasting.drives.empty(); }, has_drives,
      [](const Need& need) {
-       return fmt::format("without the drive {}", fmt::join(need.lasting.drives, " or "));
+       return fmt::format("drive {} is missing", fmt::join(need.lasting.drives, " or "));
      }},
     {[](const Need& need) { return !need.lasting.written.empty(); },
      [](const Need& need, const Seat& seat) {
        return seat.row->facts.has_guard || !writes_replicated(need, seat);
      },
      [](const Need&) {
-       return std::string("without a guard, which a writer to a replicated drive needs");
+       return std::string("no guard, which is required to write to a replicated drive");
      }},
     {[](const Need& need) { return !need.lasting.written.empty(); },
      [](const Need& need, const Seat& seat) {
        return !seat.row->facts.has_stuck_run || !writes_replicated(need, seat);
      },
-     [](const Need&) { return std::string("where a container did not stop when it was killed"); }},
+     [](const Need&) { return std::string("a container did not stop when it was killed"); }},
 };
 
 // ---- what a node has to do already -----------------------------------------------------------
@@ -105,16 +113,16 @@ constexpr Filter kPresent[] = {
        return std::all_of(need.only.begin(), need.only.end(),
                           [&seat](core::NodeId id) { return id == seat.id; });
      },
-     [](const Need&) { return std::string("to which its data does not belong"); }},
+     [](const Need&) { return std::string("the instance's volumes are on another node"); }},
     {[](const Need& need) { return need.reserved != Resources{}; }, has_resources,
-     [](const Need&) { return std::string("without the CPUs, memory or processes to spare"); }},
+     [](const Need&) { return std::string("not enough unreserved CPU, memory or PIDs"); }},
     {[](const Need& need) { return !need.ports.empty(); }, has_ports,
      [](const Need& need) {
        std::string ports;
        for (const PublishedPort& port : need.ports) {
          ports += fmt::format("{}{}", ports.empty() ? "" : " or ", port.host_port);
        }
-       return fmt::format("where port {} is taken", ports);
+       return fmt::format("port {} is in use", ports);
      }},
 };
 

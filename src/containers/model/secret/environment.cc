@@ -37,8 +37,9 @@ core::Result<Texts> environment_of(const SecretBox& secrets, std::string_view st
   const auto text =
       secrets.open(place_of_environment(stack, service.name), service.sealed_environment);
   if (!text) {
-    return core::fail(text.error().code, fmt::format("the environment of {} cannot be opened: {}",
-                                                     service.name, text.error().context));
+    return core::fail(text.error().code,
+                      fmt::format("cannot decrypt the environment of service {}: {}", service.name,
+                                  text.error().context));
   }
   return core::decoded<Texts>(*text);
 }

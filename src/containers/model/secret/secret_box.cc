@@ -82,9 +82,9 @@ std::string SecretBox::seal(std::string_view place, std::string_view text) const
 core::Result<std::string> SecretBox::open(std::string_view place, std::string_view sealed) const {
   const auto refuse = [](const char* why) { return core::fail(core::Errc::corrupt, why); };
   if (sealed.empty() || sealed.front() != kVersion) {
-    return refuse("it was sealed by another version");
+    return refuse("the value was encrypted in a format that this release does not support");
   }
-  if (sealed.size() < 1 + kNonce + kTag) return refuse("it is damaged");
+  if (sealed.size() < 1 + kNonce + kTag) return refuse("the encrypted value is corrupt");
   const unsigned char* const nonce = bytes_of(sealed) + 1;
   std::string text(sealed.size() - 1 - kNonce - kTag, '\0');
   for (std::string lines = keys_() + "\n"; !lines.empty(); lines.erase(0, lines.find('\n') + 1)) {
@@ -94,7 +94,8 @@ core::Result<std::string> SecretBox::open(std::string_view place, std::string_vi
     const std::size_t end = text.rfind('\x80');
     if (failed == 0 && end != std::string::npos) return text.substr(0, end);
   }
-  return refuse("this node's sealing.key is not the one that it was sealed with, or it is damaged");
+  return refuse(
+      "the value is corrupt or was encrypted with a key that is not in this node's sealing.key");
 }
 
 std::string place_of(std::string_view stack, std::string_view secret) {

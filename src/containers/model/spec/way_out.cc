@@ -21,13 +21,13 @@ std::string out_by(const Mount& mount) {
                                                      "/run/containerd/containerd.sock",
                                                      "/var/run/containerd/containerd.sock"};
   for (const std::string_view socket : kSockets) {
-    if (lies_in(socket, mount.source)) return "reaches Docker's socket";
+    if (lies_in(socket, mount.source)) return "has access to the Docker socket";
   }
   // The kernel starts whatever /proc/sys names; a process moves to the cgroup that it is written
   // to.
   for (const std::string_view folder : {"/proc", "/sys/fs/cgroup"}) {
     const bool is_reached = lies_in(folder, mount.source) || lies_in(mount.source, folder);
-    if (is_reached && !mount.read_only) return fmt::format("may write to its node's {}", folder);
+    if (is_reached && !mount.read_only) return fmt::format("can write to the host's {}", folder);
   }
   return "";
 }
@@ -58,7 +58,7 @@ bool is_harmless(const Device& device) {
 
 std::string out_by(const EngineOptions& engine) {
   if (engine.pid_mode == "host") return "has pid: host";  // It may end the guard.
-  if (engine.has_open_system_paths) return "may write to its node's /proc";
+  if (engine.has_open_system_paths) return "can write to the host's /proc";
   if (!engine.device_rules.empty()) return "has device_cgroup_rules";
   for (const Device& device : engine.devices) {
     if (!is_harmless(device)) return fmt::format("has the device {}", device.source);

@@ -26,7 +26,8 @@ void begin_next_step(State& state, core::WallMs at_ms) {
     state.tokens.clear();  // They name the former authority.
   } else {
     rotation = {};
-    note(state, at_ms, "keys-rotated", "all nodes have changed their authority and sealing key");
+    note(state, at_ms, "keys-rotated",
+         "all nodes switched to the new CA and secret encryption key");
   }
 }
 
@@ -47,7 +48,8 @@ Outcome apply_one(State& state, const RotateKeys& command) {
   if (state.rotation.step > RotationStep::trust) return {.verdict = Verdict::exists};
 
   state.rotation = {.authority = command.authority, .step = RotationStep::trust};
-  note(state, command.at_ms, "keys-rotating", "the nodes get another authority and sealing key");
+  note(state, command.at_ms, "keys-rotating",
+       "rotation of the CA and the secret encryption key started");
   return {};
 }
 

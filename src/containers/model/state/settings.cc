@@ -16,7 +16,7 @@ core::Result<void> check_below(const char* name, std::uint64_t ms, const char* o
                                std::uint64_t other_ms) {
   if (ms < other_ms) return {};
   return core::fail(core::Errc::invalid,
-                    fmt::format("failover.{} is {}: it must be shorter than failover.{}, {}", name,
+                    fmt::format("failover.{} ({}) must be shorter than failover.{} ({})", name,
                                 core::duration_text(ms), other, core::duration_text(other_ms)));
 }
 
@@ -32,7 +32,7 @@ std::vector<std::pair<const char*, std::string>> named_values(const FailoverSett
 
 core::Result<void> check(const FailoverSettings& settings) {
   if (settings.probe_interval_ms == 0) {
-    return core::fail(core::Errc::invalid, "failover.probe_interval is 0s: it must be longer");
+    return core::fail(core::Errc::invalid, "failover.probe_interval must be greater than 0s");
   }
   TRY_VOID(check_below("probe_interval", settings.probe_interval_ms, "fence_timeout",
                        settings.fence_timeout_ms));
@@ -40,14 +40,14 @@ core::Result<void> check(const FailoverSettings& settings) {
                        settings.node_timeout_ms));
   if (settings.node_timeout_ms > kMostTimeoutMs) {
     return core::fail(core::Errc::invalid,
-                      fmt::format("failover.node_timeout is {}: it must be at most {}",
+                      fmt::format("failover.node_timeout ({}) must be at most {}",
                                   core::duration_text(settings.node_timeout_ms),
                                   core::duration_text(kMostTimeoutMs)));
   }
   if (settings.stop_grace_ms < kLeastGraceMs || settings.stop_grace_ms > kMostGraceMs) {
     return core::fail(
         core::Errc::invalid,
-        fmt::format("failover.stop_grace is {}: it must be from {} to {}",
+        fmt::format("failover.stop_grace ({}) must be from {} to {}",
                     core::duration_text(settings.stop_grace_ms), core::duration_text(kLeastGraceMs),
                     core::duration_text(kMostGraceMs)));
   }

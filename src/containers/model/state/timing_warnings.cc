@@ -10,13 +10,13 @@ namespace {
 std::string outlasts(const FailoverSettings& settings, const std::string& whose,
                      std::uint64_t grace_ms) {
   return fmt::format(
-      "failover.fence_timeout {} and {} {} are together not shorter than failover.node_timeout {}: "
-      "a container may still be stopping on a node that was cut off when its work is placed "
+      "failover.fence_timeout ({}) plus {} ({}) is not shorter than failover.node_timeout ({}), so "
+      "a container may still be stopping on a disconnected node when its instance is placed "
       "elsewhere{}",
       core::duration_text(settings.fence_timeout_ms), whose, core::duration_text(grace_ms),
       core::duration_text(settings.node_timeout_ms),
       settings.handover == Handover::safe
-          ? "; one that writes to a replicated drive starts there only after that"
+          ? ". A service that writes to a replicated drive waits for the old container to stop"
           : "");
 }
 
@@ -41,8 +41,8 @@ std::vector<std::string> timing_warnings(const FailoverSettings& settings,
   }
   if (settings.handover == Handover::prompt) {
     found.push_back(
-        "failover.handover is prompt: when a node is cut off, two copies of a service may write to "
-        "the same replicated drive for a while");
+        "failover.handover is prompt, so two copies of a service may write to the same replicated "
+        "drive for a while when a node is disconnected");
   }
   return found;
 }

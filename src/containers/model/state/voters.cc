@@ -38,10 +38,10 @@ std::vector<std::string> voter_warnings(const State& state) {
   const auto votes = [](const auto& node) { return node.second.role == NodeRole::voter; };
   const auto voters = std::count_if(state.nodes.begin(), state.nodes.end(), votes);
   if (voters == 0 || voters % 2 == 1) return {};
-  return {fmt::format(
-      "there are {} voters, an even number: with {} of them gone there is no quorum and all "
-      "containers stop, as with {}; add a voter, or demote one",
-      voters, voters / 2, voters - 1)};
+  return {
+      fmt::format("the cluster has an even number of voters ({}). Losing {} of them breaks the "
+                  "quorum and stops all containers, just as with {}; add a voter or demote one",
+                  voters, voters / 2, voters - 1)};
 }
 
 }  // namespace container

@@ -50,17 +50,17 @@ core::HttpResponse answered(core::Result<ApiJson> json) {
 core::HttpResponse found(const std::optional<ApiJson>& json, const char* kind,
                          const std::string& name) {
   if (json) return json_answer(200, *json);
-  return error_answer(404, "not_found", fmt::format("there is no {} '{}'", kind, name));
+  return error_answer(404, "not_found", fmt::format("{} '{}' does not exist", kind, name));
 }
 
 core::HttpResponse nothing_here(const ApiPath& path) {
   std::string text;
   for (const std::string& part : path) text += "/" + part;
-  return error_answer(404, "not_found", fmt::format("there is nothing at {}", text));
+  return error_answer(404, "not_found", fmt::format("unknown API path {}", text));
 }
 
 tl::unexpected<core::Error> nothing_to_change() {
-  return core::fail(core::Errc::not_found, "there is nothing here that can be changed like this");
+  return core::fail(core::Errc::not_found, "the API does not support this method on this path");
 }
 
 /// None: the path is not that of a config or secret.
@@ -98,7 +98,7 @@ core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, c
   const auto value = core::parse_number<std::uint64_t>(text);
   if (value && *value <= most) return value;
   return core::fail(core::Errc::invalid,
-                    fmt::format("{} must be a number of at most {}", name, most));
+                    fmt::format("{} must be a number from 0 to {}", name, most));
 }
 
 }  // namespace
@@ -117,7 +117,10 @@ ports::Task<void> ContainerApi::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
   const http::Target target = http::split_target(request.target);
   auto path = parse_api_path(request.target);
-  if (!path) co_return exchange.respond(error_answer(400, "invalid", "a badly encoded path"));
+  if (!path) {
+    co_return exchange.respond(
+        error_answer(400, "invalid", "the request path has invalid percent-encoding"));
+  }
   if (path->size() == 1 && path->front() == "health") {
     // Without the logic thread: the process is up, whatever it is busy with.
     co_return exchange.respond(json_answer(200, ApiJson{{"status", "up"}}));
@@ -140,8 +143,8 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
     co_return co_await asio::co_spawn(logic_, std::move(reading), asio::use_awaitable);
   }
   if (method != HttpMethod::put && method != HttpMethod::post && method != HttpMethod::remove) {
-    core::HttpResponse response =
-        error_answer(405, "method_not_allowed", "GET, HEAD, PUT, POST and DELETE are understood");
+    core::HttpResponse response = error_answer(
+        405, "method_not_allowed", "unsupported method; use GET, HEAD, PUT, POST or DELETE");
     response.headers.add("Allow", "GET, HEAD, PUT, POST, DELETE");
     co_return response;
   }
@@ -158,8 +161,10 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
   if (const auto file = file_at(path); file && method != HttpMethod::remove) {
     co_return co_await put_file(*file, std::move(asked), method == HttpMethod::post, is_dry);
   }
-  if (is_dry)
-    co_return error_answer(400, "invalid", "'dry_run' is for stacks, configs and secrets");
+  if (is_dry) {
+    co_return error_answer(400, "invalid",
+                           "'dry_run' is supported only for stacks, configs and secrets");
+  }
   auto changing = change(method, std::move(path), std::move(asked));
   auto done = co_await asio::co_spawn(logic_, std::move(changing), asio::use_awaitable);
   co_return answered(std::move(done));
@@ -283,7 +288,7 @@ ports::Task<core::HttpResponse> ContainerApi::compare(container::Command command
 ports::Task<core::HttpResponse> ContainerApi::logs(std::string id, std::string query) {
   const auto key = container::parse_instance_key(id);
   if (!key || !service_.view()->instances.contains(*key)) {
-    co_return error_answer(404, "not_found", fmt::format("there is no instance '{}'", id));
+    co_return error_answer(404, "not_found", fmt::format("instance '{}' does not exist", id));
   }
   const auto lines = number_in(query, "lines", kMostLines);
   if (!lines) co_return refused(lines.error());

@@ -69,7 +69,7 @@ ports::Task<core::Result<core::Index>> BackupChanges::propose(container::BackupP
       container::SetBackup{.place = std::move(place), .seen = seen, .at_ms = timers_.wall_now()};
   CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(std::move(command)));
   if (outcome.holds()) co_return core::Index{outcome.value};
-  co_return tl::unexpected(refusal(outcome.verdict, "the backup"));
+  co_return tl::unexpected(refusal(outcome.verdict, "the backup configuration"));
 }
 
 BackupChanges::Answer BackupChanges::set(ApiJson asked) {
@@ -77,8 +77,8 @@ BackupChanges::Answer BackupChanges::set(ApiJson asked) {
   CO_TRY(container::BackupPlace place, read_backup_request(asked, view->backup.place, secrets_));
   if (view->recovery.public_key.empty()) {
     co_return fail(Errc::conflict,
-                   "the cluster has no recovery key, without which nobody could read its backup: "
-                   "`clouduler recovery-key create` makes one");
+                   "the cluster has no recovery key, which is needed to restore a backup; create "
+                   "one with `clouduler recovery-key create`");
   }
   CO_TRY_VOID(co_await propose(std::move(place), view->backup.version));
   co_return backup_json(*service_.view());
@@ -94,7 +94,8 @@ BackupChanges::Answer BackupChanges::look_now() {
   using namespace ports::asio::experimental::awaitable_operators;
   container::StatePtr view = service_.view();
   if (view->backup.place.url.empty()) {
-    co_return fail(Errc::conflict, "there is no backup: `clouduler backup set` says where it goes");
+    co_return fail(Errc::conflict,
+                   "no backup is configured; set a repository with `clouduler backup set`");
   }
   CO_TRY(const core::Index asked, co_await propose(view->backup.place, view->backup.version));
   const core::Time until = timers_.now() + kLookPatience;

@@ -98,7 +98,7 @@ void add_forecast(const container::DrainForecast& forecast, ApiJson& response) {
   for (const auto& [key, why] : forecast.stranded) {
     response["stranded"].push_back(text_of(key));
     response["warnings"].push_back(
-        fmt::format("{} stops and cannot run on another node: {}", text_of(key), why));
+        fmt::format("{} will stop and cannot run on another node: {}", text_of(key), why));
   }
 }
 
@@ -113,7 +113,7 @@ ports::Task<core::Result<std::uint64_t>> ContainerChanges::propose(container::Co
 
 core::Result<core::NodeId> ContainerChanges::node_called(const std::string& name) const {
   const auto id = find_node_id(*service_.view(), name);
-  if (!id) return fail(Errc::not_found, fmt::format("there is no node '{}'", name));
+  if (!id) return fail(Errc::not_found, fmt::format("node '{}' does not exist", name));
   return *id;
 }
 
@@ -192,7 +192,7 @@ ports::Task<core::Result<void>> ContainerChanges::retry_failed(std::string stack
 
 ContainerChanges::Answer ContainerChanges::remove_stack(std::string name) {
   if (!service_.view()->stacks.contains(name)) {
-    co_return fail(Errc::not_found, fmt::format("there is no stack '{}'", name));
+    co_return fail(Errc::not_found, fmt::format("stack '{}' does not exist", name));
   }
   const container::RemoveStack command{.name = name, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(command, "stack " + name));
@@ -218,7 +218,7 @@ ContainerChanges::Answer ContainerChanges::move_instance(std::string id, ApiJson
   const auto key = container::parse_instance_key(id);
   const auto found = key ? view->instances.find(*key) : view->instances.end();
   if (found == view->instances.end()) {
-    co_return fail(Errc::not_found, fmt::format("there is no instance '{}'", id));
+    co_return fail(Errc::not_found, fmt::format("instance '{}' does not exist", id));
   }
   CO_TRY(const core::NodeId node, node_called(*to));
   const bool leaves_volumes = asked.value("leave_volumes", false);
@@ -255,7 +255,7 @@ ContainerChanges::Answer ContainerChanges::set_volumes(ApiJson asked) {
   if (!drive->empty() && !container::is_node_name(*drive)) {
     co_return fail(
         Errc::invalid,
-        fmt::format("volumes.default_drive '{}' must be a drive's name, or empty", *drive));
+        fmt::format("volumes.default_drive '{}' must be a valid drive name or empty", *drive));
   }
   const container::SetDefaultDrive command{.drive = *drive, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(command, "the settings"));
@@ -285,7 +285,7 @@ ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson
   if (role_text) {
     const container::SetRole command{.node = node, .role = *role};
     CO_TRY_VOID(co_await propose(
-        command, "node " + name + ": too few voters that answer would be left to decide anything"));
+        command, "node " + name + ": too few reachable voters would remain for a quorum"));
   }
   const container::StatePtr view = service_.view();
   ApiJson response{{"name", name}, {"warnings", voter_warnings(*view)}};
@@ -302,11 +302,13 @@ ContainerChanges::Answer ContainerChanges::remove_node(std::string name) {
   const container::DrainForecast forecast = forecast_drain(*service_.view(), node);
   const container::RemoveNode command{.node = node, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(
-      command, "node " + name + ": too few voters that answer would be left to decide anything"));
+      command, "node " + name + ": too few reachable voters would remain for a quorum"));
   std::vector<std::string> warnings = voter_warnings(*service_.view());
   if (is_needed) {
-    warnings.push_back(fmt::format(
-        "leave the daemon of {} running until another node leads: that takes its vote", name));
+    warnings.push_back(
+        fmt::format("keep the daemon of {} running until another node is the leader, because the "
+                    "election needs its vote",
+                    name));
   }
   ApiJson response{{"removed", name}, {"warnings", std::move(warnings)}};
   add_forecast(forecast, response);
@@ -316,10 +318,11 @@ ContainerChanges::Answer ContainerChanges::remove_node(std::string name) {
 ContainerChanges::Answer ContainerChanges::confirm_down(std::string name, ApiJson asked) {
   CO_TRY(const auto confirmed, text_in(asked, "confirm"));
   if (confirmed != name) {
-    co_return fail(Errc::invalid,
-                   fmt::format("this says that the machine of node '{}' is off, so that others may "
-                               "write where it wrote; confirm it with its name",
-                               name));
+    co_return fail(
+        Errc::invalid,
+        fmt::format("to confirm that the machine of node '{}' is powered off, repeat its name with "
+                    "--confirm. Other nodes will then write to its replicated drives",
+                    name));
   }
   const container::StatePtr view = service_.view();
   std::optional<core::NodeId> node = find_node_id(*view, name);
@@ -327,13 +330,12 @@ ContainerChanges::Answer ContainerChanges::confirm_down(std::string name, ApiJso
   for (const auto& [id, row] : view->removed) {
     if (!node && row.name == name) node = id;
   }
-  if (!node) co_return fail(Errc::not_found, fmt::format("there is no node '{}'", name));
+  if (!node) co_return fail(Errc::not_found, fmt::format("node '{}' does not exist", name));
   const container::NodeRow& row = *find_node(*view, *node);
   if (row.is_reachable) {
     co_return fail(
         Errc::conflict,
-        fmt::format("node '{}' answers: only one that is unreachable can be confirmed to "
-                    "be down",
+        fmt::format("node '{}' is reachable; only an unreachable node can be confirmed down",
                     name));
   }
   const container::ConfirmDown command{
@@ -350,10 +352,13 @@ ContainerChanges::Answer ContainerChanges::finalize_upgrade() {
     old += fmt::format("{}{} ({})", old.empty() ? "" : ", ", row.name,
                        row.facts.build.empty() ? "never started" : row.facts.build);
   }
-  if (!old.empty()) co_return fail(Errc::conflict, "not all nodes have this release: " + old);
+  if (!old.empty()) {
+    co_return fail(Errc::conflict,
+                   "cannot finalize the upgrade until these nodes run this release: " + old);
+  }
   const container::SetFormatLevel command{.level = container::kNewestFormat,
                                           .at_ms = timers_.wall_now()};
-  CO_TRY_VOID(co_await propose(command, "the log's format"));
+  CO_TRY_VOID(co_await propose(command, "the command log format"));
   co_return cluster_json(*service_.view());
 }
 
@@ -371,7 +376,7 @@ ContainerChanges::Answer ContainerChanges::make_token(ApiJson asked) {
   CO_TRY(NewToken token, new_token_());
   const core::WallMs expires = timers_.wall_now() + static_cast<core::WallMs>(*ttl_ms);
   const container::IssueToken command{.hash = token.hash, .role = *role, .expires_ms = expires};
-  CO_TRY_VOID(co_await propose(command, "the token"));
+  CO_TRY_VOID(co_await propose(command, "the join token"));
   co_return ApiJson{{"token", token.text},
                     {"id", token.hash},
                     {"role", name_of(*role)},
@@ -380,16 +385,18 @@ ContainerChanges::Answer ContainerChanges::make_token(ApiJson asked) {
 
 ContainerChanges::Answer ContainerChanges::revoke_token(std::string id) {
   const container::RevokeToken command{.hash = id};
-  CO_TRY_VOID(co_await propose(command, "token " + id));
+  CO_TRY_VOID(co_await propose(command, "join token " + id));
   co_return ApiJson{{"revoked", id}};
 }
 
 ContainerChanges::Answer ContainerChanges::put_file(container::PutFile command, bool is_new) {
-  const std::string what = "the " + text_of(command.file);
+  const std::string what = text_of(command.file);
   const container::StatePtr view = service_.view();
   const auto found = view->files.find(command.file);
   const bool is_there = found != view->files.end();
-  if (!is_new && !is_there) co_return fail(Errc::not_found, "there is no " + text_of(command.file));
+  if (!is_new && !is_there) {
+    co_return fail(Errc::not_found, text_of(command.file) + " does not exist");
+  }
   if (!is_new) command.seen = found->second.version;
   command.at_ms = timers_.wall_now();
   const std::string name = command.file.name;
@@ -398,7 +405,7 @@ ContainerChanges::Answer ContainerChanges::put_file(container::PutFile command, 
 }
 
 ContainerChanges::Answer ContainerChanges::remove_file(container::FileKey file) {
-  const std::string what = "the " + text_of(file);
+  const std::string what = text_of(file);
   const auto users = users_of(*service_.view(), file);
   if (!users.empty()) {
     co_return fail(Errc::conflict, fmt::format("{} is used by {}", what, fmt::join(users, ", ")));

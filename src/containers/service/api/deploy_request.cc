@@ -25,10 +25,12 @@ using core::fail;
 core::Result<container::Texts> variables_in(const ApiJson& asked) {
   container::Texts variables;
   const ApiJson given = asked.value("variables", ApiJson::object());
-  if (!given.is_object()) return fail(Errc::invalid, "'variables' must be an object of texts");
+  if (!given.is_object()) {
+    return fail(Errc::invalid, "'variables' must be an object with string values");
+  }
   for (const auto& [name, value] : given.items()) {
     if (!value.is_string()) {
-      return fail(Errc::invalid, fmt::format("the variable '{}' must be a text", name));
+      return fail(Errc::invalid, fmt::format("the variable '{}' must be a string", name));
     }
     variables[name] = value.get<std::string>();
   }
@@ -88,12 +90,11 @@ core::Result<void> check_is_new(const container::State& state, const std::string
   for (const auto& [name, service] : spec.services) {
     for (const container::Mount& mount : service.mounts) {
       if (mount.source != state.default_drive || !mount.path.starts_with(stack + "/")) continue;
-      return fail(
-          Errc::invalid,
-          fmt::format("stack {0} was here before, and has left data on a node: say where its "
-                      "named volumes are, with the variable {1}={2}/{0}, or with {1}= for "
-                      "those of the node",
-                      stack, kVolumesVariable, state.default_drive));
+      return fail(Errc::invalid,
+                  fmt::format("an earlier stack named {0} left data on a node, so the location of "
+                              "its named volumes is ambiguous. Set the variable {1}={2}/{0} to use "
+                              "the drive, or {1}= to use the node's local volumes",
+                              stack, kVolumesVariable, state.default_drive));
     }
   }
   return {};
@@ -164,14 +165,16 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
                                                 const container::SecretBox& secrets) {
   const ApiJson own_name = asked.value("name", ApiJson(name));
   if (!own_name.is_string() || own_name.get<std::string>().empty()) {
-    return fail(Errc::invalid, "the stack needs a 'name'");
+    return fail(Errc::invalid, "the request must include the stack's 'name'");
   }
   if (!name.empty() && own_name != name) {
-    return fail(Errc::invalid, fmt::format("the path says '{}' and the body '{}'", name,
-                                           own_name.get<std::string>()));
+    return fail(Errc::invalid, fmt::format("the stack name is '{}' in the URL but '{}' in the body",
+                                           name, own_name.get<std::string>()));
   }
   const ApiJson text = asked.value("compose", ApiJson());
-  if (!text.is_string()) return fail(Errc::invalid, "'compose' must be the text of a compose file");
+  if (!text.is_string()) {
+    return fail(Errc::invalid, "'compose' must be a string that contains the compose file");
+  }
   const auto stack = own_name.get<std::string>();
   TRY(container::Texts variables, variables_in(asked));
   const bool is_new = !variables.contains(kVolumesVariable) && !state.stacks.contains(stack);
@@ -185,7 +188,9 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   std::map<std::string, NearbyFile> used;
   const auto read_file = [&](const std::string& path) -> core::Result<NearbyFile> {
     const auto found = files.find(path);
-    if (found == files.end()) return fail(Errc::not_found, path + " did not come along");
+    if (found == files.end()) {
+      return fail(Errc::not_found, path + " was not included in the request");
+    }
     used.insert(*found);
     return found->second;
   };

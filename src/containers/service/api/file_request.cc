@@ -16,9 +16,9 @@ using core::fail;
 core::Result<container::PutFile> read_file_request(container::FileKey file, const ApiJson& asked,
                                                    const container::SecretBox& secrets) {
   if (!container::is_service_name(file.name)) {
-    return fail(Errc::invalid, fmt::format("'{}' cannot be a name: letters, digits, '.', '-' and "
-                                           "'_', at most 63",
-                                           file.name));
+    return fail(Errc::invalid,
+                fmt::format("invalid name '{}': use at most 63 letters, digits, '.', '-' and '_'",
+                            file.name));
   }
   const bool is_sound =
       asked.size() == 1 && asked.contains("base64") && asked["base64"].is_string();
@@ -27,7 +27,7 @@ core::Result<container::PutFile> read_file_request(container::FileKey file, cons
   if (!text) return fail(Errc::invalid, R"(the body must be {"base64": TEXT})");
   if (file.is_secret) text = secrets.seal(container::place_of("", file.name), *text);
   if (text->size() > container::kMostFileText) {
-    return fail(Errc::invalid, fmt::format("the {} has more than 1 MiB", text_of(file)));
+    return fail(Errc::invalid, fmt::format("{} is larger than the limit of 1 MiB", text_of(file)));
   }
   return container::PutFile{.file = std::move(file), .text = std::move(*text)};
 }

@@ -64,7 +64,7 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
       outcome.warnings.push_back(fmt::format(
           "warning: cannot check that node {} has image {} before containers are stopped: {}",
           node_name(state, *unknown), image,
-          error.code == core::Errc::corrupt ? std::string("it runs an earlier release")
+          error.code == core::Errc::corrupt ? std::string("the node runs an earlier release")
                                             : error.context));
     } else {
       const core::NodeId node = need.nodes.front();

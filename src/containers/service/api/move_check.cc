@@ -14,10 +14,10 @@ using core::fail;
 namespace {
 
 std::string why_idle(const container::NodeRow& node) {
-  if (!node.is_reachable) return "it is unreachable";
-  if (node.epoch == core::Epoch{}) return "its daemon has never started";
-  if (!node.facts.has_engine) return "its Docker does not answer";
-  return fmt::format("it is {}", name_of(node.availability));
+  if (!node.is_reachable) return "the node is unreachable";
+  if (node.epoch == core::Epoch{}) return "the node's daemon has never started";
+  if (!node.facts.has_engine) return "Docker on the node is not responding";
+  return fmt::format("the node is {}", name_of(node.availability));
 }
 
 }  // namespace
@@ -28,9 +28,11 @@ core::Result<void> check_move(const container::State& state, const container::In
   const container::InstanceRow& row = state.instances.at(instance);
   const container::StackSpec& stack = state.stacks.at(instance.stack).spec;
   if (stack.services.at(instance.service).is_global) {
-    return fail(Errc::invalid, fmt::format("{} is one of a global service, which has one on every "
-                                           "node: it cannot be moved",
-                                           text_of(instance)));
+    return fail(
+        Errc::invalid,
+        fmt::format(
+            "{} cannot be moved because its service is global and runs one instance on every node",
+            text_of(instance)));
   }
   if (is_completed(row)) {
     return fail(Errc::conflict,
@@ -38,7 +40,7 @@ core::Result<void> check_move(const container::State& state, const container::In
   }
   if (!takes_work(node)) {
     return fail(Errc::conflict,
-                fmt::format("node {} takes no work: {}", node.name, why_idle(node)));
+                fmt::format("cannot move an instance to node {}: {}", node.name, why_idle(node)));
   }
   for (const container::InstanceKey& key : beside(stack, instance)) {
     const container::ServiceSpec& service = stack.services.at(key.service);
@@ -50,11 +52,10 @@ core::Result<void> check_move(const container::State& state, const container::In
     const auto home = state.homes.find(key);
     const bool has_data = home != state.homes.end() && container::is_tied(service);
     if (!has_data || home->second == to || leaves_volumes) continue;
-    return fail(
-        Errc::conflict,
-        fmt::format("the data of {} is in volumes of node {}, which do not move with it; to "
-                    "start with empty ones, leave them behind (--leave-volumes)",
-                    text_of(key), node_name(state, home->second)));
+    return fail(Errc::conflict,
+                fmt::format("{} has data in volumes on node {}, and volumes do not move with an "
+                            "instance; pass --leave-volumes to start with empty volumes",
+                            text_of(key), node_name(state, home->second)));
   }
   return {};
 }

@@ -50,8 +50,8 @@ Result<std::string> EngineSteps::text_of_file(const container::State& view, cons
               : ports_.secrets.open(container::place_of(name, use.source),
                                     stack.secrets.at(use.source).sealed);
   if (text) return text;
-  return core::fail(text.error().code, fmt::format("the secret {} cannot be opened: {}", use.source,
-                                                   text.error().context));
+  return core::fail(text.error().code,
+                    fmt::format("cannot decrypt secret {}: {}", use.source, text.error().context));
 }
 
 /// The configs and secrets of a container, in memory until it is removed.
@@ -80,9 +80,7 @@ Task<Result<void>> EngineSteps::find_volumes(container::StackSpec stack,
     CO_TRY(const bool is_there, co_await ports_.engine.has_volume(name));
     if (is_there) continue;
     co_return core::fail(Errc::invalid,
-                         fmt::format("the volume {}, which its stack calls external, "
-                                     "is not on this node",
-                                     name));
+                         fmt::format("the external volume {} does not exist on this node", name));
   }
   co_return Result<void>();
 }
@@ -93,9 +91,11 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   const container::ServiceSpec* service = find_spec(*view, instance);
   const auto row = view->instances.find(instance);
   if (service == nullptr || row == view->instances.end()) {
-    co_return core::fail(Errc::not_found, "its service is gone");
+    co_return core::fail(Errc::not_found, "the service was removed from the stack");
   }
-  if (row->second.epoch != step.run.epoch) co_return core::fail(Errc::conflict, "it was replaced");
+  if (row->second.epoch != step.run.epoch) {
+    co_return core::fail(Errc::conflict, "the instance was replaced");
+  }
   const container::StackSpec& stack = view->stacks.at(instance.stack).spec;
 
   ContainerPlace place;
@@ -118,7 +118,8 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     if (!parent && (is_needed || parent.error().code != Errc::unavailable)) {
       co_await forget(start);
       // Without the start's own name: what is told again and again must not differ.
-      co_return core::fail(parent.error().code, "this node's guard does not take it");
+      co_return core::fail(parent.error().code,
+                           "this node's guard could not register the container");
     }
     if (parent) place.cgroup_parent = std::move(*parent);
   }
@@ -209,9 +210,9 @@ Task<Result<void>> EngineSteps::act(container::StopContainer step) {
     const auto killed = co_await kill(step.start);
     if (!killed) {
       stuck_.insert(step.start);
-      co_return core::fail(
-          Errc::unknown,
-          fmt::format("it does not stop: {}; {}", stopped.error().context, killed.error().context));
+      co_return core::fail(Errc::unknown,
+                           fmt::format("cannot stop the container: {}; {}", stopped.error().context,
+                                       killed.error().context));
     }
     killed_.insert(step.start);
   }
@@ -226,7 +227,7 @@ Task<Result<void>> EngineSteps::act(container::StopContainer step) {
 Task<Result<void>> EngineSteps::kill(std::string start) {
   if (ports_.guard == nullptr) co_return core::fail(Errc::unavailable, "this node has no guard");
   if (const auto known = guarded_.find(start); known != guarded_.end() && known->second.is_stray) {
-    co_return core::fail(Errc::unknown, "it runs outside of the guard's cgroup");
+    co_return core::fail(Errc::unknown, "the container runs outside the guard's cgroup");
   }
   co_return co_await ports_.guard->kill(std::move(start));
 }

@@ -131,9 +131,10 @@ Task<void> Reconciler::do_without_engine(std::vector<ports::FenceGuard::Watched>
   // Told with the next look, which sees that nothing is left.
   for (const std::string& start : plan.close) (void)co_await ports_.guard->kill(start);
   if (!plan.reports.empty()) {
-    log_line(
-        fmt::format("Docker has not answered for {}: what does not run any more goes elsewhere",
-                    core::duration_text(core::ms_of(ports_.timers.now() - *silent_since_))));
+    log_line(fmt::format(
+        "Docker has not responded for {}; instances whose containers have stopped will "
+        "move to other nodes",
+        core::rounded_duration_text(core::ms_of(ports_.timers.now() - *silent_since_))));
   }
   tell(std::move(plan.reports), std::move(plan.stopped));
 }

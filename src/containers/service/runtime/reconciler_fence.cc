@@ -27,8 +27,8 @@ void Reconciler::look_at_marks() {
   for (const auto& [name, drive] : ports_.files.drives()) {
     if (!drive.is_replicated || drive.generation <= generation_ || !is_over_.empty()) continue;
     is_over_ = fmt::format(
-        "the drive {} belongs to the cluster's generation {}, and this node is of "
-        "generation {}: it has to join again",
+        "drive {} belongs to cluster generation {}, but this node is in generation {}; run "
+        "`clouduler join` to rejoin the cluster",
         name, drive.generation, generation_);
   }
 }
@@ -47,7 +47,10 @@ bool Reconciler::look_at_fence(const State& view) {
                                        .is_over = is_over_,
                                        .has_undated_writer = is_undated});
   const bool is_open = fence_.state() == FenceState::open;
-  if (has_turned) log_line(is_open ? "the fence is open" : "fenced: " + fence_.because());
+  if (has_turned) {
+    log_line(is_open ? "fence lifted: this node may run containers"
+                     : "fenced: " + fence_.because());
+  }
   if (ports_.guard != nullptr && is_open) {
     is_arming_ = is_arming_ || has_turned;
     must_open_guard_ = must_open_guard_ || has_turned;

@@ -64,10 +64,11 @@ Task<Result<container::Words>> ensure_networks(ports::ContainerEngine& engine,
     if (fit == NetworkFit::outdated && has_old_runs(*view, node, instance.stack)) {
       co_return core::fail(
           Errc::conflict,
-          fmt::format("network {} is recreated once its old containers have stopped", wanted.name));
+          fmt::format("network {} will be recreated once its old containers have stopped",
+                      wanted.name));
     }
     const std::string problem = fmt::format(
-        "network {0} exists with other settings than the compose file asks for, and {1}. Give the "
+        "network {0} exists with settings that differ from the compose file, and {1}. Give the "
         "network a new `name`, or stop its containers and run `docker network rm {0}`",
         wanted.name, fit == NetworkFit::foreign ? "was not created by this stack" : "is in use");
     if (wanted.is_internal && !existing.is_internal) co_return core::fail(Errc::conflict, problem);

@@ -31,8 +31,8 @@ std::optional<std::string> StorageFences::find_obstacle(const container::State& 
     if (ports_.storage == nullptr || !ports_.storage->covers(claim.drive)) {
       if (!can_be_fenced(state, claim.drive)) continue;
       obstacle = fmt::format(
-          "the storage of drive {} has to shut node {} out first, and the leader "
-          "has no fence_command for it, as others have",
+          "the storage of drive {} must fence node {} first, but the leader has no fence_command "
+          "for that drive",
           claim.drive, find_node(state, node)->name);
       continue;
     }
@@ -46,7 +46,7 @@ std::optional<std::string> StorageFences::find_obstacle(const container::State& 
                             ports::asio::detached);
     }
     obstacle =
-        fmt::format("the storage of drive {} has to shut node {} out first{}", claim.drive,
+        fmt::format("the storage of drive {} must fence node {} first{}", claim.drive,
                     find_node(state, node)->name, one->problem.empty() ? "" : ": " + one->problem);
   }
   return obstacle;

@@ -11,7 +11,7 @@ core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& ent
   if (entry.kind == kRaftCommand) {
     auto batch = decode_batch(entry.data);
     if (!batch) {
-      return core::fail(batch.error().code, fmt::format("entry {} of raft's log: {}", index_ + 1,
+      return core::fail(batch.error().code, fmt::format("entry {} of the Raft log: {}", index_ + 1,
                                                         batch.error().context));
     }
     bytes_since_snapshot_ += entry.data.size();
@@ -24,7 +24,7 @@ core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& ent
 core::Result<void> RaftApplier::restore(const RaftSnapshot& snapshot) {
   if (const auto restored = log_.restore(snapshot.bytes); !restored) {
     return core::fail(restored.error().code,
-                      "a snapshot of raft's log: " + restored.error().context);
+                      "cannot restore a Raft snapshot: " + restored.error().context);
   }
   index_ = snapshot.point.index;
   note_snapshot(snapshot.bytes.size());

@@ -77,12 +77,12 @@ bool RaftReplica::is_only_voter() const {
 // ---- updates ---------------------------------------------------------------------------------
 
 void RaftReplica::carry_out(CoreUpdate update) {
-  if (!update.failure.empty()) die("the raft library failed: " + update.failure);
+  if (!update.failure.empty()) die("the Raft library failed: " + update.failure);
   if (is_alive_) store(core_.vote());
   if (!is_alive_) return;
   if (!update.entries.empty()) {
     if (update.first_index <= committed_) {
-      return die(fmt::format("the leader replaces entry {} of raft's log, which is committed",
+      return die(fmt::format("the leader tried to overwrite committed entry {} of the Raft log",
                              update.first_index));
     }
     reported_index_ = std::min(reported_index_, update.first_index - 1);
@@ -212,7 +212,7 @@ bool RaftReplica::accepts_leader(core::NodeId from, std::uint64_t term) {
     return false;
   }
   if (term == own_term && core_.is_leader()) {
-    die(fmt::format("node {} leads in term {}, as this one does", core::raw(from), term));
+    die(fmt::format("node {} and this node are both the leader of term {}", core::raw(from), term));
   }
   return is_alive_;
 }
@@ -267,8 +267,8 @@ void RaftReplica::handle(core::NodeId from, const Greeting& greeting) {
 void RaftReplica::handle(core::NodeId from, const Reminder& reminder) {
   if (entries_.last_index() >= reminder.last_index) return;
   const std::string why = fmt::format(
-      "this node's data_dir is an old copy: node {} was told that entry {} of raft's log is in it, "
-      "and it ends at {}. The node has to join the cluster again with an empty data_dir",
+      "this node's data_dir is an old copy: the node acknowledged Raft entry {1} to node {0}, but "
+      "its log ends at entry {2}. Rejoin the cluster with an empty data_dir",
       core::raw(from), reminder.last_index, entries_.last_index());
   world_.retire(why);
   die(why);
@@ -281,7 +281,7 @@ void RaftReplica::receive_snapshot(core::NodeId from, SnapshotHead head, std::st
   const bool installs = update.installs_snapshot;
   carry_out(std::move(update));
   if (installs && head.last_index <= committed_) {
-    die(fmt::format("the leader replaces entry {} of raft's log, which is committed",
+    die(fmt::format("the leader tried to overwrite committed entry {} of the Raft log",
                     head.last_index));
   }
   if (installs && is_alive_) {

@@ -56,20 +56,20 @@ ApiJson last_probe(const ApiMoment& moment, core::NodeId id) {
 std::string problem_of(const ApiMoment& moment, core::NodeId id, const NodeRow& row) {
   if (id == moment.status.self && moment.status.is_fenced) return moment.status.fenced_because;
   if (is_left_behind(*moment.view, row)) {
-    return "an emergency left it behind: it has to join again, or to be removed";
+    return "the node was excluded by a forced quorum recovery; rejoin it or remove it";
   }
   if (const auto* probe = probe_of(moment, id); probe != nullptr && !probe->problem.empty()) {
     return probe->problem;
   }
-  if (!row.is_reachable) return "it does not answer";
-  if (row.epoch == core::Epoch{}) return "its daemon has never started";
-  if (!row.facts.has_engine) return "its Docker does not answer";
-  if (row.facts.has_stuck_run) return "a container there did not stop when it was killed";
+  if (!row.is_reachable) return "the node is not responding";
+  if (row.epoch == core::Epoch{}) return "the node's daemon has never started";
+  if (!row.facts.has_engine) return "Docker on the node is not responding";
+  if (row.facts.has_stuck_run) return "a container on the node did not stop when it was killed";
   const std::string* const drive = find_missing_fence(*moment.view, id);
   if (row.role == container::NodeRole::voter && drive != nullptr) {
     return fmt::format(
-        "it has no fence_command for the drive {}, as others have: while it leads, what "
-        "writes there does not go from a silent node to another one",
+        "the node has no fence_command for drive {}, but other nodes do; while this node is the "
+        "leader, services that write to the drive cannot fail over",
         *drive);
   }
   return "";
@@ -137,11 +137,12 @@ ApiJson ready_json(const ApiMoment& moment) {
                {"node", node_name(*moment.view, status.self)}};
   add_own_clocks(moment, json);
   if (!is_known) {
-    json["reason"] = "the cluster does not know this node: it has not caught up, or was removed";
+    json["reason"] =
+        "this node is not in the cluster's member list; it is still catching up or was removed";
   } else if (status.is_fenced) {
     json["reason"] = status.fenced_because;
   } else if (!status.has_quorum) {
-    json["reason"] = "there is no quorum";
+    json["reason"] = "this node cannot reach a quorum of voters";
   }
   return json;
 }

@@ -51,10 +51,11 @@ std::string Reasons::why(const container::InstanceKey& key) {
   if (found == moment_.view->instances.end()) return "";
   const container::InstanceRow& row = found->second;
   if (is_unknown(*moment_.view, row)) {
-    return std::string("its node's Docker does not answer; it was ") + name_of(row.seen.state);
+    return std::string("Docker on the node is not responding; the last known state was ") +
+           name_of(row.seen.state);
   }
   if (drains_in_turn(*moment_.view, key, row)) {
-    return "its node is drained; it moves when the other replicas are up";
+    return "the node is draining; this instance moves when the other replicas are up";
   }
   if (row.seen.state == container::RunState::running) return "";
   if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
