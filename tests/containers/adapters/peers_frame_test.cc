@@ -25,7 +25,7 @@ TEST(PeerFrameTest, WhatIsTooLongOrNoFrameIsRefusedBeforeItIsRead) {
   const std::string frame = make_frame(FrameHead{}, "hello").substr(0, kFrameHeadSize);
   const auto longer = parse_frame_head(frame, 4);
   ASSERT_FALSE(longer);
-  EXPECT_EQ(longer.error().context, "it announced a frame of 5 bytes, 4 are allowed");
+  EXPECT_EQ(longer.error().context, "the peer announced a frame of 5 bytes; the maximum is 4");
   EXPECT_FALSE(parse_frame_head("GET / HTTP/1.1\r\n", ports::kLongestPeerMessage));
   EXPECT_FALSE(parse_frame_head(frame.substr(1), 5));
 }

@@ -125,7 +125,7 @@ TEST_F(PeersHostileTest, ACertificateOfAnotherAuthorityIsRefusedInTheHandshake) 
   NodeIdentity stranger = other.member(kTwo);
   const auto reply = greet(stranger, hello_of(stranger));
   ASSERT_FALSE(reply);
-  EXPECT_NE(reply.error().context.find("was not given by this cluster"), std::string::npos);
+  EXPECT_NE(reply.error().context.find("was not issued by this cluster"), std::string::npos);
   // Nor does node 1 take one that trusts everybody.
   stranger.authority = cluster.authority.certificate;
   const auto refused = greet(stranger, hello_of(stranger));
@@ -140,7 +140,7 @@ TEST_F(PeersHostileTest, WhoCallsItselfAnotherNodeIsRefused) {
   hello.node = kTwo;
   const auto reply = greet(member, hello);
   ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().context, "node 2 shows the certificate of node 3");
+  EXPECT_EQ(reply.error().context, "node 2 presented the certificate of node 3");
 }
 
 // Rule Q33.
@@ -203,7 +203,7 @@ TEST_F(PeersHostileTest, ARemovedNodeIsCutAtOnce) {
   EXPECT_FALSE(end);
   const auto again = greet(member, hello_of(member));
   ASSERT_FALSE(again);
-  EXPECT_NE(again.error().context.find("no member"), std::string::npos);
+  EXPECT_NE(again.error().context.find("not in the member list"), std::string::npos);
 }
 
 TEST_F(PeersHostileTest, ASecondConnectionOfALaneReplacesTheFirst) {
@@ -266,7 +266,7 @@ TEST_F(PeersHostileTest, APeerThatStopsReadingHoldsUpNobodyElse) {
   core::Result<std::string> asked;
   do {
     asked = place.run(peers.ask(kThree, PeerTopic::beat, "", 60s));
-  } while (asked.error().context.find("answers no questions") == std::string::npos);
+  } while (asked.error().context.find("does not handle this type of request") == std::string::npos);
   elsewhere.stop();
   runs.join();
 

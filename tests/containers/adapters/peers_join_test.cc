@@ -210,7 +210,8 @@ TEST_F(PeersJoinTest, AnotherClusterIsNotAsked) {
   const auto joined = join(token, "b");
   ASSERT_FALSE(joined);
   EXPECT_EQ(joined.error().code, Errc::invalid);
-  EXPECT_NE(joined.error().context.find("another cluster than the token"), std::string::npos);
+  EXPECT_NE(joined.error().context.find("does not match the fingerprint in the join token"),
+            std::string::npos);
   EXPECT_EQ(roster.nodes.size(), 1U);
 }
 
@@ -253,7 +254,8 @@ TEST_F(PeersJoinTest, AnExpiredCertificateIsGoodForNothingButItsRenewal) {
   core::Result<std::string> answer;
   do {  // Nobody answers this topic, but the node is heard.
     answer = place.run(second->ask(NodeId{1}, ports::PeerTopic::probe, "", 5s));
-  } while (!answer && answer.error().context.find("answers no questions") == std::string::npos);
+  } while (!answer && answer.error().context.find("does not handle this type of request") ==
+                          std::string::npos);
 }
 
 /// An emergency has made node 2 the first of a later generation.
@@ -314,7 +316,7 @@ TEST_F(PeersAfterEmergencyTest, WhoWasLeftBehindIsRefusedUntilItJoinsAgain) {
   const auto refused =
       place.run(second->ask(third->identity().node, ports::PeerTopic::probe, "", 5s));
   ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().context.find("has to join again"), std::string::npos)
+  EXPECT_NE(refused.error().context.find("must rejoin"), std::string::npos)
       << refused.error().context;
   EXPECT_FALSE(followed);
 
@@ -338,7 +340,7 @@ TEST_F(PeersJoinTest, AMemberCannotJoinAgain) {
   foreign.cluster = {5, 6};
   const auto elsewhere = place.run(rejoin_cluster(timers, foreign, issue(), "b", "b:1"));
   ASSERT_FALSE(elsewhere);
-  EXPECT_NE(elsewhere.error().context.find("it is of cluster"), std::string::npos);
+  EXPECT_NE(elsewhere.error().context.find("the peer belongs to cluster"), std::string::npos);
 }
 
 // Rule Q17.

@@ -115,7 +115,7 @@ TEST(RaftDirectoryTest, AFailedWriteEndsTheMember) {
     (void)group.append_at(1, "b");
   };
   GTEST_FLAG_SET(death_test_style, "threadsafe");
-  EXPECT_DEATH(run(), "cannot write to the log in .*I/O error");
+  EXPECT_DEATH(run(), "cannot write to the Raft log in .*I/O error");
 }
 
 /// What a crash leaves: the entries in an open segment, and zeros after them.

@@ -45,11 +45,12 @@ TEST(ConfigFileTest, FlagValuesStayText) {
 
 TEST(ConfigFileTest, ABadValueIsNamed) {
   const auto error = [](const Typed& typed) { return written_config(typed).error().context; };
-  EXPECT_THAT(error({{"name", "a b"}}), testing::HasSubstr(R"(flags: node.name: "a b" must be)"));
+  EXPECT_THAT(error({{"name", "a b"}}),
+              testing::HasSubstr(R"(flags: node.name: "a b" is not a valid node name)"));
   EXPECT_THAT(error({{"address", "0.0.0.0"}}), testing::HasSubstr("wildcard"));
   EXPECT_THAT(error({{"label", "zone"}}), testing::HasSubstr("--label zone: must be NAME=VALUE"));
   EXPECT_THAT(written_config({}, {"(none)", ""}).error().context,
-              testing::HasSubstr("give --name"));
+              testing::HasSubstr("choose a name with --name"));
 }
 
 TEST(ConfigFileTest, AFlagThatContradictsTheFileIsRefused) {

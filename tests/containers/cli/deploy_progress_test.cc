@@ -26,8 +26,9 @@ TEST(DeployProgressTest, EachChangeIsToldOnce) {
             "shop.db.1: pending: no node has 'fast'\nshop.web.1: starting on a\n");
   EXPECT_EQ(progress.look(waiting), "");
   EXPECT_EQ(progress.end(), End::open);
-  EXPECT_EQ(progress.missing(),
-            "0 of 2 up; shop.db.1: pending: no node has 'fast'; shop.web.1: starting on a");
+  EXPECT_EQ(
+      progress.missing(),
+      "0 of 2 instances are up; shop.db.1: pending: no node has 'fast'; shop.web.1: starting on a");
   EXPECT_EQ(progress.look(stack({instance("shop.db.1", "completed", "a", nullptr),
                                  instance("shop.web.1", "running", "a", nullptr)})),
             "shop.db.1: completed on a\nshop.web.1: running on a\n");
@@ -36,10 +37,11 @@ TEST(DeployProgressTest, EachChangeIsToldOnce) {
 
 TEST(DeployProgressTest, WhatEndedForGoodIsNotAwaited) {
   DeployProgress progress;
-  progress.look(stack({instance("shop.db.1", "failed", "a", "it ended with status 3"),
+  progress.look(stack({instance("shop.db.1", "failed", "a", "the container exited with code 3"),
                        instance("shop.web.1", "running", "a", nullptr)}));
   EXPECT_EQ(progress.end(), End::failed);
-  EXPECT_EQ(progress.missing(), "1 of 2 up; shop.db.1: failed on a: it ended with status 3");
+  EXPECT_EQ(progress.missing(),
+            "1 of 2 instances are up; shop.db.1: failed on a: the container exited with code 3");
 }
 
 ApiJson web(const char* state, const ApiJson& more) {

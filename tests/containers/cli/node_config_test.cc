@@ -62,7 +62,7 @@ TEST(NodeConfigTest, WhatIsWrongIsNamedWithFileLineValueAndRule) {
               AllOf(HasSubstr("dir/c.yaml:3: "), HasSubstr("adress"), HasSubstr("address")));
   EXPECT_THAT(refusal("node: {name: a, address: '10.0.0.1'}"),
               AllOf(HasSubstr("c.yaml:1: node.address"), HasSubstr("ADDRESS:PORT")));
-  EXPECT_THAT(refusal("node: {name: a, address: '10.0.0.1:0'}"), HasSubstr("not 0"));
+  EXPECT_THAT(refusal("node: {name: a, address: '10.0.0.1:0'}"), HasSubstr("must not be 0"));
   EXPECT_THAT(refusal("node: {name: 'a b'}"), HasSubstr("node.name"));
   EXPECT_THAT(refusal("node: {}"), HasSubstr("node.name is missing"));
   EXPECT_THAT(refusal("node: {name: a}\ndrives:\n  d: {replicated: true}"),
@@ -75,17 +75,17 @@ TEST(NodeConfigTest, ACertificateThatWouldProtectNothingIsRefused) {
   EXPECT_THAT(refusal(node + "api: {listen: '0.0.0.0:8420', tls_cert: a}"),
               AllOf(HasSubstr("c.yaml:2: api: "), HasSubstr("tls_cert and tls_key")));
   EXPECT_THAT(refusal(node + "api: {tls_cert: a, tls_key: b}"),
-              HasSubstr("nothing is encrypted on loopback"));
+              HasSubstr("TLS is not used on a loopback address"));
   EXPECT_EQ(refusal(node + "api: {loopback: closed}"),
             "dir/c.yaml:2: api.loopback: \"closed\" must be open or token");
 }
 
 TEST(NodeConfigTest, DrivesThatOverlapAreRefused) {
   EXPECT_THAT(refusal("node: {name: a}\ndrives: {x: {path: /srv, fence_command: [/bin/true]}}"),
-              HasSubstr("fence_command is for replicated drives"));
+              HasSubstr("fence_command applies only to replicated drives"));
   EXPECT_THAT(refusal("node: {name: a}\ndrives: {x: {path: /srv, replicated: true, "
                       "fence_command: [shut-out]}}"),
-              HasSubstr("the path of a program"));
+              HasSubstr("the absolute path of a program"));
   EXPECT_THAT(refusal("node: {name: a}\ndrives: {x: {path: /srv}, y: {path: /srv/y}}"),
               AllOf(HasSubstr("drives.y.path"), HasSubstr("must not overlap")));
   EXPECT_EQ(refusal("node: {name: a}\ndrives: {x: {path: /srv}, y: {path: /srvy}}"), "accepted");

@@ -83,7 +83,7 @@ TEST(RestoreTest, OnlyWhatChangesIsTold) {
             "new: secret db\n"
             "changed: settings\n"
             "  node_timeout: 30s -> 20s\n"
-            "as in the backup already: 1\n");
+            "items that already match the backup: 1\n");
   EXPECT_TRUE(changes_anything(steps));
 }
 

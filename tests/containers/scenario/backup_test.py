@@ -91,7 +91,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         wait_for("the backup to have it all", lambda: state(node) == "saved", PATIENCE_SEC)
         history = git(remote, "log", "-p", "--all").decode()
         assert "stack shop was deployed" in history and "+    env_file: app.env" in history
-        assert "as in the backup already: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
+        assert "items that already match the backup: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
 
         # The machine's disk is gone, but for what Docker has.
         node.terminate()
@@ -107,7 +107,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
 
         other = tmp_path / "other-key"
         other.write_text(node.run("recovery-key", "create", "--api", node.url))
-        assert "does not open the backup" in cli(node, "restore", remote, "--recovery-key-file", other, "--yes", status=2)
+        assert "does not decrypt this backup" in cli(node, "restore", remote, "--recovery-key-file", other, "--yes", status=2)
         assert node.get("/v1/secrets")["secrets"] == []
         told = cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
         assert "new: stack shop" in told and "node_timeout: 30s -> 6s" in told
@@ -115,7 +115,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         assert output_of(node) == had
         assert node.get("/v1/settings/volumes") == {"default_drive": "shared"}
         assert "CLOUDULER_VOLUMES" not in node.get("/v1/stacks/shop")["variables"], "it is older than the setting"
-        assert "as in the backup already: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
+        assert "items that already match the backup: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
 
         # The new cluster goes on with the history of the old one only if it is told to.
         cli(node, "backup", "set", remote)
@@ -157,7 +157,7 @@ def test_a_backup_over_ssh_goes_to_no_host_but_the_one_that_was_named(tmp_path, 
         wait_for("the backup to be there", lambda: node.post("/v1/backup/now", {})["state"] == "saved", PATIENCE_SEC)
         cli(node, "backup", "set", url, "--host-key", "SHA256:" + "A" * 43)
         problem = wait_for("the backup to fail", lambda: node.get("/v1/backup")["problem"], PATIENCE_SEC)
-        assert f"shows the key {fingerprint}" in problem
+        assert f"presented the SSH host key {fingerprint}" in problem
         cli(node, "backup", "set", url, "--ssh-key-file", tmp_path / "rsa", "--host-key", fingerprint)
         wait_for("the hint for RSA keys", lambda: "ssh-keygen -t ed25519" in (node.get("/v1/backup")["problem"] or ""), PATIENCE_SEC)
     finally:

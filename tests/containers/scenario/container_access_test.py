@@ -62,7 +62,8 @@ def test_other_machines_show_a_token_over_tls_and_the_node_itself_need_not(docke
             (ops, "DELETE", "/v1/nodes/a", None, 403), (admin, "GET", "/v1/access", None, 200)):
         answer = a.call(method, path, token, json=body)
         assert answer.status_code == status, (method, path, answer.text)
-    assert "the token 'operator' grants operator; this needs admin" in a.call("POST", "/v1/tokens", ops, json={}).json()["message"]
+    message = a.call("POST", "/v1/tokens", ops, json={}).json()["message"]
+    assert "the access token 'operator' grants operator, but this request requires admin" in message
 
     # A second node, which asks on its own machine, too.
     b = GuardedNode("b", docker_network, tmp_path, loopback="token")
@@ -77,8 +78,8 @@ def test_other_machines_show_a_token_over_tls_and_the_node_itself_need_not(docke
     a.run("token", "rm", "viewer", "--api", HERE)
     wait_for("b to hear that it was taken back", lambda: b.call("GET", "/v1/nodes", viewer).status_code == 401)
 
-    assert "audit: operator asks for PUT /v1/nodes/a" in a.output()
-    assert "audit: somebody asks for DELETE /v1/access/viewer" in a.output()
+    assert "audit: operator requested PUT /v1/nodes/a" in a.output()
+    assert "audit: an unauthenticated client requested DELETE /v1/access/viewer" in a.output()
     everything = b"".join(path.read_bytes() for path in (a.dir / "data").rglob("*") if path.is_file()) + a.log.read_bytes()
     for token in viewer, ops, admin:
         assert token.partition(".")[2].encode() not in everything

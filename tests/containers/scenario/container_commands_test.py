@@ -70,7 +70,7 @@ def check_lists(commands, cluster):
 
 
 def check_demotion(commands, a, b):
-    wait_for("b to vote", lambda: "and votes" in a.output(), PATIENCE_SEC)
+    wait_for("b to vote", lambda: "is now a voter" in a.output(), PATIENCE_SEC)
     assert "nobody" in commands.refusal(FAILED, "node", "demote", "nobody")
     assert "error" not in commands.json("node", "demote", "b")
     assert a.node("b")["role"] == "learner"

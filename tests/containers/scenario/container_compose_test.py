@@ -58,14 +58,14 @@ def test_a_service_that_is_renamed_finds_its_volume(cluster, tmp_path):  # noqa:
     cluster.first.put(f"/v1/nodes/{home}", {"availability": "paused"})
     try:
         cluster.deploy("renamed", COUNTER % "pg")
-        assert "its data does not belong" in cluster.first.instance("renamed.pg.1")["why"]
+        assert "volumes are on another node" in cluster.first.instance("renamed.pg.1")["why"]
     finally:
         cluster.first.put(f"/v1/nodes/{home}", {"availability": "active"})
     assert starts_seen_by(cluster, "renamed.pg.1") == 2
     cluster.remove("renamed")
     (tmp_path / "compose.yaml").write_text(COUNTER % "third")
     deploy = [BINARY, "stack", "deploy", "-c", tmp_path / "compose.yaml", "renamed", "--api", cluster.first.url]
-    assert f"renamed.pg has left volumes on node {home}" in subprocess.run(deploy, capture_output=True, text=True, check=True).stderr
+    assert f"renamed.pg left volumes on node {home}" in subprocess.run(deploy, capture_output=True, text=True, check=True).stderr
     cluster.remove("renamed")
 
 

@@ -24,8 +24,8 @@ def init(folder, config):
     ("node:\n  name: a\n  address: '[::]:8421'\n", "is a wildcard address"),
     ("node:\n  name: a\n  address: 10.66.0.1\n", "such as 10.0.0.1:8421"),
     ("node: {name: a}\napi: {listen: 10.66.0.1}\n", "such as 127.0.0.1:8420"),
-    ("node:\n  name: a\n  data_dir: ${HOME}/data\n", ':3: node.data_dir: "${HOME}/data" has a variable'),
-    ("node:\n  name: a\n  labels: {zone: $ZONE}\n", '"$ZONE" has a variable'),
+    ("node:\n  name: a\n  data_dir: ${HOME}/data\n", ':3: node.data_dir: "${HOME}/data" contains a variable'),
+    ("node:\n  name: a\n  labels: {zone: $ZONE}\n", '"$ZONE" contains a variable'),
     ("node:\n  name: a\n  data_dir: ~/data\n", ':3: node.data_dir: "~/data" starts with ~'),
     ("node: {name: a}\ndrives: {s: {path: ~/s}}\n", 'drives.s.path: "~/s" starts with ~'),
     ("node:\n\u00a0\u00a0name: a\n", ":2: this line has a no-break space"),
@@ -59,7 +59,7 @@ def test_an_existing_node_still_starts_with_a_literal_variable_in_its_path(tmp_p
         daemon = subprocess.Popen([BINARY, "daemon"], cwd=tmp_path, env=ENV, stderr=output)
     try:
         wait_for("the daemon to start or exit", lambda: "started:" in log.read_text() or daemon.poll() is not None)
-        assert '"${HOME}/data" has a variable' in log.read_text()
+        assert '"${HOME}/data" contains a variable' in log.read_text()
         # A new node logs "started" before the command that founds its cluster is committed.
         wait_for("the node's row", lambda: requests.get(f"http://{api}/v1/nodes/a", timeout=20).json().get("name") == "a")
     finally:

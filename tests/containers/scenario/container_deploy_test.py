@@ -54,7 +54,7 @@ class Cluster(ContainerCluster):
     def fails(self, services):
         """Returns the output of a deploy that fails by itself, without waiting for its timeout."""
         done = self.cli(*self.deploy_words(services))
-        assert done.returncode == 1 and "is up" not in done.stdout and "--patience" not in done.stderr, done.stdout + done.stderr
+        assert done.returncode == 1 and "is up" not in done.stdout and "--timeout" not in done.stderr, done.stdout + done.stderr
         return done.stderr
 
     def instances(self):
@@ -199,7 +199,7 @@ def test_a_drain_moves_one_replica_at_a_time(cluster):
 def test_a_drain_names_an_instance_that_has_nowhere_to_go(cluster):
     cluster.up({"db": LOCAL | {"volumes": ["data:/data"]}}, volumes={"data": {}})
     done = cluster.cli("node", "drain", cluster.instances()[0]["node"])
-    assert done.returncode == 0 and f"{cluster.stack}.db.1 stops and cannot run on another node" in done.stdout
+    assert done.returncode == 0 and f"{cluster.stack}.db.1 will stop and cannot run on another node" in done.stdout
 
 
 def test_stack_rm_can_wait_until_the_containers_have_stopped(cluster):

@@ -86,6 +86,6 @@ def test_at_shutdown_each_container_gets_its_own_signal_and_grace_period(cluster
     cluster.wait_at_rest()
 
     node.host.run("systemctl", "start", "--job-mode=replace-irreversibly", "poweroff.target", timeout=PATIENCE_SEC)
-    assert "the machine is going off" in node.output()
+    assert "the machine is shutting down" in node.output()
     assert log("slow") == ["started", "USR1", "finished"]
     assert log("late") == ["started", "USR2"]

@@ -273,9 +273,9 @@ def test_settings_hold_at_once_or_not_at_all(cluster):  # C13, C14, C16, C17
     assert cluster.first.get("/v1/settings/failover") == before
     try:
         changed = follower.put("/v1/settings/failover", {"stop_grace": "5s"})
-        assert re.search("fence_timeout 3s and failover.stop_grace 5s", changed["warnings"][0])
+        assert re.search("fence_timeout (3s) plus failover.stop_grace (5s)", changed["warnings"][0])
         for node in cluster.nodes.values():
-            wait_for("the warning in each log", lambda node=node: "failover.stop_grace 5s" in node.output())
+            wait_for("the warning in each log", lambda node=node: "failover.stop_grace (5s)" in node.output())
             wait_for("each node to keep to them", lambda node=node: cluster.first.node(node.name)["keeps_newest_settings"])
     finally:
         follower.put("/v1/settings/failover", {"stop_grace": "1s"})
@@ -389,7 +389,7 @@ def test_a_deploy_replaces_one_instance_after_another(cluster, tmp_path):
 
     # What does not come up costs one instance.
     compose.write_text((SLEEPER % IMAGE).replace("sleep", "no-such-program"))
-    failing = cluster.first.host.popen(BINARY, *deploy, "--patience", "15", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    failing = cluster.first.host.popen(BINARY, *deploy, "--timeout", "15", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     assert failing.wait(PATIENCE_SEC) == 1
     assert sum(instance["state"] == "running" for instance in instances()) == 2
     cluster.remove("rolling")

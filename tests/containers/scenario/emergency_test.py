@@ -59,7 +59,7 @@ def interrupt_and_repeat(node, folder, after_sec):
     again = node.host.popen(*words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     said = again.stdout.read()
     code = again.wait(PATIENCE_SEC)
-    assert code == 0 or "1 of 1 voters are there" in said, f"killed after {after_sec} s: {said}"
+    assert code == 0 or "1 of 1 voters are reachable" in said, f"killed after {after_sec} s: {said}"
     return code
 
 
@@ -78,8 +78,8 @@ def wait_until_it_counts_on(node, *others):
 
 
 def wait_until_left_behind(node):
-    why = wait_for(f"{node.name} to hear that it was left behind", lambda: "join again" in node.ready().get("reason", "") and node.ready(),
-                   PATIENCE_SEC)
+    why = wait_for(f"{node.name} to hear that it was left behind",
+                   lambda: "to rejoin the cluster" in node.ready().get("reason", "") and node.ready(), PATIENCE_SEC)
     assert why["fenced"]
     wait_for("nothing to run there", lambda: not node.containers(), PATIENCE_SEC)
 
@@ -100,16 +100,16 @@ def test_the_last_voter_takes_the_cluster_over(make_cluster, tmp_path):  # C18, 
     a, b, c, d = cluster.nodes.values()
     id = cluster.deploy_writer("kept")
     code, said = emergency(a, "--confirm", "a")
-    assert code != 0 and "Stop the daemon" in said
+    assert code != 0 and "Stop this node's daemon" in said
     a.terminate()
     code, said = emergency(a, "--confirm", "a")
-    assert code != 0 and "3 of 3 voters are there" in said, "a majority can decide by itself"
+    assert code != 0 and "3 of 3 voters are reachable" in said, "a majority can decide by itself"
 
     for lost in b, c:
         lost.power_off()
     code, said = emergency(a)
     assert code != 0 and "nothing was changed" in said and "--confirm a" in said
-    assert "b at " in said and "does not answer" in said and "d: back by itself" in said
+    assert "b at " in said and "does not respond" in said and "d: will rejoin automatically" in said
     steps = [step / 250 for step in range(16)]
     with concurrent.futures.ThreadPoolExecutor(len(steps)) as pool:
         ends = list(pool.map(lambda after: interrupt_and_repeat(a, tmp_path / str(after), after), steps))
@@ -127,7 +127,7 @@ def test_the_last_voter_takes_the_cluster_over(make_cluster, tmp_path):  # C18, 
     for lost in b, c:
         wait_until_left_behind(lost)
     assert {row["name"]: row["role"] for row in a.get("/v1/nodes")["nodes"]} == {"a": "voter", "b": "learner", "c": "learner", "d": "learner"}
-    assert all("join again" in a.node(lost.name)["problem"] for lost in (b, c))
+    assert all("rejoin" in a.node(lost.name)["problem"] for lost in (b, c))
     next_writes(cluster, "kept")
 
     for back in b, c:
@@ -142,7 +142,7 @@ def test_the_last_voter_takes_the_cluster_over(make_cluster, tmp_path):  # C18, 
 def test_a_learner_that_is_ahead_of_the_survivor_drops_what_only_it_has(make_cluster):  # C18, Q48
     cluster = make_cluster(names="abcd", learners="d")
     a, b, c, d = cluster.nodes.values()
-    wait_for("three to vote", lambda: sum(node.output().count("and votes") for node in (a, b, c)) >= 2, PATIENCE_SEC)
+    wait_for("three to vote", lambda: sum(node.output().count("is now a voter") for node in (a, b, c)) >= 2, PATIENCE_SEC)
     cluster.deploy("kept", ON_THE_LEARNER)
     cluster.wait_running("kept.web.1", on={"d"})
     a.terminate()
@@ -156,7 +156,7 @@ def test_a_learner_that_is_ahead_of_the_survivor_drops_what_only_it_has(make_clu
         lost.power_off()
 
     code, said = emergency(a, "--confirm", "a")
-    assert code == 0 and "d: back by itself" in said, said
+    assert code == 0 and "d: will rejoin automatically" in said, said
     a.start().wait_ready()
     wait_until_it_counts_on(a, d)
     cluster.deploy("after", ON_THE_LEARNER)
@@ -175,7 +175,7 @@ def test_a_learner_takes_the_cluster_over_with_a_new_authority(make_cluster):  #
     a.power_off()
     b.terminate()
     code, said = emergency(b, "--confirm", "a")
-    assert code == 0 and "makes its own one" in said, said
+    assert code == 0 and "creates a new CA" in said, said
     b.start().wait_ready()
     cluster.wait_running(id, on={"b"}, at=b)
     rejoin(c, b.post("/v1/tokens", {"role": "voter"})["token"])
@@ -195,9 +195,9 @@ def test_with_the_recovery_key_a_learner_signs_for_the_others(make_cluster):  # 
     a.power_off()
     b.terminate()
     code, said = emergency(b)
-    assert code != 0 and "--recovery-key-file would keep it" in said, said
+    assert code != 0 and "pass --recovery-key-file to keep the existing CA" in said, said
     code, said = emergency(b, "--confirm", "a", "--recovery-key-file", key)
-    assert code == 0 and "c: back by itself" in said, said
+    assert code == 0 and "c: will rejoin automatically" in said, said
     b.start().wait_ready()
     wait_until_it_counts_on(b, c)
 
@@ -220,7 +220,7 @@ def test_a_cluster_of_which_nothing_is_left_begins_anew_and_is_restored(make_clu
     b.terminate()
     shutil.rmtree(b.dir / "data" / "raft")
     code, said = emergency(a, "--confirm", "a")
-    assert code == 0 and "has nothing of its cluster's log any more" in said, said
+    assert code == 0 and "has lost its copy of the cluster's command log" in said, said
 
     a.start().wait_ready()
     b.run("join", "--config", b.config, "--token", a.post("/v1/tokens", {"role": "voter"})["token"])

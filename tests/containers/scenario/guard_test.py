@@ -201,7 +201,7 @@ def test_where_cgroups_are_read_only_there_is_no_guard_and_it_says_why(guarded):
     refused = guarded.host.popen("unshare", "--mount", "sh", "-ec", WITH_READ_ONLY_CGROUPS, "sh",
                                  BINARY, "guard", "--directory", directory, "--group", "test2", stderr=subprocess.PIPE, text=True)
     said = refused.stderr.read()
-    assert refused.wait(60) != 0 and "cgroups cannot be relied on: none can be made" in said, said
+    assert refused.wait(60) != 0 and "the cgroup self-test failed: cannot create a cgroup" in said, said
     assert not (directory / "guard.sock").exists()
 
 
@@ -228,7 +228,7 @@ def test_a_watchdog_is_kicked_as_long_as_there_is_a_guard(docker_network):  # no
         host = docker_network.host("a")
         refused = host.popen(BINARY, "guard", "--directory", host.dir / "none", "--group", "test2", "--watchdog", "/etc/hostname",
                              stderr=subprocess.PIPE)
-        assert b"/etc/hostname is no watchdog" in refused.stderr.read()
+        assert b"/etc/hostname is not a watchdog device" in refused.stderr.read()
         host.run(BINARY, "guard", "--directory", host.dir / "guard", "--group", "test1", "--watchdog", os.ttyname(device))
         kicks = b""
         while len(kicks) < 3:

@@ -55,7 +55,7 @@ def test_keys_change_under_running_containers_and_the_former_ones_open_no_door(c
     stolen = shutil.copytree(b.dir / "data/identity", tmp_path / "stolen")
     assert believes(a, stolen)
 
-    assert "ask a voter" in cli(c, "node", "rotate-keys", status=1)
+    assert "send the request to a voter" in cli(c, "node", "rotate-keys", status=1)
     cli(b, "node", "rotate-keys")
     after = keys_of(a)
     assert after == keys_of(b) and after.keys() == before.keys()
@@ -69,14 +69,15 @@ def test_keys_change_under_running_containers_and_the_former_ones_open_no_door(c
     cli(c, "stack", "deploy", "-c", folder / "compose.yaml", "shop")
     assert output_of(a) == sorted(line.replace("correct-horse", "changed") for line in had)
     wait_for("the backup to have it all", lambda: state(a) == "saved", PATIENCE_SEC)
-    assert "as in the backup already: 3" in cli(a, "restore", remote, "--recovery-key-file", key, "--dry-run")  # `kept` would be sealed anew.
+    # `kept` would be sealed anew.
+    assert "items that already match the backup: 3" in cli(a, "restore", remote, "--recovery-key-file", key, "--dry-run")
 
 
 def test_a_rotation_waits_for_a_node_that_is_off_and_outlives_joins_and_crashes(cluster):
     a, b, c = cluster.nodes.values()
     before = keys_of(a)["authority.crt"]
     c.kill9()
-    assert "It goes on by itself" in cli(a, "node", "rotate-keys", "--timeout", "1", status=1)
+    assert "The rotation continues automatically" in cli(a, "node", "rotate-keys", "--timeout", "1", status=1)
     cluster.add("d")
     wait_for("all others", lambda: a.get("/v1/cluster")["key_rotation"] == {"step": 1, "waits_for": ["c"]}, PATIENCE_SEC)
     c.start()

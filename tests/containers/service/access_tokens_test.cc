@@ -45,16 +45,16 @@ TEST_F(AccessTokensTest, WhatTheClusterKeepsIsTakenAtItsListeners) {
   EXPECT_EQ(outcome_of(keeper.add(token("ops", Right::operate))), "");
   EXPECT_EQ(book.tokens()->at("ops"), token("ops", Right::operate));
   EXPECT_EQ(outcome_of(keeper.add(token("ops", Right::admin))),
-            "there is a token 'ops': take it back first");
+            "an access token named 'ops' already exists; revoke it first");
   EXPECT_EQ(outcome_of(keeper.remove("ops")), "");
   EXPECT_TRUE(book.tokens()->empty());
-  EXPECT_EQ(outcome_of(keeper.remove("ops")), "there is no token 'ops'");
+  EXPECT_EQ(outcome_of(keeper.remove("ops")), "access token 'ops' does not exist");
 }
 
 TEST_F(AccessTokensTest, AGrantOverStreamsMeansNothingHere) {
-  EXPECT_EQ(
-      outcome_of(keeper.add(token("web", Right::read))),
-      "read:: is about streams; what a container cluster grants is viewer, operator or admin");
+  EXPECT_EQ(outcome_of(keeper.add(token("web", Right::read))),
+            "read:: this grant applies only to streams; a container cluster accepts viewer, "
+            "operator or admin");
   EXPECT_TRUE(service.view()->access.empty());
 }
 

@@ -52,7 +52,7 @@ TEST_F(ContainerBackupTest, ChangesThatComeTogetherAreOneCommitThatNamesThem) {
   ASSERT_TRUE(wait([&] { return commits().size() > 1 && is_saved(3); })) << "every node knows";
   ASSERT_EQ(commits().size(), 2u);
   EXPECT_EQ(count_configs(), 2u);
-  EXPECT_THAT(commits().back().made.message, HasSubstr("- the config b was created\n"));
+  EXPECT_THAT(commits().back().made.message, HasSubstr("- config b was created\n"));
   EXPECT_EQ(commits().back().made.parent, commits().front().id);
   world_.run_for(minutes(2));
   EXPECT_EQ(commits().size(), 2u) << "nothing else was worth one";

@@ -61,7 +61,7 @@ TEST_F(ContainerGuardTest, AWriterThatRunsOutsideOfItsCgroupIsStoppedAndNoneFoll
   EXPECT_TRUE(stops_within(seconds(15)));
   EXPECT_FALSE(wait([&] { return runs(2); }));
   EXPECT_FALSE(facts(2).has_guard);
-  EXPECT_THAT(problem(2), HasSubstr("outside of the guard's cgroups"));
+  EXPECT_THAT(problem(2), HasSubstr("outside the guard's cgroups"));
 }
 
 // Q07, Q09.
@@ -111,7 +111,8 @@ TEST_F(ContainerGuardTest, NobodyWritesInThePlaceOfOneThatOutlivesItsKill) {
   propose(container::MoveInstance{
       .instance = kWriter, .epoch = view()->instances.at(kWriter).epoch, .to = NodeId{3}});
   ASSERT_TRUE(wait([&] { return facts(2).has_stuck_run; }));
-  EXPECT_TRUE(wait([&] { return problem(2) == "something did not stop when it was killed"; }));
+  EXPECT_TRUE(wait(
+      [&] { return problem(2) == "a container on the node did not stop when it was killed"; }));
   net_.set_isolated(NodeId{2}, true);
   EXPECT_FALSE(wait([&] { return runs(1) || runs(3); }));
   host(2).machine().is_stuck = false;

@@ -54,7 +54,7 @@ TEST_F(ContainerNewsTest, AReleaseThatIsTooOldForItsClusterSaysSo) {
   host(1).on_fatal = [&](const core::Error& error) { why = error.context; };
   host(1).start_daemon();
   ASSERT_TRUE(wait([&] { return !why.empty(); }));
-  EXPECT_TRUE(why.ends_with("start a newer one")) << why;
+  EXPECT_TRUE(why.ends_with("install a newer release")) << why;
 }
 
 }  // namespace

@@ -355,7 +355,7 @@ TEST_F(ContainerNodeTest, OtherStorageBehindADrivesNameGetsNoWriter) {
   host(before).cut_power();
   world_.run_for(std::chrono::minutes(2));
   EXPECT_EQ(where(), 0u);
-  EXPECT_NE(host(1).daemon()->status().probes.at(NodeId{3}).problem.find("other storage"),
+  EXPECT_NE(host(1).daemon()->status().probes.at(NodeId{3}).problem.find("different storage"),
             std::string::npos);
 }
 

@@ -47,7 +47,7 @@ TEST_F(GitBranchTest, AnyCommitOfTheBranchIsReadWhole) {
   const std::string second = add(first, {{"a", {"2"}}});
   EXPECT_EQ(read(), (ports::GitCommit{second, {{"a", {"2"}}}}));
   EXPECT_EQ(read(first.substr(0, 8)), (ports::GitCommit{first, files}));
-  EXPECT_THAT(read("12345678").error().context, HasSubstr("there is no commit 12345678"));
+  EXPECT_THAT(read("12345678").error().context, HasSubstr("commit 12345678 is not on the branch"));
   EXPECT_EQ(read("nonsense").error().code, core::Errc::not_found);
 }
 
@@ -63,7 +63,7 @@ TEST_F(GitBranchTest, ABranchThatWasRewrittenIsSeenAsItIs) {
 
 TEST_F(GitBranchTest, WhatIsWrongWithTheRemoteIsSaid) {
   branch_.url = scratch_.path("gone");
-  EXPECT_THAT(read().error().context, HasSubstr("gone: there is no such folder"));
+  EXPECT_THAT(read().error().context, HasSubstr("gone: no such directory"));
   std::filesystem::create_directory(branch_.url);
   EXPECT_EQ(read().error().code, core::Errc::unavailable);
   branch_.url = "https://127.0.0.1:1/x";
@@ -83,11 +83,11 @@ TEST_F(GitBranchTest, ACacheThatIsDamagedIsMadeAnew) {
 
 TEST_F(GitBranchTest, ARepositoryOfSomebodyElseCanDoNoHarm) {
   tests::rewrite_git_branch(branch_.url, branch_.name, "passwords", "/etc/shadow", true);
-  EXPECT_THAT(read().error().context, HasSubstr("passwords: this is a link"));
+  EXPECT_THAT(read().error().context, HasSubstr("passwords: links are not allowed"));
   tests::make_git_tree_bomb(branch_.url, branch_.name, 40);
   EXPECT_EQ(read().error().code, core::Errc::limit);
   tests::rewrite_git_branch(branch_.url, branch_.name, "huge", std::string(17 << 20, 'x'));
-  EXPECT_THAT(read().error().context, HasSubstr("huge: with its 17825792 bytes"));
+  EXPECT_THAT(read().error().context, HasSubstr("huge: the file (17825792 bytes)"));
 }
 
 TEST(TextPatchTest, ItShowsLinesAsGitDoes) {

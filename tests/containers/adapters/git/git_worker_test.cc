@@ -25,13 +25,13 @@ core::Error ask(const std::string& script) {
 }
 
 TEST(GitWorkerTest, AProcessThatHangsIsKilled) {  // Q51
-  EXPECT_THAT(ask("exec sleep 1000").context, HasSubstr("were not enough"));
+  EXPECT_THAT(ask("exec sleep 1000").context, HasSubstr("timed out after"));
   EXPECT_THAT(ask("trap '' TERM; cat >/dev/null; while :; do :; done").context,
-              HasSubstr("were not enough"));
+              HasSubstr("timed out after"));
 }
 
 TEST(GitWorkerTest, AProcessThatFailsIsToldFromOneThatAnswers) {
-  EXPECT_THAT(ask("exit 1").context, HasSubstr("has failed"));
+  EXPECT_THAT(ask("exit 1").context, HasSubstr("exited without a result"));
   EXPECT_EQ(ask("cat >/dev/null; echo nonsense").code, core::Errc::corrupt);
 }
 

@@ -67,11 +67,11 @@ TEST(BackupCommitTest, OnlyALaterStateOfTheSameClusterIsPutOnTop) {  // Q51
   EXPECT_EQ(needs(2'000'001, 49), true);
   EXPECT_EQ(needs(2'000'001, 50), false) << "an earlier leader did it";
   EXPECT_EQ(needs(1, 900), true) << "the node that survived had that";
-  EXPECT_THAT(needs(1, 901).error().context, HasSubstr("`clouduler restore` brings them back"));
+  EXPECT_THAT(needs(1, 901).error().context, HasSubstr("Recover them with `clouduler restore`"));
   row.place.after = core::text_of(own.cluster);
   EXPECT_EQ(needs(1, 901), true);
   EXPECT_THAT(needs(2'000'001, 51).error().context, HasSubstr("a newer backup"));
-  EXPECT_THAT(needs(3'000'001, 1).error().context, HasSubstr("generation 3000001 and entry 1"));
+  EXPECT_THAT(needs(3'000'001, 1).error().context, HasSubstr("generation 3000001, entry 1"));
 }
 
 TEST(BackupCommitTest, TheBackupOfAnotherClusterIsGoneOnWithOnlyByItsName) {
@@ -94,13 +94,13 @@ TEST(BackupCommitTest, TheMessageSaysWhatWasChanged) {
   world.apply(SetBackup{.place = place});
   const std::uint64_t first = core::raw(world.state().backup.changed);
   world.deploy("web", tests::stack({tests::service("api")}));
-  EXPECT_THAT(commit_message(world.state(), 0), HasSubstr("all there is"));
+  EXPECT_THAT(commit_message(world.state(), 0), HasSubstr("full backup"));
   EXPECT_THAT(commit_message(world.state(), first), HasSubstr(": stack web was deployed\n"));
   world.place("web.api.1", 1);
   world.apply(PutFile{.file = {false, "motd"}, .text = "hello"});
   EXPECT_THAT(commit_message(world.state(), first), HasSubstr(": 2 changes\n\n"
                                                               "- stack web was deployed\n"
-                                                              "- the config motd was created\n"));
+                                                              "- config motd was created\n"));
 }
 
 }  // namespace

@@ -117,24 +117,27 @@ TEST(BackupTest, WhatIsDamagedIsNamed) {
     const auto read = read_backup(files);
     return read ? "" : read.error().context;
   };
-  EXPECT_THAT(error("cluster.json", "{"), HasSubstr("cluster.json: it must be a JSON object"));
+  EXPECT_THAT(error("cluster.json", "{"),
+              HasSubstr("cluster.json: the file must contain a JSON object"));
   EXPECT_THAT(error("cluster.json", R"({"layout":2})"),
-              HasSubstr("it is of layout 2, and this version reads layout 1"));
+              HasSubstr("has layout version 2, but this release supports only version 1"));
   EXPECT_THAT(error("cluster.json", R"({"layout":1,"cluster":"x"})"), HasSubstr("32 hexadecimal"));
   EXPECT_THAT(error("settings.json", R"({"failover":[]})"), HasSubstr("settings.json: "));
-  EXPECT_THAT(error("settings.json", R"({"failover":{"a":1}})"), HasSubstr("'a' must be a text"));
+  EXPECT_THAT(error("settings.json", R"({"failover":{"a":1}})"), HasSubstr("'a' must be a string"));
   EXPECT_THAT(error("sealing-key", "?"), HasSubstr("sealing-key: "));
   EXPECT_THAT(error("secrets/db", ""), HasSubstr("secrets/db: "));
-  EXPECT_THAT(error("secrets/a b", "eA=="), HasSubstr("'a b' cannot be the name"));
-  EXPECT_THAT(error("configs/a/b", ""), HasSubstr("'a/b' cannot be the name"));
+  EXPECT_THAT(error("secrets/a b", "eA=="),
+              HasSubstr("'a b' is not a valid config or secret name"));
+  EXPECT_THAT(error("configs/a/b", ""), HasSubstr("'a/b' is not a valid config or secret name"));
   EXPECT_THAT(error("stacks/web/variables.json", R"({"TAG":1})"),
-              HasSubstr("'TAG' must be a text"));
+              HasSubstr("'TAG' must be a string"));
   EXPECT_THAT(error("stacks/web/files/../x", ""), HasSubstr("stacks/web/files/../x: "));
   EXPECT_THAT(error("stacks/web/sealed/run.sh", "eA=="), HasSubstr("sealed/run.sh: "));
-  EXPECT_THAT(error("stacks/../compose.yaml", ""), HasSubstr("'..' cannot be the folder"));
+  EXPECT_THAT(error("stacks/../compose.yaml", ""),
+              HasSubstr("'..' is not a valid stack directory"));
   EXPECT_THAT(error("stacks/stray", ""), HasSubstr("stacks/stray: "));
   EXPECT_THAT(error("stacks/new/variables.json", "{}"),
-              HasSubstr("stacks/new/compose.yaml: it is missing"));
+              HasSubstr("stacks/new/compose.yaml: the file is missing"));
 }
 
 TEST(BackupTest, ARepositoryOfSomethingElseIsNoBackup) {

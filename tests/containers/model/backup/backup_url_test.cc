@@ -25,7 +25,7 @@ TEST(BackupUrlTest, PathsAndHostsAreKnownByTheirLooks) {
 TEST(BackupUrlTest, APasswordHasNoPlaceInIt) {
   const auto checked = check_backup_url("https://bot:hunter2@git.example/backup.git");
   ASSERT_FALSE(checked);
-  EXPECT_THAT(checked.error().context, HasSubstr("has a password in it"));
+  EXPECT_THAT(checked.error().context, HasSubstr("must not contain a password"));
   EXPECT_THAT(checked.error().context, Not(HasSubstr("hunter2")));
 }
 

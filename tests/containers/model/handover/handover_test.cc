@@ -92,7 +92,7 @@ TEST(HandoverTest, WithoutAGuardOrWithAStopThatWasNotConfirmedOnlyAWordEndsTheWa
   contacts.unsure = {NodeId{2}};
   const HandoverPlan unsure = silence.plan(late, contacts);
   EXPECT_TRUE(unsure.commands.empty());
-  EXPECT_THAT(unsure.waits.at(silence.run).why, HasSubstr("confirms that it is off"));
+  EXPECT_THAT(unsure.waits.at(silence.run).why, HasSubstr("run `clouduler node confirm-down`"));
 
   NodeFacts facts = ContainerWorld::facts(2);
   facts.has_guard = false;
@@ -118,7 +118,7 @@ TEST(HandoverTest, ANodeThatAnswersIsWaitedForHoweverLongItTakes) {
   silence.world.set_reachable(2, true);
   const HandoverPlan plan = silence.plan(kHeard + seconds(100'000));
   EXPECT_TRUE(plan.commands.empty());
-  EXPECT_EQ(plan.waits.at(silence.run).why, "node b is stopping it");
+  EXPECT_EQ(plan.waits.at(silence.run).why, "node b is stopping the old container");
 }
 
 TEST(HandoverTest, WhatHoldsNobodyUpIsLeftAlone) {

@@ -43,7 +43,8 @@ TEST(FenceTest, ContactAloneDoesNotOpenIt) {
   Fence fence(std::nullopt);
   fence.see({.as_of = seconds(100), .committed = Index{51}});
   EXPECT_FALSE(fence.look(facts(seconds(100))));
-  EXPECT_EQ(fence.because(), "this node has applied entry 50 of 51");
+  EXPECT_EQ(fence.because(),
+            "this node is catching up and has applied 50 of 51 command log entries");
 }
 
 // Q05.
@@ -84,7 +85,7 @@ TEST(FenceTest, ItStaysShutWhileTheClusterCallsTheNodeUnreachable) {
   FenceFacts flagged = facts(seconds(100));
   flagged.is_flagged = true;
   EXPECT_FALSE(fence.look(flagged));
-  EXPECT_EQ(fence.because(), "the cluster calls this node unreachable");
+  EXPECT_EQ(fence.because(), "the cluster has marked this node unreachable");
 }
 
 // C06.
@@ -94,7 +95,7 @@ TEST(FenceTest, ItClosesOnceTheLastProofIsOlderThanTheTimeout) {
   EXPECT_FALSE(fence.look(facts(seconds(115))));
   EXPECT_TRUE(fence.look(facts(seconds(115) + milliseconds(1))));
   EXPECT_EQ(fence.state(), FenceState::closed);
-  EXPECT_EQ(fence.because(), "no quorum for longer than 15000 ms");
+  EXPECT_EQ(fence.because(), "no quorum for longer than failover.fence_timeout (15s)");
 }
 
 // C11.

@@ -110,7 +110,8 @@ TEST(ProbeTrackerTest, AnAnswerFromLoopsThatStandStillCountsAsNone) {
   const ProbeTracker::Probe second = tracker.begin_probe(kNode, Index{60});
   tracker.on_answer(kNode, second, good(Index{49}));
   EXPECT_FALSE(tracker.has_answered(kNode));
-  EXPECT_EQ(tracker.problem(kNode), "it does not follow the log: it has applied entry 49 of 50");
+  EXPECT_EQ(tracker.problem(kNode),
+            "the node is behind and has applied only 49 of 50 command log entries");
   tracker.on_answer(kNode, second, good(Index{50}));
   EXPECT_TRUE(tracker.has_answered(kNode));
   EXPECT_EQ(tracker.problem(kNode), "");

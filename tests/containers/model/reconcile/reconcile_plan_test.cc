@@ -169,7 +169,7 @@ TEST_F(ReconcilePlanTest, AContainerThatEndedIsRestartedAfterAWhileThatGrows) {
   const ReconcilePlan waiting = plan({ended});
   EXPECT_TRUE(waiting.steps.empty());
   EXPECT_EQ(waiting.look_again, seconds(100) + milliseconds(200));
-  EXPECT_EQ(waiting.reports.at(0).seen.why, "it ended with status 1");
+  EXPECT_EQ(waiting.reports.at(0).seen.why, "the container exited with code 1");
   EXPECT_TRUE(std::holds_alternative<RemoveContainer>(plan({ended}, seconds(101)).steps.at(0)));
 
   ended.start = "another";
@@ -286,7 +286,7 @@ TEST_F(ReconcilePlanTest, AMissingDriveMeansNoStart) {
   const ReconcilePlan waiting = plan({});
   EXPECT_TRUE(waiting.steps.empty());
   EXPECT_EQ(waiting.reports.at(0).seen.why,
-            "drive fast cannot be used on this node: is it mounted?");
+            "drive fast is unavailable on this node; check that it is mounted");
   drives_["fast"] = {};
   EXPECT_EQ(plan({}).steps.size(), 1u);
 }
@@ -320,11 +320,11 @@ TEST_F(ReconcilePlanTest, WithoutAGuardNothingWritesToAReplicatedDrive) {
 TEST_F(ReconcilePlanTest, AServiceWaitsForWhatItDependsOnWhereverThatRuns) {
   web().depends_on.push_back({.service = "db", .until = AwaitUntil::healthy});
   state_.stacks.at("shop").spec.services["db"].name = "db";
-  EXPECT_EQ(plan({}).reports.at(0).seen.why, "it waits for db, which has no instance");
+  EXPECT_EQ(plan({}).reports.at(0).seen.why, "waiting for service db, which has no instances");
   InstanceRow& db = state_.instances[{"shop", "db", 1}];
   db.node = NodeId{3};
   db.seen.state = RunState::starting;
-  EXPECT_EQ(plan({}).reports.at(0).seen.why, "it waits for shop.db.1 to be healthy");
+  EXPECT_EQ(plan({}).reports.at(0).seen.why, "waiting for shop.db.1 to be healthy");
   db.seen.state = RunState::running;
   NodeFacts& facts = state_.nodes[NodeId{3}].facts;
   EXPECT_TRUE(plan({}).steps.empty());  // Q43: without its Docker nobody knows how it is.
@@ -347,7 +347,7 @@ TEST_F(ReconcilePlanTest, NoWriterStartsBesideWhatTheClusterHasGivenUp) {
   Found old = container(Found::State::running);
   old.run = {{"gone", "db", 1}, 2};
   EXPECT_EQ(plan({old}).reports.at(0).seen.why,
-            "an old container of gone.db.1 has not stopped on this node (Q30)");
+            "an old container of gone.db.1 has not stopped on this node");
   old.is_dead = true;
   EXPECT_EQ(plan({old}).steps.back(), Step{PullImage{kRun}});
 }

@@ -55,7 +55,8 @@ TEST(EmergencyTest, AnEmptyClusterIsBegunOnlyIfNobodyHasAnythingLeft) {  // Q50
   EXPECT_TRUE(check_loss({gone(2), there(3)}));
   const auto refused = check_loss({gone(2), there(3, 70)});
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error().context, HasSubstr("node 3 has it up to entry 70: run this there"));
+  EXPECT_THAT(refused.error().context,
+              HasSubstr("node 3 has it up to entry 70. Run this command on that node"));
 }
 
 TEST(EmergencyTest, TheOperatorIsToldWhatHappensToWhom) {
@@ -63,14 +64,15 @@ TEST(EmergencyTest, TheOperatorIsToldWhatHappensToWhom) {
   world.apply(SetRole{.node = NodeId{4}, .role = NodeRole::learner});
   const std::vector<Witness> witnesses{gone(2), there(3, core::raw(world.state().applied) + 5)};
   const std::string text = describe_emergency(world.state(), NodeId{1}, witnesses, true);
-  EXPECT_THAT(text, AllOf(HasSubstr("Cluster test has 3 voters, of which 2 are there"),
-                          HasSubstr("b at b:1 does not answer: no route"),
-                          HasSubstr("c at c:1 answers, and has the log up to entry"),
-                          HasSubstr("b and c: whatever still runs there stops"),
-                          HasSubstr("d: back by itself"), HasSubstr("after 1m43s")));
-  EXPECT_THAT(
-      describe_emergency(world.state(), NodeId{1}, witnesses, false),
-      AllOf(HasSubstr("d: the same"), HasSubstr("authority is lost"), Not(HasSubstr("by itself"))));
+  EXPECT_THAT(text,
+              AllOf(HasSubstr("Cluster test has 3 voters, of which 2 are reachable"),
+                    HasSubstr("b at b:1 does not respond: no route"),
+                    HasSubstr("c at c:1 responds, and its command log is ahead, at entry"),
+                    HasSubstr("b and c: must rejoin"), HasSubstr("d: will rejoin automatically"),
+                    HasSubstr("after 1 min 43 s")));
+  EXPECT_THAT(describe_emergency(world.state(), NodeId{1}, witnesses, false),
+              AllOf(HasSubstr("d: must also rejoin"), HasSubstr("creates a new CA"),
+                    Not(HasSubstr("automatically"))));
 }
 
 }  // namespace

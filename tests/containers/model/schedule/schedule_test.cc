@@ -115,6 +115,15 @@ TEST(ScheduleTest, WhatANodeRanMovesWhenItIsSilentAndStaysThereWhenItIsBack) {
   EXPECT_TRUE(plan_schedule(world.state(), 7).empty());
 }
 
+TEST(ScheduleTest, AnUnmetRoleConstraintIsExplainedWithTheSwarmName) {
+  ContainerWorld world;
+  ServiceSpec spec = tests::service("x");
+  spec.constraints.push_back({.key = "node.role", .value = "learner"});
+  world.deploy("a", tests::stack({spec}));
+  EXPECT_THAT(why(world, "a.x.1"),
+              HasSubstr("constraint node.role == worker (learner) is not met"));
+}
+
 // C03
 TEST(ScheduleTest, AnInstanceThatFitsNowhereWaitsAndSaysWhichRuleFailsOnHowManyNodes) {
   ContainerWorld world;
@@ -127,12 +136,13 @@ TEST(ScheduleTest, AnInstanceThatFitsNowhereWaitsAndSaysWhichRuleFailsOnHowManyN
   world.set_reachable(3, false);
   settle(world);
   EXPECT_EQ(node_of(world, "a.x.1"), 0u);
-  EXPECT_EQ(why(world, "a.x.1"), "no node fits: 2 without the drive fast, 1 unreachable");
+  EXPECT_EQ(why(world, "a.x.1"),
+            "no node fits: drive fast is missing (2 nodes); unreachable (1 node)");
 
   NodeFacts facts = ContainerWorld::facts(2);
   facts.drives["fast"] = {};
   describe(world, 2, facts);
-  EXPECT_EQ(why(world, "a.x.1"), "is about to get a node");
+  EXPECT_EQ(why(world, "a.x.1"), "waiting for the leader to assign a node");
   settle(world);
   EXPECT_EQ(node_of(world, "a.x.1"), 2u);
   EXPECT_EQ(why(world, "a.x.1"), "");
@@ -147,7 +157,7 @@ TEST(ScheduleTest, AWriterFollowsOnceItsOldCopyHasStopped) {
   world.apply(SetAvailability{.node = NodeId{1}, .availability = Availability::drained});
   settle(world);
   EXPECT_EQ(node_of(world, "db.pg.1"), 0u);
-  EXPECT_EQ(why(world, "db.pg.1"), "waits until db.pg.1 is known to have stopped on node a");
+  EXPECT_EQ(why(world, "db.pg.1"), "waiting for confirmation that db.pg.1 has stopped on node a");
   confirm_all(world);
   settle(world);
   const auto standby = standby_of(world.state(), {"db", "pg", 1}, NodeId{1});
@@ -166,7 +176,8 @@ TEST(ScheduleTest, AWriterNeedsAGuard) {
   world.deploy("db", tests::stack({tests::writer("pg", "data"), tests::service("web")}));
   settle(world);
   EXPECT_NE(node_of(world, "db.web.1"), 0u);
-  EXPECT_THAT(why(world, "db.pg.1"), HasSubstr("2 without a guard"));
+  EXPECT_THAT(why(world, "db.pg.1"),
+              HasSubstr("no guard, which is required to write to a replicated drive (2 nodes)"));
 }
 
 // Q13
@@ -179,7 +190,7 @@ TEST(ScheduleTest, AnInstanceWaitsForTheNodeThatHasItsVolumes) {
   ASSERT_EQ(node_of(world, "db.pg.1"), 1u);
   world.set_reachable(1, false);
   settle(world);
-  EXPECT_THAT(why(world, "db.pg.1"), HasSubstr("2 to which its data does not belong"));
+  EXPECT_THAT(why(world, "db.pg.1"), HasSubstr("volumes are on another node (2 nodes)"));
   world.set_reachable(1, true);
   settle(world);
   EXPECT_EQ(node_of(world, "db.pg.1"), 1u);
@@ -225,8 +236,8 @@ TEST(ScheduleTest, AGroupOfWhichOneCanNoLongerBeWhereTheyAreGoesElsewhereAsAWhol
   settle(world);
   EXPECT_EQ(node_of(world, "web.api.1"), 3u) << "no better place: it stays";
   EXPECT_THAT(why(world, "web.db.1"),
-              HasSubstr("belongs beside web.api.1 on node c, a node for which "
-                        "node.hostname == nobody does not hold"));
+              HasSubstr("must run with web.api.1 on node c, which is not eligible: constraint "
+                        "node.hostname == nobody is not met"));
 }
 
 // Q14
@@ -288,10 +299,10 @@ TEST(ScheduleTest, HostPortsAndReservationsAreCounted) {
   few.most_per_node = 1;
   world.deploy("a", tests::stack({web, big, few}));
   settle(world);
-  EXPECT_EQ(why(world, "a.web.3"), "no node fits: 2 where port 80 is taken");
+  EXPECT_EQ(why(world, "a.web.3"), "no node fits: port 80 is in use (2 nodes)");
   EXPECT_EQ(why(world, "a.big.3"),
-            "no node fits: 2 without the CPUs, memory or processes to spare");
-  EXPECT_EQ(why(world, "a.few.3"), "no node fits: 2 with as many of them as a node may have");
+            "no node fits: not enough unreserved CPU, memory or PIDs (2 nodes)");
+  EXPECT_EQ(why(world, "a.few.3"), "no node fits: max_replicas_per_node is reached (2 nodes)");
 }
 
 // C04
@@ -316,7 +327,7 @@ TEST(ScheduleTest, AGlobalServiceRunsOnEachNodeAndOnlyThere) {
   EXPECT_EQ(node_of(world, "ops.agent.1"), 1u);
   EXPECT_EQ(node_of(world, "ops.agent.2"), 0u);
   EXPECT_EQ(node_of(world, "ops.agent.3"), 3u);
-  EXPECT_THAT(why(world, "ops.agent.2"), HasSubstr("1 paused or drained"));
+  EXPECT_THAT(why(world, "ops.agent.2"), HasSubstr("paused or drained (1 node)"));
 }
 
 /// Whatever has happened before: all that is planned applies, and then there is nothing left to do.

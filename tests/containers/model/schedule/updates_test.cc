@@ -169,7 +169,7 @@ TEST_F(UpdatesTest, ReplicasWithNowhereToGoAreNamedAndDoNotHoldUpADrain) {
   const DrainForecast forecast = forecast_drain(world_.state(), NodeId{2});
   EXPECT_EQ(forecast.moving.size(), 2u);
   ASSERT_EQ(forecast.stranded.size(), 1u);
-  EXPECT_THAT(forecast.stranded[0].why, testing::HasSubstr("as many of them as a node may have"));
+  EXPECT_THAT(forecast.stranded[0].why, testing::HasSubstr("max_replicas_per_node is reached"));
   for (const std::uint32_t node : {1u, 3u}) {
     world_.apply(SetAvailability{.node = NodeId{node}, .availability = Availability::paused});
   }

@@ -198,8 +198,8 @@ TEST(ContainerNodesTest, AnEvenNumberOfVotersIsWarnedOf) {  // Q47
   world.apply(SetRole{.node = NodeId{3}, .role = NodeRole::learner});
   EXPECT_EQ(voter_warnings(world.state()),
             std::vector<std::string>{
-                "there are 2 voters, an even number: with 1 of them gone there is no quorum and "
-                "all containers stop, as with 1; add a voter, or demote one"});
+                "the cluster has an even number of voters (2). Losing 1 of them breaks the quorum "
+                "and stops all containers, just as with 1; add a voter or demote one"});
   world.apply(RemoveNode{.node = NodeId{2}});
   EXPECT_TRUE(voter_warnings(world.state()).empty());
 }

@@ -105,7 +105,7 @@ TEST(ContainerStacksTest, ASecretIsTakenOnlySealedAndTakesItsContainersAlongWhen
   api.files.push_back({.source = "key", .target = "/key", .is_secret = true});
   StackSpec spec = tests::stack({api});
   spec.secrets["key"] = {};
-  EXPECT_EQ(check(world.state(), "web", spec).error().context, "the secret key was not sealed");
+  EXPECT_EQ(check(world.state(), "web", spec).error().context, "secret key was not encrypted");
   spec.secrets["key"].sealed = "one";
   world.deploy("web", spec);
   world.place("web.api.1", 1);
@@ -214,10 +214,10 @@ TEST(ContainerStacksTest, ASpecThatContradictsItselfIsRefusedWithItsReason) {
   };
   StackSpec spec = api_and_worker();
   EXPECT_EQ(refusal("web", spec), "");
-  EXPECT_THAT(refusal("we.b", spec), HasSubstr("'we.b' cannot be a stack's name"));
+  EXPECT_THAT(refusal("we.b", spec), HasSubstr("invalid stack name 'we.b'"));
   EXPECT_THAT(refusal("web", StackSpec{}), HasSubstr("no services"));
   spec.services.at("api").replicas = 4'000'000'000;
-  EXPECT_THAT(refusal("web", spec), HasSubstr("asks for 4000000001 instances"));
+  EXPECT_THAT(refusal("web", spec), HasSubstr("has 4000000001 instances"));
   spec = api_and_worker();
   spec.services.at("api").depends_on.push_back({.service = "db"});
   EXPECT_THAT(refusal("web", spec), HasSubstr("depends on db"));
@@ -246,14 +246,15 @@ TEST(ContainerSettingsTest, TimeoutsThatContradictEachOtherAreRefusedAndTheRunni
     return checked ? "" : checked.error().context;
   };
   EXPECT_EQ(refusal([](auto& s) { s.probe_interval_ms = 15'000; }),
-            "failover.probe_interval is 15s: it must be shorter than failover.fence_timeout, 15s");
+            "failover.probe_interval (15s) must be shorter than failover.fence_timeout (15s)");
   EXPECT_EQ(refusal([](auto& s) { s.node_timeout_ms = 10'000; }),
-            "failover.fence_timeout is 15s: it must be shorter than failover.node_timeout, 10s");
+            "failover.fence_timeout (15s) must be shorter than failover.node_timeout (10s)");
   EXPECT_EQ(refusal([](auto& s) { s.stop_grace_ms = 0; }),
-            "failover.stop_grace is 0s: it must be from 1ms to 10m");
+            "failover.stop_grace (0s) must be from 1ms to 10m");
   EXPECT_EQ(refusal([](auto& s) { s.stop_grace_ms = 600'001; }),
-            "failover.stop_grace is 10m1ms: it must be from 1ms to 10m");
-  EXPECT_THAT(refusal([](auto& s) { s.probe_interval_ms = 0; }), HasSubstr("must be longer"));
+            "failover.stop_grace (10m1ms) must be from 1ms to 10m");
+  EXPECT_THAT(refusal([](auto& s) { s.probe_interval_ms = 0; }),
+              HasSubstr("must be greater than 0s"));
   EXPECT_TRUE(check(FailoverSettings{}));
 }
 

@@ -119,7 +119,7 @@ TEST(GenerationTest, NobodyWritesToAReplicatedDriveBeforeItIsReclaimed) {
     EXPECT_EQ(std::get<PlaceInstance>(command).instance.service, "web");
   }
   EXPECT_THAT(explain(Board(world.state()), {"db", "pg", 1}),
-              HasSubstr("earlier generation can write to the drive shared"));
+              HasSubstr("forced quorum recovery to stop writing to drive shared"));
 
   const ReclaimDrive reclaim{.lead = world.lead(), .drive = "shared", .waited_ms = 60'000};
   world.apply(reclaim);

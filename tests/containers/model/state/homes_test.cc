@@ -66,7 +66,7 @@ TEST_F(HomesTest, WhatARemovedStackHasLeftUnderAnotherNameIsPointedOut) {  // Q1
   world_.apply(RemoveStack{.name = "shop"});
   EXPECT_TRUE(home_warnings(world_.state(), "shop", stack_of("db")).empty());
   EXPECT_THAT(home_warnings(world_.state(), "shop", stack_of("pg")),
-              ElementsAre(HasSubstr("shop.db has left volumes on node b, and pg may start")));
+              ElementsAre(HasSubstr("shop.db left volumes on node b, and pg may start")));
 }
 
 TEST(TiesTest, OnlyAPathThatIsWrittenToAndIsNotTheMachinesOwnTies) {  // Q13, Q44

@@ -386,13 +386,15 @@ TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   expect_kept("containers/container_commands_5.bin", commands_of_level_5());
 }
 
-void expect_kept(const std::string& file, const State& state) {
-  const std::string written = file_of(snapshot_of(state));
-  const std::string kept = tests::golden(file, written);
-  EXPECT_EQ(written, kept);
+/// Event texts come from the file, and the byte comparison proves that they were read unchanged.
+void expect_kept(const std::string& file, State state) {
+  const std::string kept = tests::golden(file, file_of(snapshot_of(state)));
   const auto read = decode_snapshot(entries_in(kept));
   ASSERT_TRUE(read) << read.error().context;
+  ASSERT_EQ(read->events.size(), state.events.size());
+  for (std::size_t i = 0; i < state.events.size(); ++i) state.events[i].text = read->events[i].text;
   EXPECT_EQ(*read, state);
+  EXPECT_EQ(file_of(snapshot_of(state)), kept);
 }
 
 TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
@@ -408,6 +410,13 @@ TEST(ContainerLogTest, ASnapshotIsReadAndWrittenAsItWasWhenItCameToBe) {
   moved.instances.begin()->second.arrived = 7;
   moved.instances.begin()->second.has_moved = true;
   expect_kept("containers/container_snapshot_5.bin", moved);
+}
+
+TEST(ContainerLogTest, EventsKeepTheWordingOfTheReleaseThatRecordedThem) {
+  const std::string kept = tests::kept_golden("containers/container_snapshot_1.bin");
+  const State read = decode_snapshot(entries_in(kept)).value();
+  EXPECT_THAT(read.events,
+              testing::Contains(testing::Field(&EventRow::text, "web.api.1 runs on node a")));
 }
 
 TEST(ContainerLogTest, EveryFlippedBitAndEveryMissingPartOfASnapshotIsNoticed) {

@@ -53,19 +53,20 @@ TEST_F(BackupApiTest, ACredentialIsSealedAndStaysWithItsHost) {
 
 TEST_F(BackupApiTest, WhatARemoteNeedsIsSaid) {
   make_key();
-  EXPECT_THAT(set("{}"), HasSubstr("400 the backup needs a 'url'"));
-  EXPECT_THAT(set(R"({"url":"backup"})"), HasSubstr("begins with a slash"));
-  EXPECT_THAT(set(R"({"url":"git@h:x"})"), HasSubstr("needs 'ssh_key'"));
+  EXPECT_THAT(set("{}"), HasSubstr("400 the backup configuration requires a 'url'"));
+  EXPECT_THAT(set(R"({"url":"backup"})"), HasSubstr("use an absolute path"));
+  EXPECT_THAT(set(R"({"url":"git@h:x"})"), HasSubstr("requires 'ssh_key'"));
   EXPECT_THAT(set(R"({"url":"git@h:x","ssh_key":"k"})"), HasSubstr("ssh-keyscan"));
   EXPECT_EQ(set(R"({"url":"git@h:x","ssh_key":"k","host_key":"SHA256:x"})"), "200 ");
-  EXPECT_THAT(set(R"({"url":"/a","password":"k"})"), HasSubstr("for HTTPS"));
+  EXPECT_THAT(set(R"({"url":"/a","password":"k"})"), HasSubstr("only with an HTTPS URL"));
   EXPECT_THAT(set(R"({"url":"/a","after":"x"})"), HasSubstr("32 hexadecimal digits"));
-  EXPECT_THAT(set(R"({"url":"/a","branch":"a b"})"), HasSubstr("name of a branch"));
+  EXPECT_THAT(set(R"({"url":"/a","branch":"a b"})"), HasSubstr("invalid branch name"));
 }
 
 TEST_F(BackupApiTest, ItsStateTellsWhatIsMissing) {
   make_key();
-  EXPECT_THAT(refusal(HttpMethod::post, "/v1/backup/now"), HasSubstr("409 there is no backup"));
+  EXPECT_THAT(refusal(HttpMethod::post, "/v1/backup/now"),
+              HasSubstr("409 no backup is configured"));
   ASSERT_EQ(set(R"({"url":"/backup"})"), "200 ");
   const auto report = [&](const std::string& problem) {
     service.world.apply(container::ReportBackup{.lead = service.world.lead(),

@@ -40,8 +40,8 @@ TEST_F(ContainerApiTest, SettingsThatBreakARuleChangeNothing) {  // C14
   EXPECT_THAT(put(R"({"probe_interval":"15s"})"), HasSubstr("probe_interval"));
   EXPECT_THAT(put(R"({"stop_grace":"11m"})"), HasSubstr("stop_grace"));
   EXPECT_THAT(put(R"({"node_timeout":"soon"})"), HasSubstr("'soon' must be a duration"));
-  EXPECT_THAT(put(R"({"node_timeout":30})"), HasSubstr("must be a text"));
-  EXPECT_THAT(put(R"({"node_timout":"30s"})"), HasSubstr("there is no 'node_timout' here"));
+  EXPECT_THAT(put(R"({"node_timeout":30})"), HasSubstr("must be a string"));
+  EXPECT_THAT(put(R"({"node_timout":"30s"})"), HasSubstr("unknown field 'node_timout'"));
   EXPECT_EQ(service.view()->settings, container::FailoverSettings{});
 }
 
@@ -52,15 +52,15 @@ TEST_F(ContainerApiTest, ANodeIsDrainedDemotedAndRemoved) {
   EXPECT_THAT(refusal(HttpMethod::put, "/v1/nodes/b", R"({"role":"boss"})"), HasSubstr("learner"));
   EXPECT_EQ(call(HttpMethod::put, "/v1/nodes/b", R"({"role":"learner"})").status, 200u);
   EXPECT_EQ(call(HttpMethod::remove, "/v1/nodes/b").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/nodes/b"), "404 there is no node 'b'");
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/nodes/b"), "404 node 'b' does not exist");
 }
 
 TEST_F(ContainerApiTest, WhoChangesTheVotersIsWarnedOfAnEvenNumber) {  // Q47
   const auto give_b = [&](const std::string& role) {
     return json_of(call(HttpMethod::put, "/v1/nodes/b", ApiJson{{"role", role}}.dump()));
   };
-  EXPECT_THAT(give_b("learner")["warnings"].dump(), HasSubstr("there are 2 voters"));
-  EXPECT_THAT(get("/v1/nodes")["warnings"].dump(), HasSubstr("there are 2 voters"));
+  EXPECT_THAT(give_b("learner")["warnings"].dump(), HasSubstr("even number of voters (2)"));
+  EXPECT_THAT(get("/v1/nodes")["warnings"].dump(), HasSubstr("even number of voters (2)"));
   EXPECT_EQ(give_b("voter")["warnings"], ApiJson::array());
 }
 
@@ -69,9 +69,10 @@ TEST_F(ContainerApiTest, WhoRemovesTheLeaderIsToldIfItsVoteIsStillNeeded) {  // 
     return json_of(call(HttpMethod::remove, "/v1/nodes/" + name))["warnings"].dump();
   };
   service.now.leader = core::NodeId{3};
-  EXPECT_THAT(remove("c"), AllOf(HasSubstr("2 voters"), testing::Not(HasSubstr("its vote"))));
+  EXPECT_THAT(remove("c"), AllOf(HasSubstr("voters (2)"), testing::Not(HasSubstr("its vote"))));
   service.now.leader = core::NodeId{2};
-  EXPECT_THAT(remove("b"), HasSubstr("leave the daemon of b running until another node leads"));
+  EXPECT_THAT(remove("b"),
+              HasSubstr("keep the daemon of b running until another node is the leader"));
 }
 
 TEST_F(ContainerApiTest, AnUpgradeIsFinalOnceAllNodesHaveIt) {  // Q18
@@ -88,8 +89,8 @@ TEST_F(ContainerApiTest, OnlyASilentNodeIsConfirmedToBeDownAndByItsName) {  // Q
   const auto confirm = [&](const std::string& body) {
     return refusal(HttpMethod::post, "/v1/nodes/b/confirm-down", body);
   };
-  EXPECT_THAT(confirm("{}"), AllOf(HasSubstr("400 "), HasSubstr("confirm it with its name")));
-  EXPECT_THAT(confirm(R"({"confirm":"b"})"), AllOf(HasSubstr("409 "), HasSubstr("answers")));
+  EXPECT_THAT(confirm("{}"), AllOf(HasSubstr("400 "), HasSubstr("repeat its name with --confirm")));
+  EXPECT_THAT(confirm(R"({"confirm":"b"})"), AllOf(HasSubstr("409 "), HasSubstr("is reachable")));
   service.world.set_reachable(2, false);
   EXPECT_EQ(confirm(R"({"confirm":"b"})"), "200 ");
 }
@@ -118,8 +119,8 @@ TEST_F(ContainerApiTest, AnInstanceIsMovedAsTheOperatorSawIt) {  // C04
     return refusal(HttpMethod::post, "/v1/instances/" + id + "/move", body);
   };
   EXPECT_THAT(move("shop.web.1", "{}"), HasSubstr("400 "));
-  EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"), "404 there is no node 'x'");
-  EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"), "404 there is no instance 'shop.web.2'");
+  EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"), "404 node 'x' does not exist");
+  EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"), "404 instance 'shop.web.2' does not exist");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b"})"), "200 ");
   EXPECT_EQ(service.world.row("shop.web.1").wanted, core::NodeId{2});
 }
@@ -135,9 +136,10 @@ TEST_F(ContainerApiTest, AMoveThatCannotBeSaysWhy) {
   const auto move = [&](const std::string& body) {
     return refusal(HttpMethod::post, "/v1/instances/shop.web.1/move", body);
   };
-  EXPECT_THAT(move(R"({"to":"b"})"), AllOf(HasSubstr("409 "), HasSubstr("volumes of node a")));
+  EXPECT_THAT(move(R"({"to":"b"})"), AllOf(HasSubstr("409 "), HasSubstr("volumes on node a")));
   ASSERT_EQ(call(HttpMethod::put, "/v1/nodes/b", R"({"availability":"paused"})").status, 200u);
-  EXPECT_THAT(move(R"({"to":"b"})"), HasSubstr("node b takes no work: it is paused"));
+  EXPECT_THAT(move(R"({"to":"b"})"),
+              HasSubstr("cannot move an instance to node b: the node is paused"));
 }
 
 TEST_F(ContainerApiTest, ATokenIsToldOnceAndCanBeRevoked) {
@@ -164,7 +166,7 @@ TEST_F(ContainerApiTest, AStackIsDeployedFromAComposeFile) {
   EXPECT_EQ(row.spec.services.at("web").environment.at("A"), "b");
   EXPECT_EQ(get("/v1/stacks/shop")["variables"].dump(), R"(["TAG"])");
   EXPECT_EQ(call(HttpMethod::remove, "/v1/stacks/shop").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/shop"), "404 there is no stack 'shop'");
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/shop"), "404 stack 'shop' does not exist");
 }
 
 TEST_F(ContainerApiTest, AllNodesRunTheImageThatWasMeantAtTheDeployment) {  // Q15
@@ -189,8 +191,9 @@ TEST_F(ContainerApiTest, AComposeFileThatCannotBeRunIsRefusedWithItsLines) {
   };
   EXPECT_THAT(deploy(R"({"compose":"services:\n  web: {imagge: x}\n"})"),
               AllOf(HasSubstr("400 2:"), HasSubstr("imagge")));
-  EXPECT_THAT(deploy(R"({"compose":1})"), HasSubstr("must be the text of a compose file"));
-  EXPECT_THAT(deploy(R"({"name":"other","compose":""})"), HasSubstr("the path says 'shop'"));
+  EXPECT_THAT(deploy(R"({"compose":1})"),
+              HasSubstr("must be a string that contains the compose file"));
+  EXPECT_THAT(deploy(R"({"name":"other","compose":""})"), HasSubstr("'shop' in the URL"));
   EXPECT_THAT(deploy(R"({"compose":"","files":{"a":"b"}})"), HasSubstr("'a' must be {\"base64\""));
   EXPECT_TRUE(service.world.state().stacks.empty());
 }

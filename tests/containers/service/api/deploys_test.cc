@@ -116,7 +116,7 @@ TEST_F(DeployApiTest, RemovingANodeNamesTheInstancesThatCannotRunElsewhere) {
   deploy("web: {image: 'web:1', deploy: {placement: {constraints: [node.name == b]}}}");
   const ApiJson response = json_of(call(HttpMethod::remove, "/v1/nodes/b"));
   EXPECT_EQ(response["stranded"].dump(), R"(["shop.web.1"])");
-  EXPECT_THAT(response["warnings"].dump(), HasSubstr("shop.web.1 stops and cannot run"));
+  EXPECT_THAT(response["warnings"].dump(), HasSubstr("shop.web.1 will stop and cannot run"));
 }
 
 TEST_F(DeployApiTest, RemovingAStackWarnsOfContainersOnAnUnreachableNode) {

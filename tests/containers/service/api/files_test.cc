@@ -14,21 +14,22 @@ using testing::Not;
 constexpr const char* kHunter2 = R"({"base64": "aHVudGVyMg=="})";
 
 TEST_F(ContainerApiTest, AConfigIsMadeOnceChangedAndRead) {
-  EXPECT_EQ(refusal(HttpMethod::put, "/v1/configs/motd", kHunter2), "404 there is no config motd");
+  EXPECT_EQ(refusal(HttpMethod::put, "/v1/configs/motd", kHunter2),
+            "404 config motd does not exist");
   ASSERT_EQ(call(HttpMethod::post, "/v1/configs/motd", kHunter2).status, 200u);
   const ApiJson config = get("/v1/configs/motd");
   EXPECT_EQ(config["base64"], "aHVudGVyMg==");
   EXPECT_EQ(config["used_by"], ApiJson::array());
 
   EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/motd", R"({"base64": "YQ=="})"),
-              HasSubstr("409 the config motd: it exists already"));
+              HasSubstr("409 config motd already exists"));
   ASSERT_EQ(call(HttpMethod::put, "/v1/configs/motd", R"({"base64": "YQ=="})").status, 200u);
   EXPECT_EQ(get("/v1/configs/motd")["base64"], "YQ==");
   EXPECT_GT(get("/v1/configs/motd")["version"], config["version"]);
   EXPECT_EQ(get("/v1/configs")["configs"].size(), 1u);
   EXPECT_EQ(get("/v1/secrets")["secrets"].size(), 0u);
   ASSERT_EQ(call(HttpMethod::remove, "/v1/configs/motd").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/configs/motd"), "404 there is no config 'motd'");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/configs/motd"), "404 config 'motd' does not exist");
 }
 
 TEST_F(ContainerApiTest, ASecretOfTheClusterIsSealedAndToldToNobody) {
@@ -50,17 +51,17 @@ TEST_F(ContainerApiTest, WhatAStackReadsIsNotRemoved) {
   const auto deployed =
       call(HttpMethod::put, "/v1/stacks/shop", ApiJson{{"compose", compose}}.dump());
   ASSERT_EQ(deployed.status, 200u) << deployed.body.at(0).view();
-  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/secrets/db"), "409 the secret db is used by shop.web");
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/secrets/db"), "409 secret db is used by shop.web");
 }
 
 TEST_F(ContainerApiTest, AFileThatIsNoneIsRefusedWithItsRule) {
   EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/a%2Fb", kHunter2),
-              HasSubstr("400 'a/b' cannot be a name"));
+              HasSubstr("400 invalid name 'a/b'"));
   EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/a", R"({"text": "a"})"),
               HasSubstr("400 the body must be"));
   const std::string large(1'500'000, 'A');
   EXPECT_EQ(refusal(HttpMethod::post, "/v1/configs/a", R"({"base64": ")" + large + "\"}"),
-            "400 the config a has more than 1 MiB");
+            "400 config a is larger than the limit of 1 MiB");
 }
 
 }  // namespace

@@ -44,9 +44,9 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
   const ApiJson node = get("/v1/nodes/b");
   EXPECT_EQ(node["reachable"], false);
   EXPECT_EQ(node["fenced"], true);
-  EXPECT_EQ(node["problem"], "it does not answer");
+  EXPECT_EQ(node["problem"], "the node is not responding");
   EXPECT_EQ(get("/v1/failovers")["failovers"][0]["silent_before"], "31s");
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nodes/x"), "404 there is no node 'x'");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nodes/x"), "404 node 'x' does not exist");
 }
 
 TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30
@@ -57,7 +57,7 @@ TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q
   facts.fences = {"shared"};
   service.world.apply(container::DescribeNode{.life = service.world.life(2), .facts = facts});
   EXPECT_THAT(get("/v1/nodes/a")["problem"].get<std::string>(),
-              HasSubstr("no fence_command for the drive shared"));
+              HasSubstr("no fence_command for drive shared"));
   EXPECT_EQ(get("/v1/nodes/b")["problem"], nullptr);
   EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), "[]");
 }
@@ -91,11 +91,11 @@ TEST_F(ContainerApiTest, AnInstanceThatWaitsForAnOldCopySaysForWhichAndHowLong) 
   const container::Run old = service.world.run_of("shop.db.1");
   service.world.withdraw("shop.db.1");
   service.now.handovers[old] = {.safe_in = std::chrono::milliseconds(4'200),
-                                .why = "node b has stopped by itself in 4s200ms"};
+                                .why = "the old container will have stopped within 4 s"};
   const ApiJson answer = get("/v1/instances");
   EXPECT_EQ(answer["instances"][0]["why"],
-            "waits until shop.db.1 is known to have stopped on node b; node b has stopped by "
-            "itself in 4s200ms");
+            "waiting for confirmation that shop.db.1 has stopped on node b; the old container will "
+            "have stopped within 4 s");
   EXPECT_EQ(answer["leaving"][0]["safe_in"], "4s200ms");
   EXPECT_EQ(answer["leaving"][0]["writes"], true);
 }
@@ -106,9 +106,9 @@ TEST_F(ContainerApiTest, LogsComeAsText) {
   const auto response = call(HttpMethod::get, "/v1/instances/shop.web.1/logs?lines=2");
   EXPECT_EQ(response.body.at(0).view(), "one\ntwo\n");
   EXPECT_EQ(refusal(HttpMethod::get, "/v1/instances/shop.web.1/logs?lines=x"),
-            "400 lines must be a number of at most 100000");
+            "400 lines must be a number from 0 to 100000");
   EXPECT_EQ(refusal(HttpMethod::get, "/v1/instances/shop.x.1/logs"),
-            "404 there is no instance 'shop.x.1'");
+            "404 instance 'shop.x.1' does not exist");
 }
 
 TEST_F(ContainerApiTest, EventsGoOnWhereAReaderWas) {
@@ -141,7 +141,8 @@ TEST_F(ContainerApiTest, AnInstanceShowsItsPortsAndIsUnknownWithoutItsDocker) { 
   service.world.apply(container::DescribeNode{.life = service.world.life(2), .facts = facts});
   const ApiJson instance = get("/v1/instances/shop.web.1");
   EXPECT_EQ(instance["state"], "unknown");
-  EXPECT_EQ(instance["why"], "its node's Docker does not answer; it was running");
+  EXPECT_EQ(instance["why"],
+            "Docker on the node is not responding; the last known state was running");
 }
 
 TEST_F(ContainerApiTest, MetricsTellOfTheClusterAndOfEachNode) {
@@ -152,8 +153,8 @@ TEST_F(ContainerApiTest, MetricsTellOfTheClusterAndOfEachNode) {
 }
 
 TEST_F(ContainerApiTest, WhatIsNotThereIsNamed) {
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nothing"), "404 there is nothing at /v1/nothing");
-  EXPECT_EQ(refusal(HttpMethod::get, "/%zz"), "400 a badly encoded path");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nothing"), "404 unknown API path /v1/nothing");
+  EXPECT_EQ(refusal(HttpMethod::get, "/%zz"), "400 the request path has invalid percent-encoding");
 }
 
 }  // namespace

@@ -13,11 +13,12 @@ TEST_F(ContainerApiTest, TheDeathOfANodeIsRehearsedAndChangesNothing) {
   EXPECT_EQ(get("/v1/nodes/b/rehearsal").dump(),
             R"({"node":"b","quorum":true,"noticed_in":"30s","instances":[)"
             R"({"id":"shop.tied.1","to":null,"in":null,)"
-            R"("why":"no node fits: 2 to which its data does not belong, 1 unreachable"},)"
+            R"x("why":"no node fits: the instance's volumes are on another node (2 nodes); )x"
+            R"x(unreachable (1 node)"},)x"
             R"({"id":"shop.web.1","to":"c","in":"30s","why":null}]})");
   EXPECT_EQ(service.view()->applied, before);
   EXPECT_EQ(get("/v1/nodes/c/rehearsal")["instances"].size(), 0u);
-  EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"), "404 there is no node 'x'");
+  EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"), "404 node 'x' does not exist");
 }
 
 }  // namespace
