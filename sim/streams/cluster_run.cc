@@ -73,8 +73,9 @@ void ClusterRun::note_end(const core::Error& error) {
     history_.fail("a rollback is reported, and there was none: " + why);
   }
   if (error.code != core::Errc::fenced) judge_.reached()["end: " + why.substr(0, 40)] += 1;
-  if (why.find("took this log over") != std::string::npos) judge_.reached()["WAL seal"] += 1;
-  if (why.find("gives up its streams") != std::string::npos) judge_.reached()["give up"] += 1;
+  if (why.find("has taken over this WAL") != std::string::npos) judge_.reached()["WAL seal"] += 1;
+  if (why.find("releases its streams and exits") != std::string::npos)
+    judge_.reached()["give up"] += 1;
 }
 
 /// Every record says which append it is of.

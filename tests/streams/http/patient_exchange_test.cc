@@ -33,7 +33,7 @@ TEST(PatientExchangeTest, WhereOthersTryAgainAnEventSourceComesAgain) {
   EXPECT_EQ(exchange.answer.headers.value_of("Content-Type"), "text/event-stream");
   EXPECT_EQ(exchange.answer.headers.value_of("Access-Control-Allow-Origin"), "*");
   EXPECT_EQ(exchange.answer.body.at(0).view(), "retry: 1000\n\n");
-  patient.respond(durable::answer_text(404, "there is no such stream"));
+  patient.respond(durable::answer_text(404, "the stream does not exist"));
   EXPECT_EQ(exchange.answer.status, 404u);
 }
 

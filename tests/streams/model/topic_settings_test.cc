@@ -28,14 +28,14 @@ TEST(TopicSettingsTest, ValuesAreHeldAgainstTheirRule) {
   EXPECT_EQ(checked("cleanup.policy", "compact, delete"), "compact,delete");
   EXPECT_EQ(checked("cleanup.policy", ""),
             "refused: cleanup.policy=: must be one or more of compact,delete");
-  EXPECT_EQ(checked("x", "1"), "refused: 'x' is no configuration of topics here");
+  EXPECT_EQ(checked("x", "1"), "refused: unknown or unsupported topic configuration 'x'");
 }
 
 TEST(TopicSettingsTest, WhatWouldHaveNoEffectCanOnlyBeWhatItIs) {
   EXPECT_EQ(checked("compression.type", "producer"), "producer");
   EXPECT_EQ(checked("compression.type", "zstd"),
-            "refused: compression.type=zstd: it can only be producer here: batches are kept as "
-            "their producers compress them");
+            "refused: compression.type=zstd: only producer is supported, because batches are "
+            "stored with the producer's compression");
 }
 
 TEST(TopicSettingsTest, EveryDefaultIsAllowed) {

@@ -248,7 +248,7 @@ TEST_F(ForkedLogTest, ALogThatWentBackAndOnDoesNotTakeAnUnknownWalForARecoveredO
   const auto admitted = admit_forked();
   ASSERT_FALSE(admitted);
   EXPECT_EQ(admitted.error().code, Errc::corrupt);
-  EXPECT_THAT(admitted.error().context, HasSubstr("whose running checksum was"));
+  EXPECT_THAT(admitted.error().context, HasSubstr("to have the running checksum"));
   EXPECT_TRUE(append_to_first()) << "what is refused is left as it is";
 }
 

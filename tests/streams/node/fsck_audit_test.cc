@@ -157,10 +157,11 @@ TEST(BrokenBatchesTest, BatchesFollowEachOtherFromBaseToEnd) {
   EXPECT_EQ(broken_batches(block, bytes), "");
   block.end = 15;
   EXPECT_EQ(broken_batches(block, bytes),
-            "the block at 56 ends before record 14, and its index says 15");
+            "the block at byte 56 ends before record 14, but the index expects it to end before "
+            "record 15");
   block.base = 9;
   EXPECT_EQ(broken_batches(block, bytes),
-            "the batch at 56 begins with record 10 where record 9 is next");
+            "the batch at byte 56 starts with record 10, but record 9 was expected");
 }
 
 TEST(BrokenBatchesTest, AFlippedByteIsNamedByItsBatch) {
@@ -169,7 +170,8 @@ TEST(BrokenBatchesTest, AFlippedByteIsNamedByItsBatch) {
   bytes.back() = static_cast<char>(bytes.back() ^ 1);
   stream::BlockInfo block;
   block.end = 4;
-  EXPECT_THAT(broken_batches(block, bytes), HasSubstr("the batch at " + std::to_string(second)));
+  EXPECT_THAT(broken_batches(block, bytes),
+              HasSubstr("the batch at byte " + std::to_string(second)));
 }
 
 class CheckRunsTest : public testing::Test {

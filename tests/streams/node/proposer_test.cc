@@ -319,7 +319,7 @@ TEST_F(ProposerTest, AnEntryThatDoesNotDecodeStopsTheNode) {
   world_.run_for(std::chrono::seconds(1));
   ASSERT_TRUE(run_error_);
   EXPECT_EQ(run_error_->code, Errc::corrupt);
-  EXPECT_THAT(run_error_->context, testing::HasSubstr("entry 3 does not decode: "));
+  EXPECT_THAT(run_error_->context, testing::HasSubstr("cannot decode command log entry 3: "));
 
   Proposer restarted(world_.executor(kNode), memory_, timers_);
   const auto started = world_.run(kNode, restarted.start());
@@ -350,8 +350,9 @@ TEST_F(ProposerTest, ALogThatIsNotTheOneThatWasAppliedStopsTheNode) {
   world_.run_for(std::chrono::seconds(1));
   ASSERT_TRUE(run_error_);
   EXPECT_EQ(run_error_->code, Errc::corrupt);
-  EXPECT_THAT(run_error_->context, testing::HasSubstr("the log's running checksum at entry " +
-                                                      std::to_string(entries->size() + 1) + " is"));
+  EXPECT_THAT(run_error_->context,
+              testing::HasSubstr("the command log's running checksum at entry " +
+                                 std::to_string(entries->size() + 1) + " is"));
 }
 
 // P09

@@ -24,7 +24,7 @@ TEST_F(ClusterClocksTest, ANodeWhoseClockIsAheadExpiresNothingThatIsGivenToIt) {
   transfer("/a", kFirst, kSecond);
   world.run_for(seconds(30));
   EXPECT_EQ(client(kSecond).text("/a"), "");
-  EXPECT_TRUE(said("node 2: this node's clock and that of node 1 do not agree"));
+  EXPECT_TRUE(said("node 2: this node's clock and the clock of node 1 do not agree"));
 
   set_clock(kSecond, 0);
   world.run_for(seconds(30));

@@ -70,11 +70,10 @@ TEST_F(ClusterUpgradeTest, NodesAreReplacedOneByOneAndBackUntilTheUpgradeIsFinal
   node(kThird).restart_pause = seconds(900);
   node(kThird).start();
   ASSERT_TRUE(world.run_until([&] { return !node(kThird).last_error().empty(); }, seconds(20)));
-  EXPECT_EQ(
-      node(kThird).last_error(),
-      fmt::format("the cluster writes formats of level {}, and this build reads 2 to {}: start "
-                  "a newer one",
-                  kNext, cluster::kNewestFormat));
+  EXPECT_EQ(node(kThird).last_error(),
+            fmt::format("the cluster uses format level {}, but this release supports levels 2 to "
+                        "{}: run a newer release",
+                        kNext, cluster::kNewestFormat));
   use("without-the-old-one");
 }
 

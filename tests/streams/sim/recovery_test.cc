@@ -46,7 +46,8 @@ TEST_F(RecoveryTest, RecordsOfAnEpochThatNobodyHeldAreNotTakenIn) {
     EXPECT_EQ(text(name), epoch == core::Epoch{1} ? "one stranger" : "one");
   }
   EXPECT_TRUE(std::any_of(lines.begin(), lines.end(), [](const std::string& line) {
-    return line.find("nobody held the stream at its epoch 0 there") != std::string::npos;
+    return line.find("stream epoch 0, which the command log did not assign at that offset") !=
+           std::string::npos;
   }));
 }
 

@@ -175,7 +175,7 @@ TEST_F(StreamClusterTest, AHolderWhoseTakeoverComesNoFurtherLeavesItToAnother) {
   cluster.find(kFirst)->wal_objects().faults().out_of_reach = "/3/";
   node(kThird).crash();
   wait_moved(kSecond, "/a", kThird);
-  EXPECT_TRUE(said("node 1: a takeover comes no further here"));
+  EXPECT_TRUE(said("node 1: takeover is stuck on this node"));
   const core::NodeId next = owner(kSecond, "/a");
   ASSERT_TRUE(world.run_until([&] { return owner(next, "/a") == next; }, seconds(10)));
   EXPECT_EQ(client(next).text("/a"), "one");
@@ -311,7 +311,7 @@ TEST_F(StreamClusterTest, ANodeThatSeesAnotherStoreThanTheOthersIsRefused) {
   stranger.restart_pause = seconds(900);
   stranger.start();
   ASSERT_TRUE(world.run_until([&] { return !stranger.last_error().empty(); }, seconds(20)));
-  EXPECT_NE(stranger.last_error().find("not the place of cluster"), std::string::npos)
+  EXPECT_NE(stranger.last_error().find("not the store of cluster"), std::string::npos)
       << stranger.last_error();
   EXPECT_EQ(view(kFirst).nodes.find(kSecond), nullptr) << "it never registered";
 }
@@ -328,10 +328,10 @@ TEST_F(StreamClusterTest, AStoreInWhichNodesOverwriteOrMissEachOthersObjectsIsRe
     return node(kSecond).last_error();
   };
   store.faults().ignores_if_absent = true;
-  EXPECT_THAT(refusal(), testing::HasSubstr("two nodes could own one stream in it"));
+  EXPECT_THAT(refusal(), testing::HasSubstr("Two nodes could own the same stream"));
   store.faults().ignores_if_absent = false;
   store.faults().list_lag = std::chrono::hours(1);
-  EXPECT_THAT(refusal(), testing::HasSubstr("nodes would not see each other's"));
+  EXPECT_THAT(refusal(), testing::HasSubstr("Nodes would not see each other's"));
   store.faults().list_lag = core::Time(0);
   start(kSecond);  // And what was overwritten is as it was.
 }

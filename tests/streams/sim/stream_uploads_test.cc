@@ -102,7 +102,9 @@ TEST_F(StreamUploadsTest, WhatSomebodyElseHasUnderItsNameIsNotTakenForItsOwn) {
   EXPECT_EQ(text("/b"), "two");
   EXPECT_GT(view().find("/b")->extents.front().object, next);
   ASSERT_EQ(lines.size(), 1u);
-  EXPECT_NE(lines.front().find("somebody else writes there"), std::string::npos) << lines.front();
+  EXPECT_NE(lines.front().find("another process is writing to the same location"),
+            std::string::npos)
+      << lines.front();
 }
 
 }  // namespace

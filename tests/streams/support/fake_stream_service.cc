@@ -236,7 +236,7 @@ ports::Task<core::Result<stream::ReadReply>> FakeStreamService::read(stream::Rea
 ports::Task<core::Result<stream::StreamFacts>> FakeStreamService::facts(std::string name) {
   if (failure) co_return tl::unexpected<core::Error>(*failure);
   const StreamPtr stream = find(name, clock_.wall_now());
-  if (!stream) co_return core::fail(core::Errc::not_found, "there is no such stream");
+  if (!stream) co_return core::fail(core::Errc::not_found, "the stream does not exist");
   co_return stream->facts;
 }
 

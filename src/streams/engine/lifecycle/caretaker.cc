@@ -118,6 +118,7 @@ void Caretaker::doubt_clock() {
           ? std::string("the wall clock is trusted again")
           : "the wall clock jumped by " +
                 core::rounded_duration_text(static_cast<std::uint64_t>(std::abs(doubted))) +
+                (doubted > 0 ? " forward" : " backward") +
                 "; stream expiry ignores the new time until the clock has been stable for an hour, "
                 "or until you run `clouduler admin believe-clock`");
 }

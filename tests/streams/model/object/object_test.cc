@@ -264,7 +264,7 @@ TEST(ObjectTest, AnIndexWhoseStreamsDoNotAscendIsRefused) {
   for (const std::uint64_t step : {std::uint64_t{0}, kMost - 4, kMost}) {
     const auto index = index_with_step(step);
     ASSERT_FALSE(index.has_value()) << step;
-    EXPECT_THAT(index.error().context, testing::HasSubstr("row 1 of the index makes no sense"));
+    EXPECT_THAT(index.error().context, testing::HasSubstr("row 1 of the index is malformed"));
   }
 }
 

@@ -396,7 +396,7 @@ TEST(StoredLogTest, ACommandOfALaterVersionIsRefusedAsSuch) {
       cmdlog::Service::stream,
       cmdlog::seal(cmdlog::kEntryVersion, "\x01" + std::string(out.bytes())));
   ASSERT_FALSE(read);
-  EXPECT_THAT(read.error().context, testing::HasSubstr("a newer version wrote this"));
+  EXPECT_THAT(read.error().context, testing::HasSubstr("was written by a newer version"));
 }
 
 TEST(StoredLogTest, ASnapshotThatContradictsItselfIsRefused) {
@@ -404,7 +404,9 @@ TEST(StoredLogTest, ASnapshotThatContradictsItselfIsRefused) {
   view.objects.mutate(ObjectId{2}).extents = 5;
   const auto read = decode_snapshot(snapshot_of(view));
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().context, "it contradicts itself: object 2 counts 5 extents and has 1");
+  EXPECT_EQ(
+      read.error().context,
+      "the state is inconsistent: object 2 has an extent count of 5, but 1 extents refer to it");
 }
 
 TEST(StoredLogTest, EveryFlippedBitOfASnapshotIsNoticed) {

@@ -51,7 +51,7 @@ TEST(AppendTest, AJsonArrayIsFlattenedOneLevel) {
 }
 
 TEST(AppendTest, ABadBodyIsNotedForTheEngineToJudgeLast) {
-  EXPECT_EQ(parsed({kJson}, "[]")->invalid_body, "an empty array appends nothing");
+  EXPECT_EQ(parsed({kJson}, "[]")->invalid_body, "cannot append an empty JSON array");
   EXPECT_NE(parsed({kJson}, "{bad")->invalid_body, "");
   EXPECT_EQ(parsed({kJson}, "{bad")->batch.records, 0u);
 }

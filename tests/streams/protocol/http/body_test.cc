@@ -27,7 +27,7 @@ TEST(BodyTest, ABodyThatCouldOutgrowABatchIsRefused) {
     const auto refused = framer.frame(type, body, 1);
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().code, core::Errc::limit);
-    EXPECT_EQ(refused.error().context, "a body may have 134217728 bytes");
+    EXPECT_EQ(refused.error().context, "the request body exceeds the limit of 134217728 bytes");
   }
 }
 

@@ -49,7 +49,7 @@ TEST_P(WireTest, TheFirstFieldThatMakesNoSenseIsNamedAndNothingIsReadAfterIt) {
   Reader in(bytes, GetParam());
   EXPECT_EQ(in.bytes("records"), "");
   EXPECT_EQ(in.i8("next"), 0);
-  EXPECT_EQ(in.finish().error().context, "field 'records' makes no sense");
+  EXPECT_EQ(in.finish().error().context, "field 'records' is malformed or truncated");
 }
 
 TEST_P(WireTest, AnArrayHasNoMoreElementsThanBytesAreLeft) {
