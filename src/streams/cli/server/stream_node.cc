@@ -378,7 +378,7 @@ ports::Task<void> StreamNode::stop() {
     spdlog::warn("--shutdown-timeout-sec has passed: cut the connections that did not end in time");
   guard_.enter("a running fsck to end");
   while (!admin_->end_fsck()) co_await timers_.sleep_until(timers_.now() + kCheckPause);
-  guard_.enter("buffered records to be uploaded");
+  guard_.enter("storage to accept buffered records");
   if (const auto stopped = co_await node_->stop_engine(); !stopped) {
     // Nothing is lost: the write-ahead log has it, and the next start replays it.
     spdlog::warn(
