@@ -115,7 +115,8 @@ TEST_F(HttpClientTest, AnOverallLimitEndsAResponseThatNeverPauses) {
   client.finish_within(std::chrono::milliseconds(100));
   const auto response = run(client.request(call(core::HttpMethod::get, "/endless")));
   ASSERT_FALSE(response);
-  EXPECT_THAT(response.error().context, testing::EndsWith("peer: no answer in time"));
+  EXPECT_THAT(response.error().context,
+              testing::EndsWith("peer: timed out waiting for a response"));
 }
 
 TEST_F(HttpClientTest, AServerThatIsNotThereIsUnavailable) {

@@ -98,7 +98,7 @@ TEST_P(HttpRoomTest, WhoComesWhileNobodyIsIdleHears503AndWhenToComeAgain) {
   EXPECT_THAT(heard, StartsWith("HTTP/1.1 503 "));
   EXPECT_THAT(heard, HasSubstr("\r\nRetry-After: 1\r\n"));
   EXPECT_THAT(heard, HasSubstr("\r\nX-Own: yes\r\n"));
-  EXPECT_THAT(heard, HasSubstr("as many connections as it can"));
+  EXPECT_THAT(heard, HasSubstr("has reached its connection limit"));
   EXPECT_EQ(server->stats().at(0).turned_away, 1u);
   let_go(exchange);
   EXPECT_THAT(busy.hear_response(), EndsWith("woken"));

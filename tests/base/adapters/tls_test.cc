@@ -93,7 +93,7 @@ TEST_F(TlsTest, OnlyWhoTheCertificateNamesIsSpokenTo) {
   const auto refused = ask(stranger, "/echo");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, core::Errc::unavailable);
-  EXPECT_THAT(refused.error().context, HasSubstr("its certificate is not good"));
+  EXPECT_THAT(refused.error().context, HasSubstr("certificate verification failed"));
 }
 
 TEST_F(TlsTest, WhoSpeaksPlainHttpIsToldSo) {
@@ -101,7 +101,7 @@ TEST_F(TlsTest, WhoSpeaksPlainHttpIsToldSo) {
   ASSERT_TRUE(plain.say("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
   const std::string heard = plain.hear_all();
   EXPECT_THAT(heard, HasSubstr("HTTP/1.1 400"));
-  EXPECT_THAT(heard, HasSubstr("ask for https://"));
+  EXPECT_THAT(heard, HasSubstr("use an https:// URL"));
 }
 
 TEST_F(TlsTest, WhoIsOnThisMachineMayHaveAHandlerOfItsOwnWithoutTls) {
@@ -204,12 +204,12 @@ TEST(TlsContextTest, WhatIsOfNoUseIsRefusedWithTheReason) {
   const support::TlsPair one = make_tls_pair("DNS:a");
   const support::TlsPair other = make_tls_pair("DNS:b");
   EXPECT_TRUE(make_server_context(one.certificate, one.key));
-  EXPECT_EQ(make_server_context("", one.key).error().context, "this is no certificate in PEM");
+  EXPECT_EQ(make_server_context("", one.key).error().context, "not a valid PEM certificate");
   EXPECT_EQ(make_server_context(one.certificate, "").error().context,
-            "this is no private key in PEM");
+            "not a valid PEM private key");
   EXPECT_EQ(make_server_context(one.certificate, other.key).error().context,
-            "the key is not the certificate's");
-  EXPECT_EQ(make_client_context("nothing").error().context, "it holds no certificate in PEM");
+            "the private key does not match the certificate");
+  EXPECT_EQ(make_client_context("nothing").error().context, "the file contains no PEM certificate");
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ TEST(StopGuardDeathTest, BeforeItIsArmedASignalEndsTheProcessAtOnce) {
     ::kill(::getpid(), SIGTERM);
     hang();
   };
-  EXPECT_EXIT(start(), ExitedWithCode(0), "stopped while starting");
+  EXPECT_EXIT(start(), ExitedWithCode(0), "stopped during startup");
 }
 
 TEST(StopGuardDeathTest, AStopThatHangsEndsWhenItsTimeIsOverAndSaysInWhat) {
@@ -41,7 +41,7 @@ TEST(StopGuardDeathTest, AStopThatHangsEndsWhenItsTimeIsOverAndSaysInWhat) {
     ::kill(::getpid(), SIGTERM);
     hang();
   };
-  EXPECT_EXIT(stop(), ExitedWithCode(1), "waiting for the stores.*the next start recovers it");
+  EXPECT_EXIT(stop(), ExitedWithCode(1), "waiting for the stores.*recovered at the next start");
 }
 
 TEST(StopGuardDeathTest, TheSecondSignalEndsAStopAtOnce) {
@@ -52,7 +52,8 @@ TEST(StopGuardDeathTest, TheSecondSignalEndsAStopAtOnce) {
     ::kill(::getpid(), SIGTERM);
     hang();
   };
-  EXPECT_EXIT(stop(), ExitedWithCode(1), "signal 2 came again, while waiting for requests in fl");
+  EXPECT_EXIT(stop(), ExitedWithCode(1),
+              "second stop signal \\(2\\) while waiting for requests in flight");
 }
 
 TEST(StopGuardDeathTest, AStopInTimeEndsByItself) {

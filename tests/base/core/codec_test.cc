@@ -111,23 +111,25 @@ TEST(CodecTest, MoreFieldsThanAreKnownAreANewerVersions) {
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code, Errc::corrupt);
   EXPECT_EQ(read.error().context,
-            "more fields than this version knows (9) at byte 0: a newer version wrote this");
+            "too many fields (9) at byte 0: the data was written by a newer version of Clouduler");
 }
 
 TEST(CodecTest, AnUnknownKindIsANewerVersions) {
   const auto read = decoded<std::variant<bool, Small>>("\x82\x02\xF5");
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().context,
-            "a kind that this version does not know (2) at byte 1: a newer version wrote this");
+  EXPECT_EQ(
+      read.error().context,
+      "unknown variant type (2) at byte 1: the data was written by a newer version of Clouduler");
 }
 
 TEST(CodecTest, WhatDoesNotFitIsRefusedWithItsPosition) {
-  EXPECT_EQ(error_of(""), "the bytes end inside a value at byte 0 of 0");
-  EXPECT_EQ(error_of("\x81\x07"), "an item that is neither true nor false at byte 1 of 2");
-  EXPECT_EQ(error_of(encoded(Earlier{}) + "x"), "bytes after the end of the value at byte 3 of 4");
-  EXPECT_EQ(error_of("\x81\xFF"), "an item that is neither true nor false at byte 1 of 2");
+  EXPECT_EQ(error_of(""), "truncated value at byte 0 of 0");
+  EXPECT_EQ(error_of("\x81\x07"), "expected a boolean at byte 1 of 2");
+  EXPECT_EQ(error_of(encoded(Earlier{}) + "x"),
+            "unexpected data after the end of the value at byte 3 of 4");
+  EXPECT_EQ(error_of("\x81\xFF"), "expected a boolean at byte 1 of 2");
   EXPECT_EQ(decoded<Small>("\x81\x19\x01\x01").error().context,
-            "a number out of its range at byte 1 of 4");
+            "integer out of range at byte 1 of 4");
 }
 
 TEST(CodecTest, NumbersTooLargeForTheirTypeAreRefused) {

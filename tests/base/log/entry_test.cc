@@ -35,15 +35,17 @@ TEST(EntryTest, AnotherFormatIsRefusedByItsNumber) {
   const auto read = decode_entry<Heartbeat>(Service::stream, seal(9, "whatever it means"));
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().context,
-            "format version 9 is not among those that this program reads, 2 to 2: run the program "
-            "that wrote it");
+            "unsupported format version 9 (this build reads versions 2 to 2); run the release that "
+            "wrote the data");
 }
 
 TEST(EntryTest, ACommandOfAnotherServiceIsRefused) {
   const auto read =
       decode_entry<Heartbeat>(Service::stream, encode_entry(Service::container, kBeat));
   ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().context, "it is a command of another service");
+  EXPECT_EQ(read.error().context,
+            "the command belongs to another service (stream and container nodes cannot share a "
+            "command log)");
 }
 
 }  // namespace

@@ -30,11 +30,13 @@ TEST(ScramTest, WhoDoesNotIsNot) {
   ScramServer server(Hash::sha256, kNonce);
   ASSERT_TRUE(server.hear_first(kFirst));
   (void)server.ask(keys_of("pen"));
-  EXPECT_EQ(server.hear_proof(kFinal + kProof).error().context, "it is not who it says");
+  EXPECT_EQ(server.hear_proof(kFinal + kProof).error().context,
+            "the SCRAM client proof does not match the password");
   ScramServer unknown(Hash::sha256, kNonce);
   ASSERT_TRUE(unknown.hear_first(kFirst));
   (void)unknown.ask(decoy_keys(Hash::sha256, "user", "pepper"));
-  EXPECT_EQ(unknown.hear_proof(kFinal + kProof).error().context, "it is not who it says");
+  EXPECT_EQ(unknown.hear_proof(kFinal + kProof).error().context,
+            "the SCRAM client proof does not match the password");
 }
 
 TEST(ScramTest, WordsThatMakeNoSenseAreRefused) {

@@ -43,16 +43,16 @@ TEST(TokenTest, WhatMakesNoSenseIsRefusedWithTheReason) {
     const auto token = parse_token("web", fields);
     return token ? std::string("accepted") : token.error().context;
   };
-  EXPECT_EQ(told("grants", ""), "it grants nothing");
+  EXPECT_EQ(told("grants", ""), "the access token has no grants");
   EXPECT_TRUE(told("grants", "all").starts_with("all: must be viewer"));
   EXPECT_EQ(told("grants", "read:" + std::string(1100, 'x')),
-            "'grants' has 1105 bytes, at most 1024 are kept of it");
-  EXPECT_EQ(told("sha-256", "AAAA"), "what its secret is known by makes no sense");
+            "'grants' has 1105 bytes, but the limit is 1024");
+  EXPECT_EQ(told("sha-256", "AAAA"), "the access token has a malformed secret hash or SCRAM key");
   EXPECT_EQ(told("scram-sha-256", "1:AAAA:AAAA:AAAA"),
-            "what its secret is known by makes no sense");
+            "the access token has a malformed secret hash or SCRAM key");
   EXPECT_EQ(parse_token("web", {}).error().context, "'grants' is missing");
   EXPECT_EQ(parse_token("a.b", good).error().context,
-            "'a.b': a token's name must be 1 to 64 letters, digits, - and _");
+            "'a.b': a token name must be 1 to 64 letters, digits, dashes or underscores");
 }
 
 }  // namespace

@@ -270,7 +270,7 @@ TEST_F(ChainWalTest, AnObjectOfAnotherPlaceIsNoticed) {
   ASSERT_TRUE(user_.run(twin_.objects.put_if_absent(object(1), {core::Bytes(moved)})));
   const auto result = user_.run(twin_.store().take_over(kLife));
   ASSERT_FALSE(result);
-  EXPECT_NE(result.error().context.find("wrong place"), std::string::npos);
+  EXPECT_NE(result.error().context.find("wrong location"), std::string::npos);
 }
 
 // As after two copies of a bucket were mixed: the place is right, and each checksum of its own.
@@ -284,7 +284,7 @@ TEST_F(ChainWalTest, AnObjectOfAnotherHistoryIsNoticed) {
   ASSERT_TRUE(user_.run(twin_.objects.put_if_absent(object(1), {*other.objects.find(object(1))})));
   const auto result = user_.run(twin_.store().take_over(kLife));
   ASSERT_FALSE(result);
-  EXPECT_NE(result.error().context.find("does not follow"), std::string::npos);
+  EXPECT_NE(result.error().context.find("does not continue"), std::string::npos);
 }
 
 TEST_F(ChainWalTest, ALateArrivalBelowTheFirstNeededObjectIsNotLookedAt) {

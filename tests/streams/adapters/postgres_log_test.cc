@@ -73,7 +73,7 @@ TEST_F(PostgresLogTest, ANewerFormatIsRefusedByItsNumber) {
   const core::Error error = open_error(url_);
   EXPECT_EQ(error.code, Errc::invalid);
   EXPECT_THAT(error.context,
-              HasSubstr("keeps the log in format 9, and this program knows format 1"));
+              HasSubstr("stores the command log in format 9, but this build reads format 1"));
 }
 
 TEST_F(PostgresLogTest, SchemasOfOneDatabaseAreLogsOfTheirOwn) {
@@ -99,7 +99,7 @@ TEST_F(PostgresLogTest, AStandbyIsRefused) {
   standby.start();
   const core::Error error = open_error(standby.url("s"));
   EXPECT_EQ(error.code, Errc::invalid);
-  EXPECT_THAT(error.context, HasSubstr("it is a standby"));
+  EXPECT_THAT(error.context, HasSubstr("the server is a standby"));
 }
 
 // ---- several writers -------------------------------------------------------------------------

@@ -39,7 +39,7 @@ TEST_F(SqliteLogTest, ANewerFormatIsRefusedByItsNumber) {
   execute("PRAGMA user_version = 9");
   const core::Error error = open_error();
   EXPECT_EQ(error.code, Errc::invalid);
-  EXPECT_THAT(error.context, HasSubstr(path_ + " has format 9, and this program knows format 2"));
+  EXPECT_THAT(error.context, HasSubstr(path_ + " has format 9, but this build reads format 2"));
 }
 
 TEST_F(SqliteLogTest, ALogOfTheFirstFormatIsRefusedWithWhatToDo) {
@@ -53,7 +53,7 @@ TEST_F(SqliteLogTest, ALogOfTheFirstFormatIsRefusedWithWhatToDo) {
 TEST_F(SqliteLogTest, AnotherProgramsFileIsRefusedAndLeftAsItIs) {
   execute("CREATE TABLE theirs (a)");
   EXPECT_EQ(open_error().code, Errc::invalid);
-  EXPECT_THAT(open_error().context, HasSubstr("no command log of this program"));
+  EXPECT_THAT(open_error().context, HasSubstr("not a Clouduler command log"));
   execute("INSERT INTO theirs VALUES (1)");
 }
 
@@ -81,7 +81,7 @@ TEST_F(SqliteLogTest, AMissingFolderIsNamed) {
   ASSERT_FALSE(table);
   EXPECT_EQ(table.error().code, Errc::invalid);
   EXPECT_THAT(table.error().context, HasSubstr("no/such/meta.db"));
-  EXPECT_THAT(table.error().context, HasSubstr("its folder must exist"));
+  EXPECT_THAT(table.error().context, HasSubstr("its directory must exist"));
 }
 
 TEST_F(SqliteLogTest, ASecondUserIsRefused) {
@@ -89,7 +89,7 @@ TEST_F(SqliteLogTest, ASecondUserIsRefused) {
   ASSERT_TRUE(first);
   const core::Error error = open_error();
   EXPECT_EQ(error.code, Errc::unavailable);
-  EXPECT_THAT(error.context, HasSubstr("one process at a time may use it"));
+  EXPECT_THAT(error.context, HasSubstr("one process at a time may use the file"));
   EXPECT_EQ(first->append({"a"}, ports::LogSpace::ordinary), Index{1});
 }
 

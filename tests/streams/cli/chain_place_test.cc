@@ -22,9 +22,10 @@ TEST(ChainPlaceTest, WhatNoOtherNodeCanReachIsSaidWithItsPlace) {
     return opened ? std::string("opened") : opened.error().context;
   };
   EXPECT_EQ(why("chain+file:///no/such/place"),
-            "its write-ahead log is at chain+file:///no/such/place, which is no directory here");
+            "the write-ahead log is at chain+file:///no/such/place, which is not a directory on "
+            "this machine");
   EXPECT_EQ(why("file:///w"),
-            "its write-ahead log is at file:///w, where no other node can take it over");
+            "the write-ahead log is at file:///w, where no other node can take it over");
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ TEST(DescriptorsTest, ALimitThatIsTooLowIsRefusedWithTheNumbers) {
   const auto refused = plan_descriptors(100, 0);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, core::Errc::invalid);
-  EXPECT_THAT(refused.error().context, HasSubstr("may have 100 files open"));
+  EXPECT_THAT(refused.error().context, HasSubstr("open file limit of 100 is too low"));
 }
 
 TEST(DescriptorsTest, TheLimitIsRaisedAsFarAsTheSystemLetsIt) {

@@ -96,7 +96,7 @@ TEST_F(NodeAdminTest, WhatWasGivenUpWithALogIsListedByEveryNodeAndAfterAStart) {
     app::NodeAdmin asked = admin(id);
     const drivers::ClusterFacts facts = world.run(id, asked.cluster());
     ASSERT_EQ(facts.damage.size(), 1u);
-    EXPECT_NE(facts.damage.front().find("stream /a: what was acknowledged from record 0 on"),
+    EXPECT_NE(facts.damage.front().find("stream /a: any acknowledged records from record 0 on"),
               std::string::npos)
         << facts.damage.front();
     EXPECT_NE(facts.damage.front().find("node 1 epoch 1"), std::string::npos);

@@ -106,9 +106,8 @@ TEST(ServeOptionsTest, AWriteAheadLogMayBeInPostgres) {
 TEST(ServeOptionsTest, AWriteAheadLogInTheDatabaseOfTheCommandLogIsRefused) {
   const std::string told =
       refusal({{"wal", "postgres://u:secret@h/d?schema=wals"}, {"meta-url", "postgres://u@h/d"}});
-  EXPECT_TRUE(
-      told.starts_with("--wal postgres://u:***@h/d?schema=wals: the command log is in "
-                       "PostgreSQL h:5432/d too"))
+  EXPECT_TRUE(told.starts_with(
+      "--wal postgres://u:***@h/d?schema=wals: the command log is also in PostgreSQL h:5432/d;"))
       << told;
 }
 
@@ -123,7 +122,7 @@ TEST(ServeOptionsTest, ALogInPostgresIsNamedByItsDatabaseAndSchema) {
 
 // P17
 TEST(ServeOptionsTest, ALocalWriteAheadLogIsRefusedWithALogInPostgres) {
-  const std::string rule = "with the command log in PostgreSQL, others take this node's streams";
+  const std::string rule = "with the command log in PostgreSQL, other nodes must be able to read";
   EXPECT_NE(refusal({{"meta-url", "postgres://u@h/d"}}).find(rule), std::string::npos);
   EXPECT_NE(refusal({{"meta-url", "postgres://u@h/d"}}).find("the default, "), std::string::npos);
   const std::string told = refusal({{"meta-url", "postgres://u@h/d"}, {"wal", "file:///w"}});
@@ -157,8 +156,8 @@ TEST(ServeOptionsTest, TheLogFollowsTheObjectsIntoTheirBucket) {
 
 TEST(ServeOptionsTest, ABucketsUrlIsCheckedAndNeverRepeated) {
   EXPECT_EQ(refusal({{"storage", "s3://KEY:hidden@b"}}).find("hidden"), std::string::npos);
-  EXPECT_TRUE(refusal({{"wal", "s3://b"}}).starts_with("--wal s3://...: a bucket's name"));
-  EXPECT_NE(refusal({{"storage", "s3://abc?x=1"}}).find("takes region="), std::string::npos);
+  EXPECT_TRUE(refusal({{"wal", "s3://b"}}).starts_with("--wal s3://...: the bucket name"));
+  EXPECT_NE(refusal({{"storage", "s3://abc?x=1"}}).find("options are region="), std::string::npos);
 }
 
 TEST(ServeOptionsTest, RoutingIsRedirectUnlessToldOtherwise) {
@@ -177,7 +176,7 @@ TEST(ServeOptionsTest, UnknownSchemesAreRefused) {
             "--wal chain://x: must be file://DIR, chain+file://DIR, s3://BUCKET or "
             "postgres://USER:PASSWORD@HOST/DB");
   EXPECT_NE(refusal({{"storage", "file://"}}).find("must name a path"), std::string::npos);
-  EXPECT_NE(refusal({{"storage", "file://x?y=1"}}).find("no ?options"), std::string::npos);
+  EXPECT_NE(refusal({{"storage", "file://x?y=1"}}).find("must not contain ?"), std::string::npos);
   EXPECT_NE(refusal({{"http-address", "n1:80"}}).find("http://HOST:PORT"), std::string::npos);
 }
 
@@ -247,9 +246,9 @@ TEST(ServeOptionsTest, StreamsMayBeBelowSeveralPaths) {
 TEST(ServeOptionsTest, ABodyMustStayOneAppendWhateverIsInIt) {
   EXPECT_EQ(parse({{"max-body-bytes", "128MiB"}})->max_body_bytes, 128U << 20);
   const std::string line = refusal({{"max-body-bytes", "186MiB"}});
-  EXPECT_TRUE(line.starts_with("--max-body-bytes 186MiB: must be at most 134217728 bytes: "))
+  EXPECT_TRUE(line.starts_with("--max-body-bytes 186MiB: must be at most 134217728 bytes, "))
       << line;
-  EXPECT_NE(line.find("one append is at most 1 GiB"), std::string::npos) << line;
+  EXPECT_NE(line.find("a stored append is limited to 1 GiB"), std::string::npos) << line;
 }
 
 TEST(ServeOptionsTest, WhoComesFromElsewhereIsAskedForAToken) {
@@ -260,21 +259,23 @@ TEST(ServeOptionsTest, WhoComesFromElsewhereIsAskedForAToken) {
   EXPECT_FALSE(parse({{"insecure-allow-remote", "true"}})->asks(far));
   EXPECT_TRUE(parse({{"require-token", "true"}})->asks(near));
   EXPECT_NE(refusal({{"require-token", "true"}, {"insecure-allow-remote", "true"}})
-                .find("says the opposite"),
+                .find("cannot be combined with --insecure-allow-remote"),
             std::string::npos);
 }
 
 TEST(ServeOptionsTest, ACertificateComesWithItsKeyAndForWhomOthersReach) {
-  EXPECT_NE(refusal({{"tls-cert", "c.pem"}}).find("--tls-cert c.pem: a certificate and its key"),
+  EXPECT_NE(refusal({{"tls-cert", "c.pem"}})
+                .find("--tls-cert c.pem: --tls-cert and --tls-key must be used together"),
             std::string::npos);
-  EXPECT_NE(refusal({{"tls-key", "k.pem"}}).find("--tls-key k.pem: a certificate and its key"),
+  EXPECT_NE(refusal({{"tls-key", "k.pem"}})
+                .find("--tls-key k.pem: --tls-cert and --tls-key must be used together"),
             std::string::npos);
   Given both{{"tls-cert", "c.pem"}, {"tls-key", "k.pem"}};
-  EXPECT_NE(refusal(both).find("all are on loopback"), std::string::npos);
+  EXPECT_NE(refusal(both).find("all listeners are on loopback"), std::string::npos);
   both.insert({"listen", "0.0.0.0:1"});
   EXPECT_EQ(parse(both)->tls_certificate, "c.pem");
   EXPECT_EQ(refusal({{"tls-ca", "/nowhere/ca.pem"}}),
-            "--tls-ca /nowhere/ca.pem: /nowhere/ca.pem: there is no such file");
+            "--tls-ca /nowhere/ca.pem: /nowhere/ca.pem: no such file");
 }
 
 TEST(ServeOptionsTest, KafkaIsServedOnItsUsualPortUnlessSomethingElseIsSaid) {
@@ -282,7 +283,7 @@ TEST(ServeOptionsTest, KafkaIsServedOnItsUsualPortUnlessSomethingElseIsSaid) {
   EXPECT_EQ(parse({{"no-kafka", "true"}})->kafka_listen, std::nullopt);
   EXPECT_EQ(parse({{"kafka-advertise", "broker-1:9093"}})->kafka_advertise, "broker-1:9093");
   EXPECT_EQ(refusal({{"no-kafka", "true"}, {"kafka-listen", "127.0.0.1:1"}}),
-            "--kafka-listen 127.0.0.1:1: --no-kafka says the opposite");
+            "--kafka-listen 127.0.0.1:1: cannot be combined with --no-kafka");
   EXPECT_NE(refusal({{"kafka-listen", "0.0.0.0:9092"}}).find("--insecure-allow-remote"),
             std::string::npos);
   for (const char* bad : {"h", "h:", ":1", "h:0", "h:65536", "h:x"}) {

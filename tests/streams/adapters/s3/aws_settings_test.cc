@@ -54,10 +54,11 @@ TEST(AwsSettingsTest, ThenTheProfileOfTheSharedFiles) {
 }
 
 TEST(AwsSettingsTest, WhatIsMissingIsNamed) {
-  EXPECT_NE(refusal({{"HOME", "/x"}}, {}).find("profile default in /x/.aws/credentials"),
+  EXPECT_NE(refusal({{"HOME", "/x"}}, {}).find("profile default to /x/.aws/credentials"),
             std::string::npos);
   const std::string half = refusal({{"AWS_SECRET_ACCESS_KEY", "hidden"}}, {});
-  EXPECT_NE(half.find("only one is set"), std::string::npos);
+  EXPECT_NE(half.find("only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set"),
+            std::string::npos);
   EXPECT_EQ(half.find("hidden"), std::string::npos);
 }
 

@@ -23,8 +23,8 @@ TEST(S3PlaceTest, AUrlSaysBucketPrefixAndOptions) {
 }
 
 TEST(S3PlaceTest, WhatMakesNoSenseIsRefusedWithTheRule) {
-  EXPECT_NE(refusal("s3://Ab").find("bucket's name"), std::string::npos);
-  EXPECT_NE(refusal("s3://").find("bucket's name"), std::string::npos);
+  EXPECT_NE(refusal("s3://Ab").find("bucket name"), std::string::npos);
+  EXPECT_NE(refusal("s3://").find("bucket name"), std::string::npos);
   EXPECT_NE(refusal("s3://abc/a//b").find("prefix"), std::string::npos);
   EXPECT_NE(refusal("s3://abc/../b").find("prefix"), std::string::npos);
   EXPECT_NE(refusal("s3://abc?endpoint=ftp://h").find("endpoint="), std::string::npos);
@@ -32,7 +32,7 @@ TEST(S3PlaceTest, WhatMakesNoSenseIsRefusedWithTheRule) {
   EXPECT_NE(refusal("s3://abc?path-style=yes").find("path-style="), std::string::npos);
   EXPECT_NE(refusal("s3://abc?region").find("name=value"), std::string::npos);
   EXPECT_NE(refusal("s3://abc?region=a%2").find("%"), std::string::npos);
-  EXPECT_NE(refusal("s3://abc?acl=x").find("alone"), std::string::npos);
+  EXPECT_NE(refusal("s3://abc?acl=x").find("the only supported options"), std::string::npos);
 }
 
 TEST(S3PlaceTest, CredentialsInAUrlAreRefusedAndNotRepeated) {

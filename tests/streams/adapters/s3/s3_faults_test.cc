@@ -234,7 +234,8 @@ TEST_F(S3FaultsTest, DeletionsThatFailAreNamed) {
                        "</Message></Error></DeleteResult>"));
   const auto removed = run(store_->remove_all({"a", "b"}));
   EXPECT_EQ(removed.error().code, Errc::unavailable);
-  EXPECT_NE(removed.error().context.find("b first: AccessDenied"), std::string::npos)
+  EXPECT_NE(removed.error().context.find("the first failure was b: AccessDenied"),
+            std::string::npos)
       << removed.error().context;
   EXPECT_TRUE(run(store_->remove_all({"a", "b", "c"})));
   EXPECT_EQ(run(store_->list(""))->size(), 0u);
@@ -329,7 +330,8 @@ TEST_F(S3ProbeTest, AStoreThatLetsBothCreationsWinIsRefused) {
   script(1000, "PUT", tests::answer(200, ""));
   const auto probed = probe();
   EXPECT_EQ(probed.error().code, Errc::invalid);
-  EXPECT_NE(probed.error().context.find("lets two creations"), std::string::npos);
+  EXPECT_NE(probed.error().context.find("accepted two concurrent conditional writes"),
+            std::string::npos);
 }
 
 TEST_F(S3ProbeTest, AStoreThatDoesSoOnlyInPartsIsRefusedToo) {
@@ -341,7 +343,7 @@ TEST_F(S3ProbeTest, AStoreThatDoesSoOnlyInPartsIsRefusedToo) {
   });
   const auto probed = probe();
   EXPECT_EQ(probed.error().code, Errc::invalid);
-  EXPECT_NE(probed.error().context.find("sent in parts"), std::string::npos)
+  EXPECT_NE(probed.error().context.find("multipart upload"), std::string::npos)
       << probed.error().context;
 }
 
@@ -349,7 +351,7 @@ TEST_F(S3ProbeTest, AListThatLacksWhatWasJustWrittenIsRefused) {
   script(1000, "GET /faults?encoding-type", tests::answer(200, "<ListBucketResult/>"));
   const auto probed = probe();
   EXPECT_EQ(probed.error().code, Errc::invalid);
-  EXPECT_NE(probed.error().context.find("does not list"), std::string::npos);
+  EXPECT_NE(probed.error().context.find("did not list"), std::string::npos);
 }
 
 TEST_F(S3ProbeTest, VersionsAndRulesThatRemoveAreNamed) {

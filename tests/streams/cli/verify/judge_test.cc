@@ -124,7 +124,7 @@ TEST_F(JudgeTest, ARecordThatIsThereTwiceIsDuplicated) {
   four_appends();
   Reading bad = in_one_chunk();
   insert(bad, 1, bad.seen[0]);
-  expect_one(judge_all({bad}), Fault::duplicated, "w0.r0.0 is there again");
+  expect_one(judge_all({bad}), Fault::duplicated, "w0.r0.0 appears more than once");
 }
 
 TEST_F(JudgeTest, AnAppendThatIsThereTwiceIsDuplicatedRecordByRecord) {
@@ -191,7 +191,7 @@ TEST_F(JudgeTest, MixedUpRecordsOfOneAppendAreReordered) {
   four_appends();
   Reading bad = in_one_chunk();
   std::swap(bad.seen[1], bad.seen[2]);
-  expect_one(judge_all({bad}), Fault::reordered, "mixed up");
+  expect_one(judge_all({bad}), Fault::reordered, "in the wrong order");
 }
 
 TEST_F(JudgeTest, ARecordThatMakesNoSenseIsTornAndWhatItWasIsLost) {
@@ -241,13 +241,13 @@ TEST_F(JudgeTest, ARefusedAppendThatIsThereIsAPhantom) {
 TEST_F(JudgeTest, AConflictWhereThereIsNoneIsForgotten) {
   four_appends();
   ledger_.answer(1, send(1, 1), Outcome::denied, "409");
-  expect_one(judge_all({final_}), Fault::forgotten, "w1.r1 was answered 409");
+  expect_one(judge_all({final_}), Fault::forgotten, "w1.r1 was rejected with status 409");
 }
 
 TEST_F(JudgeTest, AnAppendThatIsNotTakenThoughItMustBeHasFailed) {
   four_appends();
   ledger_.answer(1, send(1, 1), Outcome::denied, "404");
-  expect_one(judge_all({final_}), Fault::failed, "w1.r1 was answered 404");
+  expect_one(judge_all({final_}), Fault::failed, "w1.r1 was rejected with status 404");
 }
 
 TEST_F(JudgeTest, AFaultInAKeepersHistoryCounts) {
@@ -258,14 +258,14 @@ TEST_F(JudgeTest, AFaultInAKeepersHistoryCounts) {
   }
   const Judgement judgement = judge_all({final_});
   EXPECT_EQ(judgement.life_calls, 2U);
-  expect_one(judgement, Fault::failed, "a HEAD was answered 404");
+  expect_one(judgement, Fault::failed, "a HEAD returned status 404");
 }
 
 TEST_F(JudgeTest, ContentThatIsWholeButNotWhatWasSentIsAPhantom) {
   four_appends();
   Reading bad = in_one_chunk();
   bad.seen[0].hash ^= 1;
-  expect_one(judge_all({bad}), Fault::phantom, "other content");
+  expect_one(judge_all({bad}), Fault::phantom, "differs from the data that was sent");
 }
 
 TEST_F(JudgeTest, ALostAnswerLeavesBothOutcomesOpen) {
@@ -304,7 +304,7 @@ TEST_F(JudgeTest, AReaderThatMissesARecordLostIt) {
   four_appends();
   Reading bad = reader();
   drop(bad, 4);
-  expect_one(judge_all({final_, bad}), Fault::lost, "w0.r1.0 was never shown");
+  expect_one(judge_all({final_, bad}), Fault::lost, "w0.r1.0 was never returned");
 }
 
 TEST_F(JudgeTest, AReaderThatStopsEarlyHasMissedNothing) {
@@ -319,7 +319,7 @@ TEST_F(JudgeTest, AReaderThatGetsARecordTwiceWasShownADuplicate) {
   four_appends();
   Reading bad = reader();
   insert(bad, 5, bad.seen[4]);
-  expect_one(judge_all({final_, bad}), Fault::duplicated, "shown again (sse)");
+  expect_one(judge_all({final_, bad}), Fault::duplicated, "returned more than once (sse)");
 }
 
 TEST_F(JudgeTest, AReaderThatSeesAnotherOrderWasShownAReorder) {
@@ -336,7 +336,8 @@ TEST_F(JudgeTest, ARecordThatAReaderSawAndThatIsGoneIsLost) {
   const Reading before = final_;
   keep(0, number);
   const Reading seer = reader();
-  expect_one(judge_all({before, seer}), Fault::lost, "was shown to this reader and is not there");
+  expect_one(judge_all({before, seer}), Fault::lost,
+             "was returned to this reader but is now missing");
 }
 
 TEST_F(JudgeTest, AReaderThatBeginsAtAnAcknowledgedOffsetGetsWhatFollowsIt) {
@@ -354,7 +355,7 @@ TEST_F(JudgeTest, AReaderThatIsUpToDateInsideAnAppendWasShownATornOne) {
   four_appends();
   Reading bad = reader();
   bad.chunks.insert(bad.chunks.begin(), {"-1", offset(2), 2, true});
-  expect_one(judge_all({final_, bad}), Fault::torn, "up to record 1 of 3");
+  expect_one(judge_all({final_, bad}), Fault::torn, "after record 1 of 3");
 }
 
 TEST_F(JudgeTest, OnlyTheFirstTenFaultsAreShownButAllAreCounted) {

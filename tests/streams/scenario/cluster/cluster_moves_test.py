@@ -203,7 +203,7 @@ def test_a_log_that_cannot_be_reached_holds_up_its_own_streams_alone(cluster, tm
     append_patiently(first, free, "y\n")
     wait_fenced(cluster, first, 2)  # It can be fenced a tick after node 3. Until then it gets redirects.
     assert append(first, name, "too early\n") == 503
-    wait_for("a line that names the place", lambda: f"{tmp_path}/other/wal, which is no directory here" in first.output())
+    wait_for("a line that names the place", lambda: f"{tmp_path}/other/wal, which is not a directory on this machine" in first.output())
     (tmp_path / "away").rename(tmp_path / "other")
     append_patiently(first, name, "after\n")
     assert text_of(first, name) == "before\nafter\n"
@@ -223,16 +223,16 @@ def test_a_log_that_is_lost_is_given_up_only_when_its_life_is_fenced_and_the_los
         return done.returncode, done.stdout + done.stderr
 
     code, said = give_up("--i-accept-loss")
-    assert code != 0 and "node 2 epoch 1 is live" in said, said
+    assert code != 0 and "node 2 epoch 1 is still live" in said, said
     second.kill9()
     (tmp_path / "other").rename(tmp_path / "gone")
-    wait_for("a line that names the place", lambda: f"{tmp_path}/other/wal, which is no directory here" in first.output()
+    wait_for("a line that names the place", lambda: f"{tmp_path}/other/wal, which is not a directory on this machine" in first.output()
              + cluster.nodes[3].output())
     code, said = give_up()
-    assert code == 2 and f"{name}: kept up to record 0" in said and "nothing was changed" in said, said
+    assert code == 2 and f"{name}: records before 0 are kept" in said and "nothing was changed" in said, said
     assert append(first, name, "too early\n") == 503
     code, said = give_up("--i-accept-loss")
-    assert code == 0 and "given up: " in said, said
+    assert code == 0 and "abandoned the write-ahead log: " in said, said
     append_patiently(first, name, "after\n")
     assert text_of(first, name) == "after\n"
     assert cluster.place(first, name)["loss"], cluster.place(first, name)
@@ -248,7 +248,7 @@ def test_the_only_nodes_lost_log_is_given_up_after_its_silence(cluster, tmp_path
     words = [BINARY, "admin", "abandon-wal", "1", "1", "--meta-url", cluster.server.url(), "--i-accept-loss",
              "--node-timeout-sec", "2"]
     done = subprocess.run(words, capture_output=True, text=True, timeout=60)
-    assert done.returncode == 0 and "given up: 1 streams" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0 and "abandoned the write-ahead log: 1 streams" in done.stdout, done.stdout + done.stderr
     node.start()
     assert text_of(node, "a") == ""
 

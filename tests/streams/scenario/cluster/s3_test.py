@@ -96,7 +96,7 @@ def test_an_append_that_waits_too_long_is_told_that_nothing_is_known(new_s3_node
     for _ in range(2):
         answer = requests.post(node.stream("mine"), data="x", headers=producer, timeout=20)
         assert answer.status_code == 503 and answer.headers["Stream-Outcome"] == "unknown", answer.text
-        assert answer.text.startswith("outcome unknown: the write-ahead log has not confirmed"), answer.text
+        assert answer.text.startswith("outcome unknown: the write-ahead log did not confirm"), answer.text
     s3.resume()
     wait_for("the append", lambda: text_of(node, "mine") == "x")
     assert requests.post(node.stream("mine"), data="x", headers=producer, timeout=20).status_code == 204  # A duplicate.

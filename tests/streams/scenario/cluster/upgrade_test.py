@@ -17,7 +17,7 @@ def test_nodes_are_upgraded_one_by_one_and_an_older_release_is_refused_only_afte
     verify = cluster.verify()
     nodes[0].restart(newest_format=NEXT)
     refused = finalize(nodes[0])
-    assert refused.returncode != 0 and b"older builds are still running: node 2 (0." in refused.stderr, refused
+    assert refused.returncode != 0 and b"still run an older release: node 2 (0." in refused.stderr, refused
     nodes[0].restart(newest_format=None)  # Until then there is a way back.
     nodes[0].restart(newest_format=NEXT)
     nodes[1].kill9()  # What it left is recovered by the other release, or by its own next one.
@@ -29,6 +29,6 @@ def test_nodes_are_upgraded_one_by_one_and_an_older_release_is_refused_only_afte
     nodes[1].flags["newest_format"] = None
     ended = subprocess.run(nodes[1].command(), env=nodes[1].env, cwd=nodes[1].dir, capture_output=True, text=True, timeout=60)
     assert ended.returncode == 2, ended.stderr
-    assert f"the cluster writes formats of level {NEXT}, and this build reads 2 to {NEXT - 1}: start a newer one" in ended.stderr
+    assert f"the cluster uses format level {NEXT}, but this release supports levels 2 to {NEXT - 1}: run a newer release" in ended.stderr
     nodes[1].start(newest_format=NEXT)
     verify.assert_good(100)

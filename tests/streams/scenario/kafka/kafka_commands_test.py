@@ -37,7 +37,7 @@ def test_topics_are_made_filled_read_and_deleted_by_hand(node):
     assert sum(one["end"] for one in partitions) == 300 and all(one["end"] > 0 for one in partitions)
     first = json.loads(run(node.kafka, "consume", "orders", "--partition", "1", "--offset", "2", "--count", "1", "--json"))
     assert (first["partition"], first["offset"]) == (1, 2) and first["value"] == "value " + first["key"][3:]
-    assert "no such topic" in run(node.kafka, "consume", "nowhere", status=1)
+    assert "the topic does not exist" in run(node.kafka, "consume", "nowhere", status=1)
     assert "no tab" in run(node.kafka, "produce", "orders", "--keys", input="x\n", status=1)
     run(node.kafka, "topic", "delete", "orders")
     assert run(node.kafka, "topic", "ls") == ""
@@ -84,7 +84,7 @@ def test_a_groups_lag_is_seen_and_its_place_is_set_while_nobody_is_there(node):
     assert "workers" in run(node.kafka, "group", "ls")
     run(node.kafka, "group", "delete", "workers")
     assert run(node.kafka, "group", "ls") == ""
-    assert "no such group" in run(node.kafka, "group", "describe", "workers", status=1)
+    assert "the consumer group does not exist" in run(node.kafka, "group", "describe", "workers", status=1)
 
 
 def test_who_consumes_and_who_produces_goes_on_once_the_node_is_there_again(node):

@@ -182,7 +182,7 @@ def test_a_topic_is_configured_by_the_clients_that_there_are_and_keeps_to_it(new
     assert settings_of(admin, "t") == configs
     with pytest.raises(KafkaException, match="retention.ms=soon: must be a whole number"):
         admin.create_topics([NewTopic("u", 1, config={"retention.ms": "soon"})])["u"].result(30)
-    with pytest.raises(KafkaException, match="'no.such' is no configuration"):
+    with pytest.raises(KafkaException, match="unsupported topic configuration 'no.such'"):
         admin.create_topics([NewTopic("u", 1, config={"no.such": "1"})])["u"].result(30)
     assert admin.list_topics(timeout=30).topics.keys() == {"t"}
 

@@ -59,7 +59,7 @@ def test_transactions_and_positions_outlive_a_node_that_is_killed_and_one_that_s
 
 def test_a_node_that_is_put_back_to_an_old_copy_is_found_out(new_kafka_node, tmp_path):  # noqa: F811
     node, journal = new_kafka_node().start(), tmp_path / "journal"
-    verify = start_verify(node.kafka, "--duration", 300, "--rate", 50, "--journal", journal, "--patience", 10)
+    verify = start_verify(node.kafka, "--duration", 300, "--rate", 50, "--journal", journal, "--timeout", 10)
     try:
         wait_for_commits(verify, journal)
         node.terminate()

@@ -67,8 +67,8 @@ def test_a_page_of_another_origin_can_do_all_that_a_client_can(new_node, tmp_pat
             stdout=log, stderr=log, preexec_fn=_end_with_parent)
     try:
         assert server.wait_for("made with headers of its own") == 201
-        assert server.wait_for("too large") == [413, "a body may have 10485760 bytes\n"]
-        assert server.wait_for("bad name") == [400, "a stream's name must be UTF-8"]
+        assert server.wait_for("too large") == [413, "the request body exceeds the limit of 10485760 bytes\n"]
+        assert server.wait_for("bad name") == [400, "a stream name must be valid UTF-8"]
         assert server.wait_for("each append is seen") == ["one\n", "one\ntwo\n"]
         assert server.wait_for("coded")[0] in ("zstd", "gzip") and server.wait_for("coded")[1:] == [48_008, "true"]
         assert server.wait_for("made again") == "new"

@@ -86,12 +86,12 @@ def test_completion_scripts_are_accepted_by_the_shell():
     (["stream", "read", "a", "--backwards"], ["unknown flag --backwards"]),
     (["stream", "read"], ["NAME is required"]),
     (["stream", "tial", "a"], ["unknown command tial"]),
-    (["stream"], ["which command?"]),
+    (["stream"], ["missing command"]),
     (["serve", "--meta-url", "mysql://h/d"], ["--meta-url mysql://h/d", "sqlite:PATH"]),
-    (["serve", "--meta-url", "postgres://u@h/d?schema=X"], ["postgres://u@h/d?schema=X", "small letters"]),
+    (["serve", "--meta-url", "postgres://u@h/d?schema=X"], ["postgres://u@h/d?schema=X", "lower-case letters"]),
     (["serve", "--meta-url", "postgres://u@h/d"], ["--wal", "PostgreSQL", "chain+file://DIR"]),
-    (["fsck", "--meta-url", "postgres://u@h/d", "--wal", "chain+file://w"], ["PostgreSQL", "not looked at"]),
-    (["serve", "--storage", "s3://KEY:SECRET@bucket"], ["--storage s3://...: ", "takes no credentials"]),
+    (["fsck", "--meta-url", "postgres://u@h/d", "--wal", "chain+file://w"], ["PostgreSQL", "cannot be checked offline"]),
+    (["serve", "--storage", "s3://KEY:SECRET@bucket"], ["--storage s3://...: ", "must not contain credentials"]),
     (["serve", "--storage", "/plain/path"], ["--storage /plain/path", "file://DIR"]),
     (["serve", "--wal", "chain://x"], ["--wal chain://x", "chain+file://DIR"]),
     (["serve", "--http-address", "here"], ["--http-address here", "http://HOST:PORT"]),
@@ -140,7 +140,7 @@ def test_a_port_that_is_in_use_is_refused_and_nothing_is_written(node, tmp_path)
         words = [word for name, at in ports.items() for word in (name, f"127.0.0.1:{at}")]
         done = run("serve", *words, cwd=empty)
         waiting, _, last = done.stderr.partition("\n")  # It tries again for ten seconds, and says so.
-        assert f"cannot listen on 127.0.0.1:{port}: Address already in use; trying again" in waiting
+        assert f"cannot listen on 127.0.0.1:{port}: Address already in use; retrying" in waiting
         assert done.returncode == 2 and done.stdout == "" and last.count("\n") == 1, done.stderr
         assert f"127.0.0.1:{port}" in last and "in use" in last
         assert not (empty / "data").exists()
@@ -207,7 +207,7 @@ def test_a_producer_can_repeat_the_whole_command(node):
     command = ["stream", "append", "orders", "--producer", "import-7", "--batch", "2"]
     node.cli(*command, input=b"1\n2\n3\n")
     again = node.cli(*command, input=b"1\n2\n3\n4\n5\n", check=False)
-    assert b"3 were there already" in again.stderr or b"4 were there already" in again.stderr
+    assert b"3 had already been written" in again.stderr or b"4 had already been written" in again.stderr
     node.cli(*command, "--producer-epoch", "1", input=b"9\n")
     read = node.cli("stream", "read", "orders").split()
     assert read[:3] == [b"1", b"2", b"3"] and read[-1] == b"9" and len(read) == len(set(read))
@@ -391,5 +391,5 @@ def test_bench_measures_and_cleans_up(node, words):
     assert result["records"] > 0 and result["errors"] == 0, result
     latency = result["latency_us"]
     assert latency["p50"] <= latency["p99"] <= latency["max"]
-    assert b"records a second" in done.stderr
+    assert b"records/s" in done.stderr
     assert node.cli("stream", "ls", "--prefix", "bench/") == b""

@@ -89,14 +89,14 @@ def test_a_node_whose_descriptors_are_used_up_can_be_asked_how_it_is(new_node):
 def test_a_limit_that_no_node_can_work_with_is_refused():
     run = subprocess.run(["bash", "-c", f'ulimit -n 100; exec "{BINARY}" serve'], capture_output=True, text=True, timeout=30)
     assert run.returncode == 2
-    assert "may have 100 files open" in run.stderr
+    assert "open file limit of 100 is too low" in run.stderr
 
 
 def test_a_port_is_waited_for(new_node):
     node = new_node()
     with socket.create_server(("127.0.0.1", node.port)):
         node.start(wait=False)
-        wait_for("the node to find its port taken", lambda: "trying again" in node.output())
+        wait_for("the node to find its port taken", lambda: "retrying for 10 s" in node.output())
     node.wait_ready()
     node.cli("stream", "create", "notes")
 

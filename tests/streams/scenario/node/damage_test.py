@@ -119,7 +119,7 @@ def test_a_missing_object_costs_its_records_alone_and_is_shown(new_node, tmp_pat
     assert requests.post(node.stream("one"), data=b"more", headers=TYPE).ok
     producer = TYPE | {"Producer-Id": "p", "Producer-Epoch": "0", "Producer-Seq": "0"}
     unknown = requests.post(node.stream("one"), data=b" and more", timeout=30, headers=producer)
-    assert unknown.status_code == 428 and "producers" in unknown.text
+    assert unknown.status_code == 428 and "producer state was lost" in unknown.text
     # As the text says: whoever knows what the stream has goes on, and is known from then on.
     producer |= {"Stream-Expected-Offset": unknown.headers["Stream-Next-Offset"]}
     assert [requests.post(node.stream("one"), data=b" and more", headers=producer).status_code for _ in range(2)] == [200, 204]
@@ -205,7 +205,7 @@ def test_a_missing_segment_is_named_and_the_start_says_what_to_do(new_node, tmp_
     node.start(wait=False)
     assert node.wait_exit() == 1
     told = node.output().splitlines()[before:]
-    assert any(segments[1].name in line and "put it back" in line for line in told), told
+    assert any(segments[1].name in line and "restore the missing files" in line for line in told), told
     (tmp_path / "kept.wal").rename(segments[1])
     node.start()
     size = int(requests.head(node.stream("big")).headers["Stream-Next-Offset"].split("_")[0])

@@ -85,7 +85,7 @@ def test_what_is_given_up_is_shown_first_marked_and_kept(new_node, tmp_path):
 
     shown = abandon(tmp_path)
     assert shown.returncode == 2 and "--i-accept-loss" in shown.stderr
-    assert "a: kept up to record 0" in shown.stdout
+    assert "a: records before 0 are kept" in shown.stdout
     refusal(node)
 
     done = abandon(tmp_path, "--i-accept-loss")
@@ -103,7 +103,7 @@ def test_a_log_that_can_be_read_is_not_given_up(new_node, tmp_path):
     node = new_node(**urls("chain+file", tmp_path))
     killed_with_records_in_its_log(node)
     refused = abandon(tmp_path, "--i-accept-loss")
-    assert refused.returncode == 1 and "all of it can be read" in refused.stderr, refused.stderr
+    assert refused.returncode == 1 and "is intact" in refused.stderr, refused.stderr
     node.start()
     assert text_of(node) == "one two three"
 

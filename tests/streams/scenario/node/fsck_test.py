@@ -140,7 +140,7 @@ def test_an_object_that_the_log_does_not_know_is_a_note(stopped):
     shutil.copy(path, path.with_name("0000000000000000"))
     done = fsck(stopped)
     assert done.returncode == 0, done.stdout
-    assert f"1 objects of {path.stat().st_size} bytes" in done.stdout
+    assert f"1 objects ({path.stat().st_size} bytes)" in done.stdout
 
 
 def test_an_object_whose_id_was_never_reserved_shows_that_the_log_is_old(stopped):

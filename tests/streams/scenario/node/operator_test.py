@@ -128,7 +128,7 @@ def test_an_append_that_may_have_been_written_goes_to_nobody_else(node):
     node.cli("stream", "create", "notes")
     with always_503(Stream_Outcome="unknown") as (url, asked):
         done = node.cli("stream", "append", "notes", "--endpoint", f"{url},{node.url}", input=b"one\n", check=False)
-        assert done.returncode == 1 and b"may have been written or not" in done.stderr
+        assert done.returncode == 1 and b"may or may not have been written" in done.stderr
         assert asked == ["HEAD", "POST"]
     assert node.cli("stream", "read", "notes") == b""
 
@@ -250,4 +250,4 @@ def test_nodes_believe_a_renewed_authority_without_a_restart(cluster, tmp_path):
 def test_a_token_and_what_is_to_be_sent_do_not_both_come_on_stdin():
     for words in (["stream", "append", "a"], ["produce", "a"]):
         done = subprocess.run([BINARY, *words, "--token-file", "-"], input=b"x", capture_output=True, timeout=60)
-        assert done.returncode == 2 and b"stdin has what is to be sent" in done.stderr
+        assert done.returncode == 2 and b"reads its data from stdin" in done.stderr

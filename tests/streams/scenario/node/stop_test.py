@@ -155,7 +155,7 @@ def hung_node(new_node, tmp_path, what, **flags):
 def test_a_disk_that_hangs_does_not_hold_up_a_stop(new_node, tmp_path, what):
     node, mend = hung_node(new_node, tmp_path, what, shutdown_timeout_sec=1)
     assert node.terminate() == 1  # By itself, though nothing that it waits for will ever come.
-    assert "stopping at once: the stop took longer than it may, waiting for the stores" in node.output()
+    assert "exiting immediately: shutdown timed out while waiting for storage" in node.output()
     mend()
 
 
@@ -165,7 +165,7 @@ def test_the_second_signal_ends_a_stop_at_once(new_node, tmp_path, what):
     node.process.send_signal(signal.SIGTERM)
     wait_for("the stop to begin", lambda: "stopping: signal" in node.output())
     assert node.terminate() == 1
-    assert "signal 15 came again, while waiting for" in node.output()
+    assert "received a second stop signal (15) while waiting for" in node.output()
     mend()
 
 
@@ -173,6 +173,6 @@ def test_a_signal_while_the_port_is_waited_for_ends_the_node(new_node):
     node = new_node()
     with socket.create_server(("127.0.0.1", node.port)):
         node.start(wait=False)
-        wait_for("the node to find its port taken", lambda: "trying again" in node.output())
+        wait_for("the node to find its port taken", lambda: "retrying for 10 s" in node.output())
         assert node.terminate() == 0
-    assert "stopped while starting" in node.output()
+    assert "stopped during startup" in node.output()

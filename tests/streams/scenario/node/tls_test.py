@@ -66,7 +66,7 @@ def test_the_command_line_speaks_tls(secure_node):
     secure_node.cli("stream", "append", "notes", *at, input=b"one\ntwo\n")
     assert secure_node.cli("stream", "read", "notes", *at) == b"one\ntwo\n"
     refused = secure_node.cli("stream", "head", "notes", *at[:2], check=False)
-    assert refused.returncode == 1 and b"its certificate is not good" in refused.stderr
+    assert refused.returncode == 1 and b"certificate verification failed" in refused.stderr
 
 
 def test_kafka_clients_connect_with_ssl(secure_node):
@@ -116,7 +116,7 @@ def test_what_is_of_no_use_is_refused_with_its_name(new_node, tmp_path):
     node.flags |= remote(node.port)
     node.start(wait=False)
     assert node.wait_exit() == 2
-    assert f"{certificate}: this is no private key in PEM" in node.output()
+    assert f"{certificate}: not a valid PEM private key" in node.output()
 
 
 def test_nodes_relay_to_each_other_over_tls(cluster, tmp_path):  # noqa: F811

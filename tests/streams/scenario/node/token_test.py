@@ -92,7 +92,7 @@ def test_who_shows_none_or_a_wrong_one_is_told_so(guarded):
     everything = b"".join(path.read_bytes() for path in node.dir.rglob("*") if path.is_file())
     for shown in (token, again):
         assert shown.partition(".")[2].encode() not in everything  # Logs and stores.
-    assert "audit: somebody asks for DELETE /admin/tokens/a" in node.output()
+    assert "audit: an unauthenticated client requested DELETE /admin/tokens/a" in node.output()
     assert requests.get(f"{node.admin_url}/v1/stream/").json()["streams"] == []  # Tokens are no streams to look at.
     assert requests.get(f"{node.admin_url}/v1/stream/__access/tokens/a?offset=-1").status_code == 404
 
@@ -117,7 +117,7 @@ def test_administration_asks_too_where_it_is_told_to(new_node, tmp_path):
     shown = {"Authorization": f"Bearer {viewer}"}
     assert requests.get(f"{node.admin_url}/metrics", headers=shown).status_code == 200
     refused = requests.post(f"{node.admin_url}/admin/nodes/1", json={"slots": 2}, headers=shown)
-    assert refused.status_code == 403 and refused.json()["message"] == "the token 'viewer' grants viewer; this needs operator"
+    assert refused.status_code == 403 and refused.json()["message"] == "the access token 'viewer' grants viewer, but this request requires operator"
     assert requests.get(f"{node.admin_url}/admin/tokens", headers=shown).status_code == 403
     node.cli("admin", "set-slots", "1", "--slots", "2", *at)
     assert "audit: bootstrap asks for POST /admin/nodes/1" in node.output()
@@ -210,7 +210,7 @@ def test_the_commands_for_topics_show_a_token(guarded, tmp_path):
     assert guarded.node.cli("consume", "lines", "--offset", "earliest", "--until-end", *at) == b"one\ntwo\n"
     file.write_text("hands.wrong")
     refused = guarded.node.cli("topic", "ls", *at, check=False)
-    assert refused.returncode == 1 and b"there is no such token" in refused.stderr
+    assert refused.returncode == 1 and b"the access token is unknown or revoked" in refused.stderr
     assert 'clouduler_access_refusals_total{token="wrong"} 1' in requests.get(f"{guarded.node.admin_url}/metrics").text
 
 

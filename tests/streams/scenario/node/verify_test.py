@@ -107,6 +107,6 @@ def test_a_journal_is_never_overwritten(node):
 
 def test_a_node_that_stays_away_ends_the_run(node):
     node.kill9()
-    done = node.cli("verify", "--patience", "0.2", check=False)
+    done = node.cli("verify", "--patience", "0.2", check=False)  # The old name of --timeout still works.
     assert done.returncode == 1
     assert b"refused" in done.stderr.splitlines()[-1]

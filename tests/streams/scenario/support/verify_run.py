@@ -13,7 +13,7 @@ class Verify:
     def __init__(self, urls, log, *flags):
         self.log = pathlib.Path(log).open("wb")
         self.process = subprocess.Popen(
-            [str(BINARY), "verify", "--endpoint", urls, "--json", "--duration", "3600", "--patience", "60", *map(str, flags)],
+            [str(BINARY), "verify", "--endpoint", urls, "--json", "--duration", "3600", "--timeout", "60", *map(str, flags)],
             stdout=subprocess.PIPE, stderr=self.log, preexec_fn=_end_with_parent)
 
     def progress(self):
