@@ -1,15 +1,16 @@
-"""A pytest plugin that marks which scenarios belong to which test command (CONTRIBUTING.md, "Tests")."""
+"""A pytest plugin that marks which scenarios belong to which test command (docs/internals/testing.md)."""
 import pathlib
 import re
 
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-CLAIM_PAGES = ("docs/failover.md", "docs/container-failover.md")
+REQUIREMENTS = ROOT / "docs/internals/requirements.md"
 MARKED_FILES = {
     # The conformance suite and the examples of the documentation.
-    "core": {"conformance_test.py", "readme_test.py", "containers_readme_test.py", "docs_test.py", "proxies_test.py", "tooling_test.py"},
-    "quick": {"cli_test.py", "forgotten_wal_test.py", "damage_test.py", "readme_test.py", "docs_test.py"},
+    "core": {"conformance_test.py", "readme_test.py", "containers_readme_test.py", "docs_test.py", "requirements_test.py",
+             "proxies_test.py", "tooling_test.py"},
+    "quick": {"cli_test.py", "forgotten_wal_test.py", "damage_test.py", "readme_test.py", "docs_test.py", "requirements_test.py"},
     "crashes": {"crash_test.py", "power_loss_test.py"},
     "load": {"load_test.py"},
 }
@@ -17,11 +18,8 @@ MARKED_FILES = {
 
 def claim_tests():
     """For each of the claims S01 to S40 and C01 to C20, the tests that the documentation names, as FILE::NAME."""
-    claims = {}
-    for page in CLAIM_PAGES:
-        for claim, row in re.findall(r"^\| ([SC]\d\d) \|(.*)$", (ROOT / page).read_text(), re.M):
-            claims.setdefault(claim, set()).update(re.findall(r"`(\w+_test\.\w+::[\w.]+)`", row))
-    return claims
+    rows = re.findall(r"^\| ([SC]\d\d) \|(.*)$", REQUIREMENTS.read_text(), re.M)
+    return {claim: set(re.findall(r"`(\w+_test\.\w+::[\w.]+)`", row)) for claim, row in rows}
 
 
 @pytest.hookimpl(tryfirst=True)  # Before `-m` selects.
