@@ -117,7 +117,8 @@ def test_administration_asks_too_where_it_is_told_to(new_node, tmp_path):
     shown = {"Authorization": f"Bearer {viewer}"}
     assert requests.get(f"{node.admin_url}/metrics", headers=shown).status_code == 200
     refused = requests.post(f"{node.admin_url}/admin/nodes/1", json={"slots": 2}, headers=shown)
-    assert refused.status_code == 403 and refused.json()["message"] == "the access token 'viewer' grants viewer, but this request requires operator"
+    assert refused.status_code == 403
+    assert refused.json()["message"] == "the access token 'viewer' grants viewer, but this request requires operator"
     assert requests.get(f"{node.admin_url}/admin/tokens", headers=shown).status_code == 403
     node.cli("admin", "set-slots", "1", "--slots", "2", *at)
     assert "audit: bootstrap asks for POST /admin/nodes/1" in node.output()
