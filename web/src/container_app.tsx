@@ -41,7 +41,7 @@ function pageOf(ready: Ready, place: string, name: string | undefined) {
 function State({ ready }: { ready: Ready }) {
   return <>
     {ready.ready ? <Badge tone="good">ready</Badge> : <Badge tone="wait">{ready.reason ?? "not ready"}</Badge>}
-    {" "}{ready.leader === ready.node ? "leads" : ready.leader === null ? "no leader" : `${ready.leader} leads`}
+    {" "}{ready.leader === ready.node ? "leader" : ready.leader === null ? "no leader" : `leader is ${ready.leader}`}
   </>
 }
 

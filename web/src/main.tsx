@@ -24,7 +24,7 @@ function App() {
     }
     void look()
   }, [])
-  if (!ready) return <p class="empty">Asking {location.host} who it is …</p>
+  if (!ready) return <p class="empty">Connecting to {location.host} …</p>
   return "quorum" in ready ? <ContainerApp ready={ready} /> : <StreamApp ready={ready} />
 }
 

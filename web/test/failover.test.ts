@@ -12,9 +12,9 @@ const USUAL: Draft =
 test("each value is told the rule that it breaks (claim C14)", () => {
   assert.deepEqual(brokenRules(USUAL), {})
   assert.deepEqual(brokenRules({ ...USUAL, probe_interval: "15s" }),
-    { probe_interval: "Must be shorter than fence_timeout, 15s." })
+    { probe_interval: "Must be shorter than fence_timeout (15s)." })
   assert.deepEqual(brokenRules({ ...USUAL, fence_timeout: "1m" }),
-    { fence_timeout: "Must be shorter than node_timeout, 30s." })
+    { fence_timeout: "Must be shorter than node_timeout (30s)." })
   assert.deepEqual(brokenRules({ ...USUAL, stop_grace: "10m1ms" }), { stop_grace: "Must be from 1ms to 10m." })
   assert.deepEqual(Object.keys(brokenRules({ ...USUAL, node_timeout: "soon" })), ["node_timeout"])
   assert.deepEqual(Object.keys(brokenRules({ ...USUAL, probe_interval: "0s" })), ["probe_interval"])
@@ -48,10 +48,18 @@ test("what a failover moved away can be moved back, until somebody decides other
   assert.deepEqual(awayFrom(history, [runsOn("shop.db.1", null)]), [])
 })
 
+test("moved instances are found in the current wording of events too", () => {
+  const history = ["shop.db.1 was placed on node b", "node b has not responded for 31 s; its instances will move to other nodes",
+    "shop.db.1 was placed on node a"].map(event)
+  const now = [runsOn("shop.db.1", "a")]
+  assert.deepEqual(awayFrom(history, now).map(({ from }) => from), ["b"])
+  assert.deepEqual(awayFrom([...history, event("an operator requested a move of shop.db.1 to node b", 9)], now), [])
+})
+
 test("an incident is told in the order in which it went", () => {
   const failover = { node: "b", unreachable_at: "2026-01-01T00:00:31Z", silent_before: "31s", instances: 2, placed: 2,
     last_placed_at: "2026-01-01T00:00:33Z", back_at: "2026-01-01T00:05:00Z" }
   assert.deepEqual(stepsOf(failover).map(step => [(step.at - Date.parse("2026-01-01T00:00:00Z")) / 1000, step.tells]),
-    [[0, "last answer"], [31, "given up after 31s"], [33, "2 of 2 instances elsewhere"], [300, "answers again"]])
+    [[0, "last probe response"], [31, "marked unreachable after 31 s"], [33, "2 of 2 instances rescheduled"], [300, "reachable again"]])
   assert.equal(stepsOf({ ...failover, last_placed_at: null, back_at: null }).length, 2)
 })

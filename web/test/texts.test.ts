@@ -7,7 +7,7 @@ import { parseMessages, parseVariables } from "../src/stacks/messages.ts"
 import { parseMetrics, quantile, rate } from "../src/streams/metrics.ts"
 import { isText, jsonRecords } from "../src/streams/records.ts"
 import { lagsOf } from "../src/topics/lag.ts"
-import { durationText, parseDuration, roughly } from "../src/text/duration.ts"
+import { durationText, parseDuration, roughly, rounded } from "../src/text/duration.ts"
 import { bytesText } from "../src/text/time.ts"
 
 test("durations are read and written as the node does", () => {
@@ -20,7 +20,9 @@ test("durations are read and written as the node does", () => {
 })
 
 test("rough times have at most two units", () => {
-  assert.deepEqual([900, 6300, 59_000, 61_000, 3_600_000, 90_000_000].map(roughly), ["0.9s", "6.3s", "59s", "1m 1s", "1h", "1d 1h"])
+  assert.deepEqual([900, 6300, 59_000, 61_000, 3_600_000, 90_000_000].map(roughly),
+    ["0.9 s", "6.3 s", "59 s", "1 min 1 s", "1 h", "1 d 1 h"])
+  assert.deepEqual(["3s969ms", "1m30s250ms", "unknown"].map(rounded), ["4 s", "1 min 30 s", "unknown"])
   assert.deepEqual([0, 1023, 1536, 1 << 30].map(bytesText), ["0 B", "1023 B", "1.5 KiB", "1.0 GiB"])
 })
 

@@ -2,12 +2,12 @@
 import { browse, check } from "./browse.mjs"
 
 await browse(process.argv[2], async page => {
-  const field = page.getByLabel("This node asks for a token")
+  const field = page.getByLabel("This node requires an access token")
   await field.waitFor()
   await check(page, "a page that wants a token")
   await field.fill(process.env.TOKEN)
-  await page.getByRole("button", { name: "Show it" }).click()
-  await page.getByText("only in the write-ahead log").waitFor()
+  await page.getByRole("button", { name: "Sign in" }).click()
+  await page.getByText("WAL backlog").waitFor()
   await field.waitFor({ state: "detached" })
   if (page.url().includes("token")) throw new Error("a token has no place in a URL")
   const kept = await page.evaluate(() => ({ tab: Object.values(sessionStorage), lasting: Object.keys(localStorage) }))

@@ -1,4 +1,4 @@
-"""The web page: that it is what web/ builds, that a browser does each page's main task, and whom it refuses (docs/web.md)."""
+"""The web page: that it is what web/ builds, that a browser does each page's main task, and whom it refuses (docs/how-to/web-ui.md)."""
 import os
 import pathlib
 import subprocess

@@ -13,9 +13,9 @@ import { BackupPlaceDialog } from "./place_dialog.tsx"
 
 const STATES: Record<Backup["state"], { tone: Tone, text: string }> = {
   off: { tone: "plain", text: "off" },
-  saved: { tone: "good", text: "has everything" },
-  waiting: { tone: "wait", text: "a change is about to be saved" },
-  failing: { tone: "bad", text: "fails" },
+  saved: { tone: "good", text: "up to date" },
+  waiting: { tone: "wait", text: "changes pending" },
+  failing: { tone: "bad", text: "failing" },
 }
 
 function TurnOffDialog({ onClose }: { onClose: () => void }) {
@@ -24,8 +24,8 @@ function TurnOffDialog({ onClose }: { onClose: () => void }) {
     await change("DELETE", "/v1/backup")
     onClose()
   })
-  return <Dialog title="Turn the backup off" action="Turn off" isDanger doing={doing} onAgree={turnOff} onClose={onClose}>
-    <p>What the repository has stays there. Changes from now on are saved nowhere else.</p>
+  return <Dialog title="Turn off the backup" action="Turn off" isDanger doing={doing} onAgree={turnOff} onClose={onClose}>
+    <p>Existing commits stay in the repository. Future changes will not be backed up.</p>
   </Dialog>
 }
 
@@ -44,7 +44,7 @@ function Actions({ backup, onChange }: { backup: Backup, onChange: () => void })
   return <>
     <div class="actions">
       <button type="button" class={isOff ? "primary" : ""} onClick={() => setOpen("place")}>{isOff ? "Set up …" : "Change …"}</button>
-      {!isOff && <button type="button" disabled={looking.isBusy} onClick={look}>{looking.isBusy ? "Looking …" : "Try now"}</button>}
+      {!isOff && <button type="button" disabled={looking.isBusy} onClick={look}>{looking.isBusy ? "Backing up …" : "Back up now"}</button>}
       {!isOff && <button type="button" onClick={() => setOpen("off")}>Turn off …</button>}
     </div>
     {looking.error && <Notice tone="bad">{looking.error}</Notice>}
@@ -57,23 +57,24 @@ function Content({ backup, onChange }: { backup: Backup, onChange: () => void })
   const { tone, text } = STATES[backup.state]
   return <>
     <p><Badge tone={tone}>{text}</Badge></p>
-    {backup.problem && <Notice tone="bad" title="The last try failed: ">{backup.problem}</Notice>}
-    {backup.state !== "off" && backup.incomplete.length > 0 && <Notice tone="wait" title="Not complete: ">
-      deploy {backup.incomplete.join(", ")} again. An earlier version kept too little of what they were made of.
+    {backup.problem && <Notice tone="bad" title="The last backup attempt failed: ">{backup.problem}</Notice>}
+    {backup.state !== "off" && backup.incomplete.length > 0 && <Notice tone="wait" title="The backup is incomplete: ">
+      deploy {backup.incomplete.join(", ")} again. An earlier Clouduler version did not store all the inputs of these stacks.
     </Notice>}
     <Facts facts={[
       ["repository", backup.url],
       ["branch", backup.branch],
-      ["newest commit", backup.commit && <code>{backup.commit.slice(0, 12)}</code>],
-      ["saved", backup.saved_at && agoText(backup.saved_at)],
-      ["not saved", backup.changed_at && `what changed ${agoText(backup.changed_at)}`],
-      ["recovery key", backup.recovery_key && `made ${agoText(backup.recovery_key.made_at)}`],
+      ["latest commit", backup.commit && <code>{backup.commit.slice(0, 12)}</code>],
+      ["last backup", backup.saved_at && agoText(backup.saved_at)],
+      ["pending changes", backup.changed_at && `made ${agoText(backup.changed_at)}`],
+      ["recovery key", backup.recovery_key && `created ${agoText(backup.recovery_key.made_at)}`],
     ]} />
     {backup.recovery_key ? <Actions backup={backup} onChange={onChange} />
-      : <Notice tone="wait" title="There is no recovery key, ">
-        without which nobody could read a backup. Its secret half is shown once, and not to a browser: run <code>clouduler recovery-key create</code> on a voter.
+      : <Notice tone="wait" title="Create a recovery key first. ">
+        You need the key to restore a backup. Run <code>clouduler recovery-key create</code> on a voter. The private key is shown only once,
+        and never in a browser.
       </Notice>}
-    <p class="hint"><code>clouduler restore</code> brings it all back.</p>
+    <p class="hint">To restore from the backup, run <code>clouduler restore</code>.</p>
   </>
 }
 
@@ -81,7 +82,7 @@ export function BackupPage() {
   const { data, error, refresh } = useLive<Backup>("/v1/backup")
   return <>
     <h1>Backup</h1>
-    <p class="hint">Each change of stacks, configs, secrets and settings is a commit in a git repository. What containers write is not in it.</p>
+    <p class="hint">Changes to stacks, configs, secrets and settings are committed to a git repository. Data that containers write is not backed up.</p>
     {data ? <Content backup={data} onChange={refresh} /> : <Empty error={error} />}
   </>
 }

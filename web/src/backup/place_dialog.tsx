@@ -29,19 +29,19 @@ export function BackupPlaceDialog({ backup, onClose }: { backup: Backup, onClose
     await change("PUT", "/v1/backup", { url, branch, ...kind === "ssh" && { host_key: hostKey }, ...kind !== "path" && secret, ...after !== "" && { after } })
     onClose()
   })
-  return <Dialog title="Where the backup goes" action="Save" isReady={url !== ""} doing={doing} onAgree={save} onClose={onClose}>
-    <Field name="url" id="backup-url" value={url} onValue={setUrl}
-      hint="A bare git repository: a path that every voter has, git@host:path, or https://user@host/path" />
+  return <Dialog title="Backup repository" action="Save" isReady={url !== ""} doing={doing} onAgree={save} onClose={onClose}>
+    <Field name="URL" id="backup-url" value={url} onValue={setUrl}
+      hint="A bare git repository: a path that exists on every voter, git@host:path, or https://user@host/path" />
     <Field name="branch" id="backup-branch" value={branch} onValue={setBranch} />
     {kind !== "path" && <div class="field">
-      <label for="backup-credential">{kind === "ssh" ? "private key, without a passphrase" : "password or token"}</label>
+      <label for="backup-credential">{kind === "ssh" ? "SSH private key, without a passphrase" : "password or access token"}</label>
       <textarea id="backup-credential" class="covered" rows={3} value={credential} spellcheck={false} autocomplete="off"
         onInput={event => setCredential(event.currentTarget.value)} />
-      <span class="hint">It is sealed at once, and never shown again.</span>
+      <span class="hint">The credential is stored encrypted and is never shown again.</span>
     </div>}
     {kind === "ssh" && <Field name="host key" id="backup-host-key" value={hostKey} onValue={setHostKey}
-      hint="SHA256:…, as ssh-keyscan HOST | ssh-keygen -lf - prints it" />}
-    <Field name="go on after" id="backup-after" value={after} onValue={setAfter}
-      hint="Only if the branch has another cluster's backup, or what an emergency has lost: the id that the page names then" />
+      hint="The server's fingerprint (SHA256:…). To get it, run: ssh-keyscan HOST | ssh-keygen -lf -" />}
+    <Field name="continue after ID" id="backup-after" value={after} onValue={setAfter}
+      hint="Usually empty. If the branch holds another cluster's backup, or changes lost in a forced quorum recovery, restore them first. Then enter the ID from the backup error." />
   </Dialog>
 }

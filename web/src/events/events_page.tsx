@@ -13,13 +13,13 @@ export function EventsPage() {
   return <>
     <header class="bar">
       <h1>Events</h1>
-      <Search label="Find in events" value={search} onInput={setSearch} />
+      <Search label="Search events" value={search} onInput={setSearch} />
     </header>
-    {data ? <Table caption="Events, the newest first" rows={found} keyOf={event => event.index} empty="None is like that."
+    {data ? <Table caption="Events, newest first" rows={found} keyOf={event => event.index} empty="No matching events."
       columns={[
         { title: "time", show: event => <time dateTime={event.at}>{clockText(event.at)}</time> },
-        { title: "what", show: event => <code>{event.what}</code> },
-        { title: "text", kind: "wide", show: event => event.text },
+        { title: "event", show: event => <code>{event.what}</code> },
+        { title: "message", kind: "wide", show: event => event.text },
       ]} /> : <Empty error={error} />}
   </>
 }

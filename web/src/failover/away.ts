@@ -6,9 +6,10 @@ export interface Away {
   from: string
 }
 
-const PLACED = /^(\S+) runs on node (\S+)$/
-const SILENT = /^node (\S+) has not answered/
-const MOVED = /^an operator moves (\S+) to node/
+// Event texts are stored, so each pattern also matches the wording of earlier releases.
+const PLACED = /^(\S+) (?:was placed|runs) on node (\S+)$/
+const SILENT = /^node (\S+) has not (?:responded|answered)/
+const MOVED = /^an operator (?:requested a move of|moves) (\S+) to node/
 
 /** What does not move back by itself (claim C04), from the events, oldest first. */
 export function awayFrom(events: Event[], instances: Instance[]): Away[] {

@@ -10,15 +10,15 @@ export function AwayTable({ events, instances, nodes }: { events: Event[], insta
   const [moving, setMoving] = useState<Away>()
   const canTake = (name: string) => nodes.some(node => node.name === name && node.reachable && !node.fenced)
   return <>
-    <Table caption="Instances that a failover moved away" rows={awayFrom(events, instances.instances)}
-      keyOf={away => away.instance.id} empty="Everything runs where it did before."
+    <Table caption="Instances moved by a failover" rows={awayFrom(events, instances.instances)}
+      keyOf={away => away.instance.id} empty="No instances to move back."
       columns={[
         { title: "instance", kind: "name", show: ({ instance }) => instance.id },
-        { title: "runs on", show: ({ instance }) => instance.node },
-        { title: "ran on", show: ({ from }) => from },
-        { title: "", show: away => canTake(away.from)
+        { title: "current node", show: ({ instance }) => instance.node },
+        { title: "original node", show: ({ from }) => from },
+        { title: "action", show: away => canTake(away.from)
           ? <button onClick={() => setMoving(away)}>Move back<span class="unseen"> {away.instance.id} to {away.from}</span></button>
-          : <span class="hint">{away.from} is not back</span> },
+          : <span class="hint">node {away.from} is unavailable</span> },
       ]} />
     {moving && <MoveDialog instance={moving.instance} nodes={nodes} to={moving.from} onClose={() => setMoving(undefined)} />}
   </>

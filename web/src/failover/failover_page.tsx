@@ -11,7 +11,7 @@ import { SettingsForm } from "./settings_form.tsx"
 /** Claim C16, word for word as the daemon logs it. */
 function Warnings({ warnings }: { warnings: string[] }) {
   if (warnings.length === 0) return null
-  return <Notice tone="wait" title="These settings leave a gap">
+  return <Notice tone="wait" title="Failover timing warnings">
     <ul>{warnings.map(warning => <li>{warning}</li>)}</ul>
   </Notice>
 }
@@ -19,8 +19,8 @@ function Warnings({ warnings }: { warnings: string[] }) {
 /** Rule Q30. */
 function UnfencedDrives({ drives }: { drives: string[] }) {
   if (drives.length === 0) return null
-  return <p>The storage itself is not fenced: no node has a <code>fence_command</code> for {drives.join(", ")}. What a killed container
-    had written, and its machine had not sent yet, may still arrive there.</p>
+  return <p>Storage fencing is off for {drives.join(", ")}, because no node has a <code>fence_command</code> for it. Writes that a failed
+    node has cached can still reach the storage after its containers were killed.</p>
 }
 
 /** Everything about what happens when a node drops out: what is going on, then what is set, then what was. */
@@ -40,13 +40,13 @@ export function FailoverPage({ ready }: { ready: Ready }) {
         {nodes.data ? <Probes nodes={nodes.data.nodes} ready={ready} /> : <Empty error={nodes.error} />}
       </section>
       <section aria-labelledby="handovers">
-        <h2 id="handovers">Hand-overs</h2>
+        <h2 id="handovers">Handovers</h2>
         {instances.data ? <Handovers instances={instances.data} /> : <Empty error={instances.error} />}
       </section>
     </div>
     <section aria-labelledby="away">
-      <h2 id="away">Moved away</h2>
-      <p class="hint">What a failover moved stays where it is until you move it back.</p>
+      <h2 id="away">Moved instances</h2>
+      <p class="hint">After a failover, instances stay on their new node until you move them back.</p>
       {events.data && instances.data && nodes.data
         ? <AwayTable events={events.data.events} instances={instances.data} nodes={nodes.data.nodes} /> : <Empty />}
     </section>
@@ -55,7 +55,7 @@ export function FailoverPage({ ready }: { ready: Ready }) {
       {settings.data ? <SettingsForm settings={settings.data} /> : <Empty error={settings.error} />}
     </section>
     <section aria-labelledby="rehearsal">
-      <h2 id="rehearsal">Rehearsal</h2>
+      <h2 id="rehearsal">Failover dry run</h2>
       {nodes.data ? <RehearsalForm nodes={nodes.data.nodes} /> : <Empty error={nodes.error} />}
     </section>
     <section aria-labelledby="incidents">

@@ -1,7 +1,7 @@
 import type { Instances, Leaving } from "../net/container.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Table } from "../parts/table.tsx"
-import { parseDuration, roughly } from "../text/duration.ts"
+import { rounded } from "../text/duration.ts"
 
 interface Wait {
   key: string
@@ -13,7 +13,7 @@ interface Wait {
 }
 
 function timeLeft(run: Leaving | undefined): string {
-  return run?.safe_in ? roughly(parseDuration(run.safe_in) ?? 0) : ""
+  return run?.safe_in ? rounded(run.safe_in) : ""
 }
 
 /** Who waits for a node, above all for its own old copy, and who is still on the way out. */
@@ -24,18 +24,18 @@ function waitsOf({ instances, leaving }: Instances): Wait[] {
     ...waiting.map((one): Wait => ({ key: one.id, id: one.id, state: "waits", on: "", left: timeLeft(oldCopy(one.id)), why: one.why ?? "" })),
     ...leaving.map((run): Wait =>
       ({ key: `${run.id} ${run.epoch}`, id: run.id, state: "leaves", on: run.node, left: timeLeft(run),
-        why: run.why ?? "it is being stopped" })),
+        why: run.why ?? "the container is stopping" })),
   ]
 }
 
 export function Handovers({ instances }: { instances: Instances }) {
-  return <Table caption="Hand-overs that are under way" rows={waitsOf(instances)}
-    keyOf={wait => wait.key} empty="Nothing waits, and nothing is being handed over."
+  return <Table caption="Handovers in progress" rows={waitsOf(instances)}
+    keyOf={wait => wait.key} empty="No instances are waiting or moving."
     columns={[
       { title: "instance", kind: "name", show: wait => wait.id },
       { title: "state", show: wait => wait.state === "waits"
-        ? <Badge tone="wait">waits for a node</Badge> : <Badge tone="plain">leaves {wait.on}</Badge> },
+        ? <Badge tone="wait">waiting for a node</Badge> : <Badge tone="plain">leaving {wait.on}</Badge> },
       { title: "time left", kind: "number", show: wait => wait.left },
-      { title: "why", kind: "wide", show: wait => wait.why },
+      { title: "reason", kind: "wide", show: wait => wait.why },
     ]} />
 }

@@ -13,13 +13,13 @@ export function stepsOf(failover: Failover): Step[] {
   const flagged = Date.parse(failover.unreachable_at)
   const silent = parseDuration(failover.silent_before) ?? 0
   const steps: Step[] = [
-    { at: flagged - silent, tone: "wait", tells: "last answer" },
-    { at: flagged, tone: "bad", tells: `given up after ${roughly(silent)}` },
+    { at: flagged - silent, tone: "wait", tells: "last probe response" },
+    { at: flagged, tone: "bad", tells: `marked unreachable after ${roughly(silent)}` },
   ]
   if (failover.last_placed_at !== null) {
     steps.push({ at: Date.parse(failover.last_placed_at), tone: failover.placed < failover.instances ? "wait" : "good",
-      tells: `${failover.placed} of ${count(failover.instances, "instance")} elsewhere` })
+      tells: `${failover.placed} of ${count(failover.instances, "instance")} rescheduled` })
   }
-  if (failover.back_at !== null) steps.push({ at: Date.parse(failover.back_at), tone: "good", tells: "answers again" })
+  if (failover.back_at !== null) steps.push({ at: Date.parse(failover.back_at), tone: "good", tells: "reachable again" })
   return steps.sort((a, b) => a.at - b.at)
 }

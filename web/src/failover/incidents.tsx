@@ -8,7 +8,7 @@ function Incident({ failover }: { failover: Failover }) {
   const steps = stepsOf(failover)
   const began = steps[0]!.at
   return <li class="incident">
-    <h3>{failover.node} {failover.back_at === null && <Badge tone="bad">still silent</Badge>}</h3>
+    <h3>Node {failover.node} {failover.back_at === null && <Badge tone="bad">still unreachable</Badge>}</h3>
     <ol class="steps">
       {steps.map(step => <li class={step.tone}>
         <time dateTime={new Date(step.at).toISOString()}>
@@ -22,7 +22,7 @@ function Incident({ failover }: { failover: Failover }) {
 
 /** The newest first. */
 export function Incidents({ failovers }: { failovers: Failover[] }) {
-  if (failovers.length === 0) return <p class="empty">No node has been given up on yet.</p>
+  if (failovers.length === 0) return <p class="empty">No node has failed yet.</p>
   return <ul class="incidents">
     {failovers.toReversed().map(failover => <Incident key={failover.node + failover.unreachable_at} failover={failover} />)}
   </ul>

@@ -6,21 +6,22 @@ import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
 import { Notice } from "../parts/notice.tsx"
 import { Table } from "../parts/table.tsx"
+import { rounded } from "../text/duration.ts"
 
 function Outcome({ node, quorum, noticed_in, instances }: Rehearsal) {
   if (!quorum) {
-    return <Notice tone="bad" title={`Without ${node} no majority of the voters would be left.`}>
-      {" "}Nothing would be moved, and the nodes that are left would stop what they run.
+    return <Notice tone="bad" title={`Without node ${node}, the cluster would lose quorum.`}>
+      {" "}No instances would move, and the remaining nodes would stop their containers.
     </Notice>
   }
   return <>
-    <p role="status">After {noticed_in} at the latest the cluster would give up on {node}.</p>
-    <Table caption={`If ${node} died`} rows={instances} keyOf={instance => instance.id} empty="It runs nothing that could be missed."
+    <p role="status">The cluster would mark node {node} unreachable within {rounded(noticed_in)}.</p>
+    <Table caption={`If node ${node} failed`} rows={instances} keyOf={instance => instance.id} empty="No instances would need to move."
       columns={[
         { title: "instance", kind: "name", show: ({ id }) => <a href={linkTo("instances", id)}>{id}</a> },
-        { title: "goes to", show: ({ to }) => to ?? <Badge tone="bad">nowhere</Badge> },
-        { title: "within", kind: "number", show: instance => instance.in },
-        { title: "why not", kind: "wide", show: ({ why }) => why },
+        { title: "new node", show: ({ to }) => to ?? <Badge tone="bad">none</Badge> },
+        { title: "starts within", kind: "number", show: instance => instance.in && rounded(instance.in) },
+        { title: "reason", kind: "wide", show: ({ why }) => why },
       ]} />
   </>
 }
@@ -36,11 +37,11 @@ export function RehearsalForm({ nodes }: { nodes: NodeRow[] }) {
   }
   return <form onSubmit={rehearse}>
     <div class="actions">
-      <label for="rehearsed">What if this node died now?</label>
+      <label for="rehearsed">Simulate the failure of node</label>
       <select id="rehearsed" value={node} onChange={event => setNode(event.currentTarget.value)}>
         {nodes.map(({ name }) => <option>{name}</option>)}
       </select>
-      <button disabled={doing.isBusy || node === ""}>Rehearse</button>
+      <button disabled={doing.isBusy || node === ""}>Simulate</button>
     </div>
     {doing.error && <Notice tone="bad">{doing.error}</Notice>}
     {outcome && <Outcome {...outcome} />}

@@ -25,7 +25,7 @@ export function brokenRules(draft: Draft): Partial<Record<DurationName, string>>
   }
   const ms = (name: DurationName) => parseDuration(draft[name]) ?? NaN
   const below = (name: DurationName, other: DurationName) => {
-    if (ms(name) >= ms(other)) broken[name] = `Must be shorter than ${other}, ${durationText(ms(other))}.`
+    if (ms(name) >= ms(other)) broken[name] = `Must be shorter than ${other} (${durationText(ms(other))}).`
   }
   below("probe_interval", "fence_timeout")
   below("fence_timeout", "node_timeout")

@@ -8,10 +8,10 @@ import { brokenRules, DURATIONS } from "./rules.ts"
 import { TimingChart } from "./timing_chart.tsx"
 
 const MEANINGS: Record<DurationName, string> = {
-  probe_interval: "How often the leader asks each node",
-  fence_timeout: "Without a quorum for so long, a node stops its containers",
-  node_timeout: "Silent for so long, a node's work goes elsewhere",
-  stop_grace: "Time to stop cleanly, for services without their own",
+  probe_interval: "How often the leader probes each node",
+  fence_timeout: "Time without quorum before a node stops its containers",
+  node_timeout: "Time without a probe response before a node's instances move",
+  stop_grace: "Default time for a container to stop before it is killed",
 }
 
 function DurationField({ name, value, broken, onInput }: {
@@ -60,13 +60,13 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
           <option value="safe">safe</option>
           <option value="prompt">prompt</option>
         </select>
-        <span id="handover-tells" class="hint">safe: what writes to a replicated drive waits until the old copy must be gone</span>
+        <span id="handover-tells" class="hint">With safe, a writer to a replicated drive waits until its old container has stopped</span>
       </div>
       <div class="actions">
         <button class="primary" disabled={!isChanged || isBroken || doing.isBusy}>Save for the whole cluster</button>
-        <button type="button" disabled={!isChanged || doing.isBusy} onClick={() => setEdited({})}>Undo</button>
+        <button type="button" disabled={!isChanged || doing.isBusy} onClick={() => setEdited({})}>Discard changes</button>
         <span role="status" class="hint">
-          {isChanged ? "Not saved" : saved?.version === settings.version ? "Saved, and in force" : "In force"}
+          {isChanged ? "Not saved" : saved?.version === settings.version ? "Saved and applied" : "No unsaved changes"}
         </span>
       </div>
       {doing.error && <Notice tone="bad">{doing.error}</Notice>}

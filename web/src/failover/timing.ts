@@ -1,7 +1,7 @@
 import { parseDuration } from "../text/duration.ts"
 import type { Times } from "./rules.ts"
 
-// The timing argument of docs/container-failover.md, in milliseconds after a node was cut off.
+// The timing argument of docs/concepts/container-failover.md, in milliseconds after a node was cut off.
 
 /** One kind of container on the node that was cut off. */
 export interface StopRow {

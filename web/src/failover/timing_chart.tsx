@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact"
 import { roughly } from "../text/duration.ts"
+import { count } from "../text/time.ts"
 import type { Draft } from "./rules.ts"
 import { timesOf } from "./rules.ts"
 import type { Timing } from "./timing.ts"
@@ -25,36 +26,37 @@ function Lane({ name, tells, children }: { name: string, tells: string, children
 /** What happens after a node was cut off, to scale: when its containers are gone, and when others take over. */
 export function TimingChart({ draft, graces }: { draft: Draft, graces: { service: string, stop_grace: string }[] }) {
   const times = timesOf(draft)
-  if (!times || times.node_timeout === 0) return <p class="empty">Drawn once all four are durations.</p>
+  if (!times || times.node_timeout === 0) return <p class="empty">Enter four valid durations to see the failover timeline.</p>
   const timing = timingOf(times, graces)
   const { fenceAt, placedAt, writesAt, endAt } = timing
   const rows = timing.rows.slice(0, MOST_ROWS)
   return <div class="timing">
-    <p class="hint">A node is cut off at 0. Left of the line its containers have to be gone; right of it the cluster
-      starts them elsewhere.</p>
+    <p class="hint">Timeline for a node that loses contact at time 0. Its containers should stop before the vertical line
+      (<code>node_timeout</code>), when the cluster starts them on other nodes.</p>
     <ul style={{ "--node-timeout": placedAt / endAt }}>
       <li aria-hidden="true">
         <span class="lane-name" />
         <span class="lane axis">
-          {fenceAt < placedAt && <span class="before" style={{ left: `${100 * fenceAt / endAt}%` }}>fence {roughly(fenceAt)}</span>}
+          {fenceAt < placedAt && <span class="before" style={{ left: `${100 * fenceAt / endAt}%` }}>self-fence at {roughly(fenceAt)}</span>}
           <span class="behind" style={{ left: `${100 * placedAt / endAt}%` }}>{roughly(placedAt)}</span>
         </span>
       </li>
       {rows.map(row =>
-        <Lane name={row.who} tells={`gone by ${roughly(row.goneAt)}${row.isLate ? ": too late" : ""}`}>
-          <Span timing={timing} from={0} to={fenceAt} kind="runs">runs</Span>
-          <Span timing={timing} from={fenceAt} to={row.goneAt} kind={row.isLate ? "late" : "stops"}>stops</Span>
+        <Lane name={row.who} tells={`stopped by ${roughly(row.goneAt)}${row.isLate ? " (too late)" : ""}`}>
+          <Span timing={timing} from={0} to={fenceAt} kind="runs">running</Span>
+          <Span timing={timing} from={fenceAt} to={row.goneAt} kind={row.isLate ? "late" : "stops"}>stopping</Span>
         </Lane>)}
-      <Lane name="The cluster" tells={`starts work elsewhere at ${roughly(placedAt)}`}>
-        <Span timing={timing} from={placedAt} to={endAt} kind="places">elsewhere</Span>
+      <Lane name="Replacements" tells={`start on other nodes at ${roughly(placedAt)}`}>
+        <Span timing={timing} from={placedAt} to={endAt} kind="places">start</Span>
       </Lane>
-      <Lane name="Writers of replicated drives"
-        tells={draft.handover === "safe" ? `start elsewhere at ${roughly(writesAt)}, later if their own grace is longer` : "do not wait: two may write"}>
+      <Lane name="Replacements that write to a replicated drive"
+        tells={draft.handover === "safe" ? `start at ${roughly(writesAt)}, or later with a longer stop_grace_period`
+          : "start without waiting, so two copies may write at once"}>
         <Span timing={timing} from={draft.handover === "safe" ? writesAt : placedAt} to={endAt}
-          kind={draft.handover === "safe" ? "places" : "late"}>elsewhere</Span>
+          kind={draft.handover === "safe" ? "places" : "late"}>start</Span>
       </Lane>
     </ul>
     {timing.rows.length > rows.length &&
-      <p class="hint">{timing.rows.length - rows.length} more services have a shorter grace than these.</p>}
+      <p class="hint">Not shown: {count(timing.rows.length - rows.length, "service")} with a shorter grace period.</p>}
   </div>
 }

@@ -30,11 +30,11 @@ function ConfigForm({ config, text }: { config: Config, text: string }) {
       setBegun({ text: edited, version })
     })
   }
-  const news = config.used_by.length > 0 ? `${config.used_by.join(", ")} will start anew` : "Not saved"
+  const news = config.used_by.length > 0 ? `Saving restarts ${config.used_by.join(", ")}` : "Not saved"
   return <form onSubmit={save}>
     {config.version > begun.version && isEdited &&
-      <Notice tone="wait">Somebody has changed it since you began: saving replaces that.</Notice>}
-    <Editor label={`Text of ${config.name}`} value={edited} messages={[]} onInput={setEdited} />
+      <Notice tone="wait">This config was changed elsewhere while you were editing. Saving overwrites that change.</Notice>}
+    <Editor label={`Content of ${config.name}`} value={edited} messages={[]} onInput={setEdited} />
     {doing.error && <Notice tone="bad">{doing.error}</Notice>}
     <div class="actions">
       <button class="primary" disabled={doing.isBusy || !isEdited}>{doing.isBusy ? "Saving …" : "Save"}</button>
@@ -55,7 +55,7 @@ export function ConfigPage({ name }: { name: string }) {
     </header>
     {config ? <>
       <Facts facts={[["used by", <Users services={config.used_by} />], ["changed", agoText(config.changed_at)]]} />
-      {text === undefined ? <p class="empty">It is no text that could be edited here.</p>
+      {text === undefined ? <p class="empty">This config contains binary data or carriage returns, so it cannot be edited here. Use Replace to upload a new file.</p>
         : <ConfigForm config={config} text={text} />}
     </> : <Empty error={error} />}
     {asked === "replace" && <KeepDialog kind="config" file={config} onClose={() => {

@@ -15,12 +15,12 @@ export function ContentField({ kind, onContent }: { kind: FileKind, onContent: (
   }
   return <>
     {!file && <div class="field">
-      <label for="content">text</label>
+      <label for="content">content</label>
       <textarea id="content" class={kind === "secret" ? "covered" : undefined} rows={6} value={text} spellcheck={false}
         autocomplete="off" onInput={event => type(event.currentTarget.value)} />
     </div>}
     <div class="field">
-      <label for="file">{file ? "file" : "or a file"}</label>
+      <label for="file">{file ? "file" : "or upload a file"}</label>
       <input id="file" type="file" onChange={event => void take(event.currentTarget.files?.[0])} />
     </div>
   </>

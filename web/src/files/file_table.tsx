@@ -26,12 +26,12 @@ export function FileTable({ kind }: { kind: FileKind }) {
       <h2 id={`${kind}s`}>{TITLES[kind]}</h2>
       <button onClick={() => setAsked({ what: "create" })}>Create a {kind} …</button>
     </header>
-    {data ? <Table caption={TITLES[kind]} rows={data[`${kind}s`] ?? []} keyOf={file => file.name} empty="The cluster keeps none."
+    {data ? <Table caption={TITLES[kind]} rows={data[`${kind}s`] ?? []} keyOf={file => file.name} empty={`No ${kind}s yet.`}
       columns={[
         { title: kind, kind: "name", show: file => kind === "config" ? <a href={linkTo("files", file.name)}>{file.name}</a> : file.name },
         { title: "used by", kind: "wide", show: file => <Users services={file.used_by} /> },
         { title: "changed", kind: "number", show: file => agoText(file.changed_at) },
-        { title: "", show: file => <span class="actions">
+        { title: "actions", show: file => <span class="actions">
           {kind === "secret" && <button aria-label={`Replace ${file.name}`} onClick={() => setAsked({ what: "replace", file })}>Replace …</button>}
           <button aria-label={`Remove ${file.name}`} disabled={file.used_by.length > 0}
             onClick={() => setAsked({ what: "remove", file })}>Remove …</button>

@@ -22,7 +22,7 @@ export function KeepDialog({ kind, file, onClose }: { kind: FileKind, file?: Kep
       <input id="file-name" value={name} onInput={event => setName(event.currentTarget.value.trim())} spellcheck={false} autocomplete="off" />
     </div>}
     <ContentField kind={kind} onContent={setContent} />
-    {kind === "secret" && <p class="hint">It is sealed at once, and never shown again.</p>}
-    {file && file.used_by.length > 0 && <p>{file.used_by.join(", ")} {file.used_by.length > 1 ? "start" : "starts"} anew with it.</p>}
+    {kind === "secret" && <p class="hint">The secret is stored encrypted and is never shown again.</p>}
+    {file && file.used_by.length > 0 && <p>Replacing this {kind} restarts {file.used_by.join(", ")}.</p>}
   </Dialog>
 }

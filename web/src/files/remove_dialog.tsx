@@ -14,6 +14,6 @@ export function RemoveFileDialog({ kind, name, onRemoved, onClose }: {
     onRemoved?.()
   })
   return <Dialog title={`Remove ${name}`} action="Remove" isDanger doing={doing} onAgree={remove} onClose={onClose}>
-    <p>The cluster forgets this {kind} for good. Nothing uses it.</p>
+    <p>The {kind} will be permanently deleted from the cluster. No service uses it.</p>
   </Dialog>
 }

@@ -20,7 +20,7 @@ export function InstancePage({ id }: { id: string }) {
     </header>
     {instance ? <Facts facts={[
       ["state", <InstanceState instance={instance} />],
-      ["why", instance.why],
+      ["reason", instance.why],
       ["node", instance.node && <a href={linkTo("nodes", instance.node)}>{instance.node}</a>],
       ["stack", <a href={linkTo("stacks", instance.stack)}>{instance.stack}</a>],
       ["restarts", instance.restarts],

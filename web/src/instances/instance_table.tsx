@@ -10,6 +10,6 @@ export function InstanceTable({ instances, empty }: { instances: Instance[], emp
       { title: "state", show: one => <InstanceState instance={one} /> },
       { title: "node", show: one => one.node && <a href={linkTo("nodes", one.node)}>{one.node}</a> },
       { title: "restarts", kind: "number", show: one => one.restarts || "" },
-      { title: "why", kind: "wide", show: one => one.why },
+      { title: "reason", kind: "wide", show: one => one.why },
     ]} />
 }

@@ -12,9 +12,9 @@ export function InstancesPage() {
   return <>
     <header class="bar">
       <h1>Instances</h1>
-      <Search label="Find by name, node or state" value={search} onInput={setSearch} />
+      <Search label="Search by name, node or state" value={search} onInput={setSearch} />
     </header>
-    {data ? <InstanceTable instances={found} empty={search ? "None is like that." : "Nothing is deployed yet."} />
+    {data ? <InstanceTable instances={found} empty={search ? "No matching instances." : "No instances yet. Deploy a stack to create some."} />
       : <Empty error={error} />}
   </>
 }

@@ -42,14 +42,14 @@ export function Logs({ id }: { id: string }) {
   }
   return <section aria-labelledby="logs">
     <header class="bar">
-      <h2 id="logs">Output</h2>
+      <h2 id="logs">Logs</h2>
       <label>last <select value={lines} onChange={event => setLines(Number(event.currentTarget.value))}>
         {[50, 200, 1000, 10_000].map(number => <option value={number}>{number}</option>)}
       </select> lines</label>
     </header>
     {error && <Notice tone="wait">{error}</Notice>}
-    <pre ref={view} class="output" tabIndex={0} aria-label={`Output of ${id}`} onScroll={note}>
-      {text === "" ? "It has written nothing." : text}
+    <pre ref={view} class="output" tabIndex={0} aria-label={`Logs of ${id}`} onScroll={note}>
+      {text === "" ? "The container has not written any output." : text}
     </pre>
   </section>
 }

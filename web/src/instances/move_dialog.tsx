@@ -28,7 +28,7 @@ export function MoveDialog({ instance: listed, nodes, to, onClose }: {
   })
   return <Dialog title={`Move ${instance.id}`} action="Move" isReady={target !== ""} doing={doing} onAgree={move} onClose={onClose}>
     <div class="field">
-      <label for="move-to">to node</label>
+      <label for="move-to">target node</label>
       <select id="move-to" value={target} onChange={event => setTarget(event.currentTarget.value)}>
         {others.map(node => <option value={node.name} disabled={whyNot(node) !== ""}>{node.name}{whyNot(node)}</option>)}
       </select>
@@ -37,10 +37,10 @@ export function MoveDialog({ instance: listed, nodes, to, onClose }: {
       {instance.node !== null && <li>{[instance.id, ...together].join(", ")} {together.length > 0 ? "stop" : "stops"} on {instance.node}.</li>}
       <li>Once {together.length > 0 ? "they have" : "it has"} stopped, {together.length > 0 ? "they start" : "it starts"} on {target || "the new node"}.</li>
     </ol>
-    {together.length > 0 && <p class="hint">They share a network or a volume, and so a node.</p>}
+    {together.length > 0 && <p class="hint">These instances share a network or a volume, so they must run on the same node.</p>}
     <label class="check">
       <input type="checkbox" checked={leavesVolumes} onChange={event => setLeavesVolumes(event.currentTarget.checked)} />
-      Leave data in the old node's own volumes behind, and start with empty ones
+      Leave local volumes on the old node and start with empty volumes
     </label>
   </Dialog>
 }

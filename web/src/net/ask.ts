@@ -48,8 +48,8 @@ export async function fetchFrom(path: string, question: Question = {}): Promise<
     return new Response(body.byteLength > 0 ? body : null, { status, statusText, headers: said })
   } catch (error) {
     if (question.signal?.aborted) throw error
-    throw new AskError(0, isRead ? "the node does not answer" :
-      "the node does not answer; the change may have happened: look before you repeat it")
+    throw new AskError(0, isRead ? "The node is not responding." :
+      "The node did not respond. The change may have been applied, so check before you retry.")
   }
 }
 
@@ -59,7 +59,7 @@ export async function failureOf(answer: Response): Promise<AskError> {
     const { message } = JSON.parse(text) as { message?: string }
     return new AskError(answer.status, message ?? text)
   } catch {
-    return new AskError(answer.status, text.trim() || `status ${answer.status}`)
+    return new AskError(answer.status, text.trim() || `The request failed with HTTP status ${answer.status}.`)
   }
 }
 

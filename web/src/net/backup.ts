@@ -1,4 +1,4 @@
-// The git backup of a container cluster: docs/container-api.md.
+// The git backup of a container cluster: docs/reference/container-api.md.
 
 export interface Backup {
   state: "off" | "saved" | "waiting" | "failing"

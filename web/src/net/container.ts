@@ -1,4 +1,4 @@
-// What a container node's API answers: docs/container-api.md.
+// What a container node's API answers: docs/reference/container-api.md.
 
 export interface Ready {
   ready: boolean

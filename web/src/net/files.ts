@@ -1,4 +1,4 @@
-// The configs and secrets that a container cluster keeps: docs/container-api.md.
+// The configs and secrets that a container cluster keeps: docs/reference/container-api.md.
 import { change } from "./ask.ts"
 
 export type FileKind = "config" | "secret"

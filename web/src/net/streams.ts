@@ -1,4 +1,4 @@
-// What a stream node answers: docs/http.md.
+// What a stream node answers: docs/reference/http.md.
 import { failureOf, fetchFrom } from "./ask.ts"
 import type { Question } from "./ask.ts"
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks"
 
-// The token by which the node knows who looks (docs/web.md). It stays in this tab, and goes with it.
+// The token by which the node knows who looks (docs/how-to/web-ui.md). It stays in this tab, and goes with it.
 
 const KEY = "clouduler.token"
 let isWanted = false

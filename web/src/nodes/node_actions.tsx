@@ -20,20 +20,21 @@ const pathOf = (name: string) => `/v1/nodes/${encodeURIComponent(name)}`
 const set = (body: object) => (name: string) => change("PUT", pathOf(name), body)
 
 const DRAIN: Action = { title: "Drain", button: "Drain", run: set({ availability: "drained" }),
-  tells: "All that runs there stops and goes elsewhere. Nothing new comes until you activate it." }
+  tells: "All instances on this node stop and move to other nodes. The node gets no new instances until you activate it." }
 const PAUSE: Action = { title: "Pause", button: "Pause", run: set({ availability: "paused" }),
-  tells: "What runs there goes on. Nothing new comes until you activate it." }
+  tells: "Instances on this node keep running. The node gets no new instances until you activate it." }
 const ACTIVATE: Action = { title: "Activate", button: "Activate", run: set({ availability: "active" }),
-  tells: "It may have new work. What was moved away does not come back by itself." }
-const CONFIRM_DOWN: Action = { title: "Confirm that it is off", button: "It is off", isDanger: true, confirms: true,
+  tells: "The node can get new instances again. Instances that moved to other nodes do not move back automatically." }
+const CONFIRM_DOWN: Action = { title: "Confirm down", button: "Confirm that the node is down", isDanger: true, confirms: true,
   run: name => change("POST", `${pathOf(name)}/confirm-down`, { confirm: name }),
-  tells: "Nobody waits for its containers any more. If they still run, two copies write to the same drive: look at the machine first." }
-const REMOVE: Action = { title: "Remove", button: "Remove for good", isDanger: true, confirms: true,
+  tells: "The cluster stops waiting for this node's containers and starts their replacements. Check first that the machine is powered off. " +
+    "If the containers are still running, two copies will write to the same drive." }
+const REMOVE: Action = { title: "Remove", button: "Remove permanently", isDanger: true, confirms: true,
   run: async name => {
     await removeNode(pathOf(name))
     go("nodes")
   },
-  tells: "It leaves the cluster for good, and what it ran goes elsewhere. It can only come back by joining again." }
+  tells: "The node leaves the cluster permanently, and its instances move to other nodes. To use the machine again, join it as a new node." }
 
 function actionsFor(node: NodeRow): Action[] {
   const own = node.availability === "active" ? [DRAIN, PAUSE] : node.availability === "paused" ? [ACTIVATE, DRAIN] : [ACTIVATE]
@@ -59,7 +60,7 @@ export function NodeActions({ node }: { node: NodeRow }) {
       })}>
       <p>{action.tells}</p>
       {action.confirms && <div class="field">
-        <label for="typed">Type the node's name, {node.name}</label>
+        <label for="typed">Type the node's name ({node.name}) to confirm</label>
         <input id="typed" value={typed} onInput={event => setTyped(event.currentTarget.value)} spellcheck={false} autocomplete="off" />
       </div>}
     </Dialog>}

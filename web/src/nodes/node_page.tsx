@@ -4,10 +4,16 @@ import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
 import { Facts } from "../parts/facts.tsx"
 import { Empty } from "../parts/notice.tsx"
+import { rounded } from "../text/duration.ts"
 import { agoText, bytesText } from "../text/time.ts"
 import { drivesText } from "./drives.ts"
 import { NodeActions } from "./node_actions.tsx"
 import { NodeState } from "./node_state.tsx"
+
+function guardText({ guard, guard_stops_in }: NodeDetails): string {
+  if (!guard) return "not running, so this node cannot run instances that write to a replicated drive"
+  return guard_stops_in ? `running; stops containers in ${rounded(guard_stops_in)} unless quorum is confirmed again` : "running"
+}
 
 export function NodePage({ name }: { name: string }) {
   const { data: node, error } = useLive<NodeDetails>(`/v1/nodes/${encodeURIComponent(name)}`)
@@ -18,23 +24,23 @@ export function NodePage({ name }: { name: string }) {
     </header>
     {node ? <>
       <Facts facts={[
-        ["fence", <NodeState node={node} />],
+        ["status", <NodeState node={node} />],
         ["problem", node.problem],
-        ["role", node.leader ? `${node.role}, leads` : node.role],
-        ["work", node.availability],
-        ["last answered probe", agoText(node.last_probe)],
-        ["last sure of a quorum", node.quorum_age && `${node.quorum_age} ago`],
-        ["guard", node.guard ? node.guard_stops_in ? `would stop containers in ${node.guard_stops_in}` : "runs" : "none: nothing that writes to a replicated drive runs here"],
-        ["Docker", node.docker ? "answers" : "does not answer"],
-        ["settings", node.keeps_newest_settings ? "keeps to the newest" : "still keeps to older ones"],
+        ["role", node.leader ? `${node.role}, leader` : node.role],
+        ["availability", node.availability],
+        ["last probe response", agoText(node.last_probe)],
+        ["quorum last confirmed", node.quorum_age && `${rounded(node.quorum_age)} ago`],
+        ["guard", guardText(node)],
+        ["Docker", node.docker ? "responding" : "not responding"],
+        ["failover settings", node.keeps_newest_settings ? "up to date" : "still using an older version"],
         ["drives", drivesText(node.drives)],
         ["labels", Object.entries(node.labels).map(([key, value]) => `${key}=${value}`).join(", ")],
         ["machine", `${node.hostname}, ${node.cpus} CPUs, ${bytesText(node.memory_bytes)}`],
         ["address", node.address],
         ["build", node.build],
       ]} />
-      <h2>Runs there</h2>
-      <InstanceTable instances={node.instances} empty="Nothing runs there." />
+      <h2>Instances</h2>
+      <InstanceTable instances={node.instances} empty="No instances run on this node." />
     </> : <Empty error={error} />}
   </>
 }

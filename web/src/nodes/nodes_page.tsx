@@ -15,13 +15,13 @@ export function NodesPage() {
   const warnings = [...new Set([...ofRemoval, ...data?.warnings ?? []])]
   return <>
     <h1>Nodes</h1>
-    {warnings.map(warning => <Notice tone="wait" title="Mind the voters">{warning}</Notice>)}
-    {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.name} empty="No node is known yet."
+    {warnings.map(warning => <Notice tone="wait" title="Quorum warning: ">{warning}</Notice>)}
+    {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.name} empty="No nodes yet."
       columns={[
         { title: "node", kind: "name", show: node => <a href={linkTo("nodes", node.name)}>{node.name}</a> },
-        { title: "fence", show: node => <NodeState node={node} /> },
-        { title: "role", show: node => node.leader ? <>{node.role}, leads</> : node.role },
-        { title: "work", show: node => node.availability },
+        { title: "status", show: node => <NodeState node={node} /> },
+        { title: "role", show: node => node.leader ? <>{node.role}, leader</> : node.role },
+        { title: "availability", show: node => node.availability },
         { title: "instances", kind: "number", show: node => node.instance_count },
         { title: "last probe", kind: "number", show: node => agoText(node.last_probe) },
         { title: "drives", show: node => drivesText(node.drives) },

@@ -34,18 +34,18 @@ export function Frame({ node, state, places, at, children }: {
     <a class="skip" href="#main" onClick={event => {
       event.preventDefault()
       main.current?.focus()
-    }}>To the content</a>
+    }}>Skip to content</a>
     <header class="top">
       <strong class="mark">Clouduler</strong>
-      <span class="node">{node} {lostSince === undefined ? state : <Badge tone="bad">no answer</Badge>}</span>
+      <span class="node">{node} {lostSince === undefined ? state : <Badge tone="bad">not responding</Badge>}</span>
       <nav aria-label="Pages">
         {places.map(({ path, title }) =>
           <a href={linkTo(path)} aria-current={path === at ? "page" : undefined}>{title}</a>)}
       </nav>
     </header>
     <main id="main" ref={main} tabIndex={-1}>
-      {lostSince !== undefined && <Notice tone="bad" title={`${location.host} does not answer.`}>
-        {" "}What you see is how it was at {clockText(lostSince)}. It is asked again every second.
+      {lostSince !== undefined && <Notice tone="bad" title={`${location.host} is not responding.`}>
+        {" "}The data below is from {clockText(lostSince)}. Retrying automatically.
       </Notice>}
       <TokenForm />
       {children}

@@ -14,6 +14,6 @@ export function Notice({ tone, title, children }: {
 
 /** What stands where data will be, or why there is none. */
 export function Empty({ error, children }: { error?: string | undefined, children?: ComponentChildren }) {
-  return error === undefined ? <p class="empty">{children ?? "Asking the node …"}</p>
+  return error === undefined ? <p class="empty">{children ?? "Loading …"}</p>
     : <Notice tone="bad">{error}</Notice>
 }

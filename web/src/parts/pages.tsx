@@ -31,8 +31,8 @@ export function usePages(): PagedList {
 export function Pages({ list, page }: { list: PagedList, page: Page | undefined }) {
   const next = page?.next_start_after
   if (list.began.length === 0 && next === undefined) return null
-  return <nav class="actions" aria-label="Pages of the list">
-    <button disabled={list.began.length === 0} onClick={() => list.go(list.began.slice(0, -1))}>Back</button>
+  return <nav class="actions" aria-label="Pagination">
+    <button disabled={list.began.length === 0} onClick={() => list.go(list.began.slice(0, -1))}>Previous</button>
     <button disabled={next === undefined} onClick={() => list.go([...list.began, next!])}>Next {PAGE}</button>
   </nav>
 }

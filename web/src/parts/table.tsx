@@ -34,7 +34,7 @@ export function Table<Row>({ caption, columns, rows, keyOf, empty }: {
       </tbody>
     </table>
     {rows.length > shown && <p class="more">
-      {shown} of {rows.length} rows <button onClick={() => setShown(shown + 5 * STEP)}>Show more</button>
+      Showing {shown} of {rows.length} rows <button onClick={() => setShown(shown + 5 * STEP)}>Show more</button>
     </p>}
   </>
 }

@@ -11,9 +11,9 @@ export function TokenForm() {
     showToken(token)
   }
   return <form class="notice wait" onSubmit={show}>
-    <label>This node asks for a token:{" "}
+    <label>This node requires an access token:{" "}
       <input type="password" autocomplete="off" value={token} onInput={event => setToken(event.currentTarget.value)} />
     </label>{" "}
-    <button type="submit" class="primary" disabled={token.trim() === ""}>Show it</button>
+    <button type="submit" class="primary" disabled={token.trim() === ""}>Sign in</button>
   </form>
 }

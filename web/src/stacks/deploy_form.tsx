@@ -26,7 +26,7 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
       setDone(false)
       setMessages([])
       const given = parseVariables(values)
-      if (!given) throw new Error("Each line of the variables must be NAME=VALUE.")
+      if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE.")
       try {
         const answer = await change<{ warnings: string[] }>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
           { compose: text, variables: given })
@@ -45,8 +45,9 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
     <Difference before={compose} after={text} />
     <details open={variables.length > 0}>
       <summary>Variables</summary>
-      <p class="hint">What <code>{"${NAME}"}</code> stands for in the file, a line each. The node never shows the values that it has: type them again.</p>
-      <textarea aria-label="Variables, NAME=VALUE a line" class="variables" rows={Math.max(3, variables.length)} value={values}
+      <p class="hint">Values for <code>{"${NAME}"}</code> in the compose file, one NAME=VALUE per line. Stored values are never shown, so enter
+        them again for each deploy.</p>
+      <textarea aria-label="Variables, one NAME=VALUE per line" class="variables" rows={Math.max(3, variables.length)} value={values}
         spellcheck={false} onInput={event => setValues(event.currentTarget.value)} />
     </details>
     {doing.error && <Notice tone="bad">{doing.error}</Notice>}

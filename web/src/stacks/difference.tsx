@@ -7,8 +7,8 @@ export function Difference({ before, after }: { before: string, after: string })
   const lines = differenceOf(before, after)
   if (before === "" || lines.length === 0) return null
   return <>
-    <h3>Difference to what runs</h3>
-    <pre class="difference" aria-label="Difference to what runs" tabIndex={0}>
+    <h3>Changes to deploy</h3>
+    <pre class="difference" aria-label="Changes to deploy" tabIndex={0}>
       {lines.map((line, index) => <div key={index} class={line.kind}>{SIGNS[line.kind]} {line.text}</div>)}
     </pre>
   </>

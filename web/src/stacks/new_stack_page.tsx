@@ -15,7 +15,8 @@ export function NewStackPage() {
     <div class="field">
       <label for="stack-name">Name</label>
       <input id="stack-name" value={name} onInput={event => setName(event.currentTarget.value.trim())} spellcheck={false} autocomplete="off" />
-      <span class="hint">Small letters, digits and dashes. Files beside the compose file only travel with <code>clouduler stack deploy</code>.</span>
+      <span class="hint">Use letters, digits, dashes and underscores. If the compose file refers to local files, deploy it
+        with <code>clouduler stack deploy</code>, which uploads them.</span>
     </div>
     <DeployForm name={name} compose={EXAMPLE} variables={[]} onDeployed={() => go("stacks", name)} />
   </>

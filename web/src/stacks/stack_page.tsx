@@ -21,7 +21,7 @@ function RemoveDialog({ name, onClose }: { name: string, onClose: () => void }) 
     go("stacks")
   })
   return <Dialog title={`Remove ${name}`} action="Remove" isDanger doing={doing} onAgree={remove} onClose={onClose}>
-    <p>All that it runs stops, and the cluster forgets its compose file. Its data stays in volumes and on drives.</p>
+    <p>All instances of this stack stop, and its compose file is deleted from the cluster. Data in volumes and on drives is kept.</p>
   </Dialog>
 }
 
@@ -34,9 +34,9 @@ export function StackPage({ name }: { name: string }) {
       <button disabled={!stack} onClick={() => setRemoving(true)}>Remove …</button>
     </header>
     {stack ? <>
-      <InstanceTable instances={stack.instances} empty="Nothing of it is to run." />
+      <InstanceTable instances={stack.instances} empty="This stack has no instances." />
       <h2>Services</h2>
-      <Table caption="Services" rows={stack.services} keyOf={service => service.name} empty="It has none."
+      <Table caption="Services" rows={stack.services} keyOf={service => service.name} empty="This stack has no services."
         columns={[
           { title: "service", kind: "name", show: service => service.name },
           { title: "image", kind: "wide", show: service => <code>{service.image}</code> },

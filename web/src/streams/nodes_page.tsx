@@ -15,11 +15,11 @@ function SlotsDialog({ node, onClose }: { node: StreamNode, onClose: () => void 
     await change("POST", `/admin/nodes/${node.id}`, { slots })
     onClose()
   })
-  return <Dialog title={`Share of node ${node.id}`} action="Save" isReady={slots >= 1} doing={doing} onAgree={save} onClose={onClose}>
+  return <Dialog title={`Slots of node ${node.id}`} action="Save" isReady={slots >= 1} doing={doing} onAgree={save} onClose={onClose}>
     <div class="field">
       <label for="slots">slots</label>
       <input id="slots" type="number" min={1} max={1_000_000} value={slots} onInput={event => setSlots(event.currentTarget.valueAsNumber)} />
-      <span class="hint">New streams are spread in proportion. Those that are there stay.</span>
+      <span class="hint">New streams are assigned to nodes in proportion to their slots. Existing streams do not move.</span>
     </div>
   </Dialog>
 }
@@ -29,19 +29,19 @@ export function StreamNodesPage() {
   const { data, error } = useLive<{ nodes: StreamNode[] }>("/admin/nodes")
   return <>
     <h1>Nodes</h1>
-    {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.id} empty="No node is known yet."
+    {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.id} empty="No nodes yet."
       columns={[
-        { title: "node", kind: "name", show: node => <>{node.id}{node.local && <span class="hint"> this one</span>}</> },
+        { title: "node", kind: "name", show: node => <>{node.id}{node.local && <span class="hint"> (this node)</span>}</> },
         { title: "state", show: node => <>
           {node.fenced ? <Badge tone="bad">fenced</Badge> : <Badge tone="good">live</Badge>}
-          {node.lease_holder && " has the lease"}
+          {node.lease_holder && " lease holder"}
         </> },
         { title: "address", show: node => node.address },
         { title: "streams", kind: "number", show: node => node.streams },
-        { title: "open", kind: "number", show: node => node.open_streams },
+        { title: "active streams", kind: "number", show: node => node.open_streams },
         { title: "heartbeats", kind: "number", show: node => node.heartbeats },
         { title: "epoch", kind: "number", show: node => node.epoch },
-        { title: "slots", kind: "number", show: node => <button aria-label={`${node.slots} slots of node ${node.id}: change`}
+        { title: "slots", kind: "number", show: node => <button aria-label={`Change the slots of node ${node.id}, currently ${node.slots}`}
           onClick={() => setEditing(node)}>{node.slots} …</button> },
       ]} /> : <Empty error={error} />}
     {editing && <SlotsDialog node={editing} onClose={() => setEditing(undefined)} />}

@@ -13,24 +13,24 @@ export function OverviewPage() {
   const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 0 })
   return <>
     <h1>Overview</h1>
-    {cluster && cluster.damage.length > 0 && <Notice tone="bad" title="Something was lost">
+    {cluster && cluster.damage.length > 0 && <Notice tone="bad" title="Data loss or corruption detected">
       <ul>{cluster.damage.map(line => <li>{line}</li>)}</ul>
     </Notice>}
     <div class="sparks">
       <Spark title="Appends" values={rates.map(one => one.appends)} text={now ? `${numbers.format(now.appends)}/s` : "…"} />
-      <Spark title="Appended" values={rates.map(one => one.bytesIn)} text={now ? `${bytesText(now.bytesIn)}/s` : "…"} />
+      <Spark title="Bytes appended" values={rates.map(one => one.bytesIn)} text={now ? `${bytesText(now.bytesIn)}/s` : "…"} />
       <Spark title="Reads" values={rates.map(one => one.reads)} text={now ? `${numbers.format(now.reads)}/s` : "…"} />
-      <Spark title="Durable, 99 %" values={rates.map(one => one.flushMs ?? 0)}
+      <Spark title="WAL flush time, p99" values={rates.map(one => one.flushMs ?? 0)}
         text={now?.flushMs === undefined ? "idle" : `under ${now.flushMs < 10 ? now.flushMs.toPrecision(2) : Math.round(now.flushMs)} ms`} />
     </div>
     {cluster ? <Facts facts={[
       ["streams", numbers.format(cluster.streams)],
-      ["stored", `${bytesText(cluster.object_bytes)} in ${count(cluster.objects, "object")}`],
-      ["only in the write-ahead log", `${count(cluster.backlog_records, "record")}, ${bytesText(cluster.backlog_bytes)}`],
-      ["hand-overs under way", cluster.pending_transfers],
+      ["object storage", `${bytesText(cluster.object_bytes)} in ${count(cluster.objects, "object")}`],
+      ["WAL backlog (not yet uploaded)", `${count(cluster.backlog_records, "record")}, ${bytesText(cluster.backlog_bytes)}`],
+      ["stream transfers in progress", cluster.pending_transfers],
       ["nodes", cluster.nodes],
-      ["lease", cluster.lease_holder === null ? "nobody has it" : `node ${cluster.lease_holder}`],
-      ["log", `entry ${numbers.format(cluster.applied_index)}`],
+      ["lease holder", cluster.lease_holder === null ? "none" : `node ${cluster.lease_holder}`],
+      ["command log index", numbers.format(cluster.applied_index)],
     ]} /> : <Empty error={error} />}
   </>
 }

@@ -8,6 +8,7 @@ import { Badge } from "../parts/badge.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import { Facts } from "../parts/facts.tsx"
 import { Empty, Notice } from "../parts/notice.tsx"
+import { roughly } from "../text/duration.ts"
 import { AppendForm } from "./append_form.tsx"
 import { isJson, isText } from "./records.ts"
 import { useReader } from "./use_reader.ts"
@@ -17,7 +18,7 @@ const SHOWN = 100
 function rangeText(stream: StreamItem): string {
   const first = recordOf(stream.start_offset)
   const end = recordOf(stream.next_offset)
-  return first === end ? `none; the next one is ${end}` : `${(end - first).toLocaleString("en")}: ${first} to ${end - 1}`
+  return first === end ? `0 (the next record is number ${end})` : `${(end - first).toLocaleString("en")} (numbers ${first} to ${end - 1})`
 }
 
 /** What is in the stream, from the last hundred records on unless another one is asked for. */
@@ -55,12 +56,12 @@ function TrimDialog({ stream, onClose }: { stream: StreamItem, onClose: () => vo
     await trim(stream.name, before)
     onClose()
   })
-  return <Dialog title={`Trim ${stream.name}`} action="Drop them for good" isDanger isReady={before > first && before <= end}
+  return <Dialog title={`Trim ${stream.name}`} action="Delete records permanently" isDanger isReady={before > first && before <= end}
     doing={doing} onAgree={drop} onClose={onClose}>
     <div class="field">
-      <label for="before">drop records before</label>
+      <label for="before">delete all records before number</label>
       <input id="before" type="number" min={first} max={end} value={before} onInput={event => setBefore(event.currentTarget.valueAsNumber)} />
-      <span class="hint">It has {rangeText(stream)}.</span>
+      <span class="hint">Records in this stream: {rangeText(stream)}.</span>
     </div>
   </Dialog>
 }
@@ -71,8 +72,8 @@ function CloseDialog({ stream, onClose }: { stream: StreamItem, onClose: () => v
     await close(stream.name, stream.content_type)
     onClose()
   })
-  return <Dialog title={`Close ${stream.name}`} action="Close it for good" isDanger doing={doing} onAgree={end} onClose={onClose}>
-    <p>Nobody can append to it any more, and readers are told that it has ended. It stays readable.</p>
+  return <Dialog title={`Close ${stream.name}`} action="Close permanently" isDanger doing={doing} onAgree={end} onClose={onClose}>
+    <p>A closed stream accepts no more appends and cannot be reopened. Clients can still read it, and see that it has ended.</p>
   </Dialog>
 }
 
@@ -81,7 +82,7 @@ function useStream(name: string) {
   const query = new URLSearchParams({ limit: "1", prefix: name })
   const { data, error, refresh } = useLive<{ streams: StreamItem[] }>(`/v1/stream/?${query}`)
   const found = data?.streams.find(stream => stream.name === name)
-  return { stream: found, error: error ?? (data && !found ? `There is no stream ${name}.` : undefined), refresh }
+  return { stream: found, error: error ?? (data && !found ? `Stream ${name} does not exist.` : undefined), refresh }
 }
 
 export function StreamPage({ name }: { name: string }) {
@@ -101,14 +102,15 @@ export function StreamPage({ name }: { name: string }) {
     {stream ? <>
       <Facts facts={[
         ["state", stream.closed ? <Badge tone="plain">closed</Badge> : <Badge tone="good">open</Badge>],
-        ["type", stream.content_type],
+        ["content type", stream.content_type],
         ["records", rangeText(stream)],
-        ["served by", place.data && `node ${place.data.owner}`],
-        ["goes to", place.data?.pending_transfer && `node ${place.data.pending_transfer}`],
-        ["time to live", stream.ttl && `${stream.ttl} s after its last use`],
+        ["owner", place.data && `node ${place.data.owner}`],
+        ["moving to", place.data?.pending_transfer && `node ${place.data.pending_transfer}`],
+        ["time to live", stream.ttl && `${roughly(1000 * stream.ttl)} after the last read or write`],
         ["expires", stream.expires_at],
       ]} />
-      {isText(stream.content_type) ? <Content key={name} stream={stream} /> : <p class="empty">It has bytes that are no text.</p>}
+      {isText(stream.content_type) ? <Content key={name} stream={stream} />
+        : <p class="empty">The web UI shows only text and JSON streams. To read this stream, use <code>clouduler stream read</code>.</p>}
       {!stream.closed && isText(stream.content_type) && <AppendForm name={name} type={stream.content_type} onAppended={refresh} />}
     </> : <Empty error={error} />}
     {stream && asks === "trim" && <TrimDialog stream={stream} onClose={end} />}

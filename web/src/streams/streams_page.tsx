@@ -41,14 +41,14 @@ export function StreamsPage() {
   return <>
     <header class="bar">
       <h1>Streams</h1>
-      <Search label="Begins with" value={list.prefix} onInput={list.find} />
+      <Search label="Filter by name prefix" value={list.prefix} onInput={list.find} />
       <button onClick={() => setCreating(true)}>Create …</button>
     </header>
     {data ? <Table caption="Streams" rows={data.streams} keyOf={stream => stream.name}
-      empty={list.prefix === "" ? "There are none yet." : "None begins like that."}
+      empty={list.prefix === "" ? "No streams yet." : "No stream names start with this prefix."}
       columns={[
         { title: "stream", kind: "name", show: stream => <a href={linkTo("streams", stream.name)}>{stream.name}</a> },
-        { title: "type", show: stream => stream.content_type },
+        { title: "content type", show: stream => stream.content_type },
         { title: "records", kind: "number",
           show: stream => (recordOf(stream.next_offset) - recordOf(stream.start_offset)).toLocaleString("en") },
         { title: "state", show: stream => stream.closed ? <Badge tone="plain">closed</Badge> : <Badge tone="good">open</Badge> },

@@ -31,13 +31,19 @@ export function durationText(ms: number): string {
 
 /** For people who look at a clock that runs: tenths of a second while they matter, and at most two units. */
 export function roughly(ms: number): string {
-  if (ms < 9950) return `${Number((Math.max(0, ms) / 1000).toFixed(1))}s`
+  if (ms < 9950) return `${Number((Math.max(0, ms) / 1000).toFixed(1))} s`
   const seconds = Math.round(Math.max(0, ms) / 1000)
-  if (seconds < 60) return `${seconds}s`
-  const parts: [number, string][] = [[86_400, "d"], [3_600, "h"], [60, "m"], [1, "s"]]
+  if (seconds < 60) return `${seconds} s`
+  const parts: [number, string][] = [[86_400, "d"], [3_600, "h"], [60, "min"], [1, "s"]]
   const first = parts.findIndex(([size]) => seconds >= size)
   const [size, name] = parts[first]!
   const [next, nextName] = parts[first + 1]!
   const rest = Math.floor((seconds % size) / next)
-  return `${Math.floor(seconds / size)}${name}` + (rest > 0 ? ` ${rest}${nextName}` : "")
+  return `${Math.floor(seconds / size)} ${name}` + (rest > 0 ? ` ${rest} ${nextName}` : "")
+}
+
+/** Rounds a duration from the API for display: `3s969ms` becomes `4 s`. Returns any other text unchanged. */
+export function rounded(text: string): string {
+  const ms = parseDuration(text)
+  return ms === undefined ? text : roughly(ms)
 }

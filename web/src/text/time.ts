@@ -14,7 +14,7 @@ export function clockText(at: string | number, now = Date.now()): string {
 export function agoText(at: string | null, now = Date.now()): string {
   if (at === null) return "never"
   const ms = now - Date.parse(at)
-  return ms < 1000 ? "now" : `${roughly(ms)} ago`
+  return ms < 1000 ? "just now" : `${roughly(ms)} ago`
 }
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"]

@@ -12,16 +12,16 @@ export function GroupTable({ node, search }: { node: number, search: string }) {
   if (!data) return <Empty error={error} />
   const rows = data.groups.flatMap(lagsOf).filter(row => matches(search, row.group, row.topic))
   return <>
-    <Table caption={`Groups that node ${node} keeps`} rows={rows} keyOf={row => `${row.group} ${row.topic}`}
-      empty={search === "" ? "It keeps none." : "None is like that."}
+    <Table caption={`Consumer groups coordinated by node ${node}`} rows={rows} keyOf={row => `${row.group} ${row.topic}`}
+      empty={search === "" ? "No consumer groups on this node." : "No matching consumer groups."}
       columns={[
         { title: "group", kind: "name", show: row => row.group },
         { title: "state", show: row => <Badge tone={row.members > 0 ? "good" : "plain"}>{row.state}</Badge> },
         { title: "members", kind: "number", show: row => row.members },
         { title: "topic", show: row => row.topic ?? "none" },
         { title: "lag", kind: "number", show: row => row.lag?.toLocaleString("en") },
-        { title: "most behind", kind: "number", show: ({ worst }) => worst && `${worst.lag.toLocaleString("en")} in partition ${worst.partition}` },
+        { title: "largest lag", kind: "number", show: ({ worst }) => worst && `${worst.lag.toLocaleString("en")} in partition ${worst.partition}` },
       ]} />
-    {!data.is_all && <p class="more">There are more positions than are shown here: <code>clouduler group describe</code> has those of any group.</p>}
+    {!data.is_all && <p class="more">Some committed offsets are not shown. To see all offsets of a group, run <code>clouduler group describe</code>.</p>}
   </>
 }

@@ -15,11 +15,11 @@ function Groups() {
   const nodes = data?.nodes.filter(node => !node.fenced) ?? []
   return <section aria-labelledby="groups">
     <header class="bar">
-      <h2 id="groups">Groups</h2>
-      <Search label="Find a group or its topic" value={search} onInput={setSearch} />
+      <h2 id="groups">Consumer groups</h2>
+      <Search label="Search by group or topic" value={search} onInput={setSearch} />
     </header>
     {data ? nodes.map(({ id }) => <div key={id}>
-      {nodes.length > 1 && <h3>Kept by node {id}</h3>}
+      {nodes.length > 1 && <h3>Coordinated by node {id}</h3>}
       <GroupTable node={id} search={search} />
     </div>) : <Empty error={error} />}
   </section>
@@ -34,10 +34,10 @@ export function TopicsPage() {
     <section aria-labelledby="topics">
       <header class="bar">
         <h2 id="topics">Topics</h2>
-        <Search label="Begins with" value={list.prefix} onInput={list.find} />
+        <Search label="Filter by name prefix" value={list.prefix} onInput={list.find} />
       </header>
       {data ? <Table caption="Topics" rows={data.topics} keyOf={topic => topic.name}
-        empty={list.prefix === "" ? "There are none yet." : "None begins like that."}
+        empty={list.prefix === "" ? "No topics yet." : "No topic names start with this prefix."}
         columns={[
           { title: "topic", kind: "name", show: topic => topic.name },
           { title: "partitions", kind: "number", show: topic => topic.partitions.toLocaleString("en") },
