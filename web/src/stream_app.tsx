@@ -38,7 +38,7 @@ function pageOf(place: string, name: string | undefined) {
 export function StreamApp({ ready }: { ready: StreamReady }) {
   const [place = "overview", name] = useRoute()
   const { data: cluster } = useLive<Cluster>("/admin/cluster", 5000)
-  const node = cluster && <>{cluster.cluster_id}, node <b>{cluster.node_id}</b></>
+  const node = cluster && <>cluster {cluster.cluster_id}, node <b>{cluster.node_id}</b></>
   const state = ready.ready ? <Badge tone="good">ready</Badge> : <Badge tone="wait">{ready.reason ?? "not ready"}</Badge>
   const places = PLACES.filter(one => one !== TOPICS || cluster?.kafka)
   return <Frame node={node} state={state} places={places} at={place}>{pageOf(place, name)}</Frame>

@@ -34,16 +34,14 @@ export function FailoverPage({ ready }: { ready: Ready }) {
     <h1>Failover</h1>
     {settings.data && <Warnings warnings={settings.data.warnings} />}
     {settings.data && <UnfencedDrives drives={settings.data.unfenced_drives} />}
-    <div class="columns">
-      <section aria-labelledby="nodes-now">
-        <h2 id="nodes-now">Nodes</h2>
-        {nodes.data ? <Probes nodes={nodes.data.nodes} ready={ready} /> : <Empty error={nodes.error} />}
-      </section>
-      <section aria-labelledby="handovers">
-        <h2 id="handovers">Handovers</h2>
-        {instances.data ? <Handovers instances={instances.data} /> : <Empty error={instances.error} />}
-      </section>
-    </div>
+    <section aria-labelledby="nodes-now">
+      <h2 id="nodes-now">Nodes</h2>
+      {nodes.data ? <Probes nodes={nodes.data.nodes} ready={ready} /> : <Empty error={nodes.error} />}
+    </section>
+    <section aria-labelledby="handovers">
+      <h2 id="handovers">Handovers</h2>
+      {instances.data ? <Handovers instances={instances.data} /> : <Empty error={instances.error} />}
+    </section>
     <section aria-labelledby="away">
       <h2 id="away">Moved instances</h2>
       <p class="hint">After a failover, instances stay on their new node until you move them back.</p>
