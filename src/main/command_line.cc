@@ -11,23 +11,10 @@
 #include "base/cli/version.h"
 #include "base/cluster/command.h"
 #include "containers/model/state/format.h"
+#include "main/help.h"
 
 namespace app {
 namespace {
-
-constexpr const char* kAbout =
-    "clouduler: durable event streams over HTTP, and containers that have one owner, in one "
-    "binary.\n"
-    "Start a stream node with `clouduler serve`, then talk to it with `clouduler stream` or curl;\n"
-    "a container node with `clouduler init` and `clouduler daemon`, then `clouduler stack deploy`.";
-
-constexpr const char* kFirstSteps =
-    "Examples:\n"
-    "  clouduler serve                                    a complete node under ./data\n"
-    "  clouduler stream create orders\n"
-    "  echo '{\"id\":1}' | clouduler stream append orders\n"
-    "  clouduler stream tail orders --from-beginning\n"
-    "  clouduler COMMAND --help                           what a command takes, with examples\n";
 
 std::string version_line() {
   return fmt::format(
@@ -47,22 +34,18 @@ struct Leaf {
 };
 
 struct Tree {
-  CLI::App root{kAbout, "clouduler"};
+  CLI::App root{"", "clouduler"};
   std::map<std::string, CLI::App*> groups;
   std::vector<std::unique_ptr<Leaf>> leaves;
   bool version = false;
 };
 
-void add_flag(Leaf& leaf, const FlagSpec& flag) {
-  std::string help = flag.help;
-  if (!flag.fallback.empty()) help += " [" + flag.fallback + "]";
-  help += " (" + env_name(flag.name) + ")";
-  const std::string names =
-      (flag.letter == 0 ? "" : fmt::format("-{},", flag.letter)) + "--" + flag.name;
+void add_flag(Leaf& leaf, const FlagSpec& flag, const std::string& name, char letter) {
+  const std::string names = (letter == 0 ? "" : fmt::format("-{},", letter)) + "--" + name;
   if (flag.value.empty()) {
-    leaf.app->add_flag(names, leaf.switches[flag.name], help);
+    leaf.app->add_flag(names, leaf.switches[name]);
   } else {
-    CLI::Option* const option = leaf.app->add_option(names, leaf.values[flag.name], help);
+    CLI::Option* const option = leaf.app->add_option(names, leaf.values[name]);
     option->type_name(flag.value);
     if (flag.repeats) option->join(',');
   }
@@ -77,8 +60,7 @@ void add_leaf(Tree& tree, const CommandSpec& command) {
     parent = tree.groups.at(name.substr(0, space));
     name = name.substr(space + 1);
   }
-  leaf->app = parent->add_subcommand(name, command.summary);
-  if (!command.examples.empty()) leaf->app->footer("Examples:\n" + command.examples);
+  leaf->app = parent->add_subcommand(name);
   leaf->arguments.resize(command.arguments.size());
   for (std::size_t i = 0; i < command.arguments.size(); ++i) {
     std::string argument = command.arguments[i];
@@ -91,16 +73,18 @@ void add_leaf(Tree& tree, const CommandSpec& command) {
     if (optional) argument.pop_back();
     leaf->app->add_option(argument, leaf->arguments[i])->required(!optional);
   }
-  for (const FlagSpec& flag : command.flags) add_flag(*leaf, flag);
+  for (const FlagSpec& flag : command.flags) {
+    add_flag(*leaf, flag, flag.name, flag.letter);
+    if (!flag.old_name.empty()) add_flag(*leaf, flag, flag.old_name, 0);
+  }
   tree.leaves.push_back(std::move(leaf));
 }
 
 void build(Tree& tree, const std::vector<CommandSpec>& commands) {
   tree.root.require_subcommand(1);
-  tree.root.footer(kFirstSteps);
-  tree.root.add_flag("--version", tree.version, "Print the version, commit and format levels");
+  tree.root.add_flag("--version", tree.version);
   for (const GroupSpec& group : groups()) {
-    tree.groups[group.name] = tree.root.add_subcommand(group.name, group.summary);
+    tree.groups[group.name] = tree.root.add_subcommand(group.name);
     tree.groups[group.name]->require_subcommand(1);
   }
   for (const CommandSpec& command : commands) add_leaf(tree, command);
@@ -135,7 +119,7 @@ std::string explain(const CLI::App& root, const CLI::App& at, const CLI::ParseEr
   if (!left_over.empty()) {
     return (group ? "unknown command " : "unexpected argument ") + left_over.front();
   }
-  if (group && dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) return "which command?";
+  if (group && dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) return "missing command";
   return error.what();
 }
 
@@ -158,7 +142,9 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
     tree.root.parse(std::vector<std::string>(meant.rbegin(), meant.rend()));
   } catch (const CLI::CallForHelp&) {
     Parsed parsed;
-    parsed.output = deepest(tree.root)->help();
+    const std::string name = full_name(*deepest(tree.root));
+    const std::size_t space = name.find(' ');
+    parsed.output = help_text(commands, space == std::string::npos ? "" : name.substr(space + 1));
     return parsed;
   } catch (const CLI::ParseError& error) {
     if (tree.version) {
@@ -179,9 +165,11 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
     parsed.command = leaf->command;
     parsed.arguments = leaf->arguments;
     parsed.arguments.insert(parsed.arguments.end(), leaf->rest.begin(), leaf->rest.end());
-    for (const FlagSpec& flag : leaf->command->flags) {
-      if (leaf->app->count("--" + flag.name) == 0) continue;
-      parsed.given[flag.name] = flag.value.empty() ? "true" : leaf->values[flag.name];
+    for (const auto& [name, value] : leaf->values) {
+      if (leaf->app->count("--" + name) != 0) parsed.given[name] = value;
+    }
+    for (const auto& [name, is_on] : leaf->switches) {
+      if (leaf->app->count("--" + name) != 0) parsed.given[name] = "true";
     }
   }
   return parsed;

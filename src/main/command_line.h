@@ -11,6 +11,7 @@ namespace app {
 struct GroupSpec {
   std::string name;
   std::string summary;
+  std::string examples;  // As CommandSpec::examples.
 };
 
 const std::vector<GroupSpec>& groups();

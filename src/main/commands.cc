@@ -10,19 +10,48 @@ namespace app {
 
 const std::vector<GroupSpec>& groups() {
   static const std::vector<GroupSpec> list{
-      {"stream", "Create, fill, read and follow streams"},
-      {"topic", "Create, look at and delete topics of Kafka's protocol"},
-      {"group", "Look at Kafka's groups of consumers, and where they are"},
-      {"token", "Say who may do what with streams, or with a container cluster (also: admin user)"},
-      {"admin", "Look at a stream node and its cluster, and help it when something is lost"},
-      {"node", "Add, look at, empty and remove the nodes of a container cluster"},
-      {"stack", "Run compose files on a container cluster"},
-      {"instance", "Look at what a container cluster runs, and move it"},
-      {"config", "Keep files that the stacks of a container cluster read"},
-      {"secret", "Keep passwords and keys for the stacks of a container cluster"},
-      {"backup", "Keep what a container cluster runs in a git repository"},
-      {"recovery-key", "Make what opens a container cluster's backup"},
-      {"settings", "Read and change what holds for a whole container cluster"},
+      {"stream", "Create, append to, read and follow streams",
+       "  # Create a stream and follow it\n"
+       "  clouduler stream create orders\n"
+       "  clouduler stream tail orders\n"},
+      {"topic", "Manage Kafka topics",
+       "  # List the topics\n"
+       "  clouduler topic ls\n"},
+      {"group", "Inspect and manage Kafka consumer groups",
+       "  # List the consumer groups\n"
+       "  clouduler group ls\n"},
+      {"token", "Manage the access tokens of either service (alias: admin user)",
+       "  # List the access tokens of a stream cluster\n"
+       "  clouduler token ls\n"},
+      {"admin", "Inspect, operate and repair a stream cluster",
+       "  # List the nodes of the stream cluster\n"
+       "  clouduler admin nodes\n"},
+      {"node", "Add, inspect, drain and remove container nodes",
+       "  # List the nodes, then drain node b\n"
+       "  clouduler node ls\n"
+       "  clouduler node drain b --wait\n"},
+      {"stack", "Deploy and manage compose stacks",
+       "  # Deploy ./compose.yaml and list its instances\n"
+       "  clouduler stack deploy shop\n"
+       "  clouduler stack ps shop\n"},
+      {"instance", "Inspect and move the instances of a service",
+       "  # List the instances of all stacks\n"
+       "  clouduler instance ls\n"},
+      {"config", "Manage configuration files for stacks",
+       "  # List the configs\n"
+       "  clouduler config ls\n"},
+      {"secret", "Manage encrypted secrets for stacks",
+       "  # List the names of the secrets\n"
+       "  clouduler secret ls\n"},
+      {"backup", "Back up a container cluster to a git repository",
+       "  # Show the state of the backup\n"
+       "  clouduler backup status\n"},
+      {"recovery-key", "Manage the key that decrypts a container cluster's backup",
+       "  # Create a recovery key\n"
+       "  clouduler recovery-key create\n"},
+      {"settings", "Show and change the settings of a container cluster",
+       "  # Show the settings\n"
+       "  clouduler settings get\n"},
   };
   return list;
 }

@@ -5,6 +5,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "main/command_line.h"
+#include "main/help.h"
 
 namespace app {
 namespace {
@@ -20,12 +21,15 @@ Choices choices_of(const std::vector<CommandSpec>& commands) {
   Choices choices;
   for (const GroupSpec& group : groups()) choices[""].push_back({group.name, group.summary});
   for (const CommandSpec& command : commands) {
+    if (is_internal(command)) continue;
     const auto space = command.path.find(' ');
     const bool grouped = space != std::string::npos;
     choices[grouped ? command.path.substr(0, space) : ""].push_back(
         {grouped ? command.path.substr(space + 1) : command.path, command.summary});
     auto& flags = choices[command.path];
-    for (const FlagSpec& flag : command.flags) flags.push_back({"--" + flag.name, flag.help});
+    for (const FlagSpec& flag : command.flags) {
+      if (!flag.is_hidden) flags.push_back({"--" + flag.name, flag.help});
+    }
     if (command.path == "completion") {
       for (const char* shell : {"bash", "zsh", "fish"}) flags.push_back({shell, "For this shell"});
     }
@@ -129,7 +133,7 @@ core::Result<std::string> completion_script(const std::vector<CommandSpec>& comm
   if (shell == "bash") return bash_script(choices);
   if (shell == "zsh") return zsh_script(choices);
   if (shell == "fish") return fish_script(choices);
-  return core::fail(core::Errc::invalid, shell + ": the shell must be bash, zsh or fish");
+  return core::fail(core::Errc::invalid, "unsupported shell " + shell + ": use bash, zsh or fish");
 }
 
 CommandSpec completion_command() {
@@ -138,7 +142,9 @@ CommandSpec completion_command() {
                      .arguments = {"SHELL"},
                      .flags = {},
                      .examples =
+                         "  # Enable completion in the current bash session\n"
                          "  source <(clouduler completion bash)\n"
+                         "  # Enable completion in the current fish session\n"
                          "  clouduler completion fish | source\n",
                      .run = print_completion};
 }

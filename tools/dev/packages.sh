@@ -89,6 +89,19 @@ need_versitygw() {
   rmdir "$bin"
 }
 
+# The Durable Streams server in Rust, the main peer of `./dev bench compare`.
+RUST_PEER=0.1.5
+need_rust_peer() {
+  local root=build/tools/durable-streams-$RUST_PEER
+  [ -x $root/bin/durable-streams-server ] && return
+  say "building durable-streams $RUST_PEER, a peer of the benchmarks"
+  # Debian 12's default Rust is too old for the crate.
+  if ! command -v cargo >/dev/null; then
+    if [ "$(system_name)" = debian-12 ]; then need ca-certificates cargo-web; else need ca-certificates cargo; fi
+  fi
+  cargo install --quiet --locked --root $root --version $RUST_PEER durable-streams
+}
+
 # The oldest that Maven Central serves here beside what tests/streams/kafka-java/pom.xml names.
 OLD_KAFKA_CLIENTS=3.9.2
 # Kafka's own programs and the few of tests/streams/kafka-java, for the scenarios

@@ -18,7 +18,7 @@ COPIED = {
     "packaging/add-user.sh": "lib/clouduler/add-user.sh",
     "packaging/install.sh": "install.sh",
     "packaging/licenses/preact.txt": f"{DOC}/licenses/preact.txt",
-    "README.md": f"{DOC}/README.md",
+    **{page: f"{DOC}/{page}" for page in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md")},
 }
 COMPLETIONS = {"bash": "share/bash-completion/completions/clouduler", "zsh": "share/zsh/site-functions/_clouduler",
                "fish": "share/fish/vendor_completions.d/clouduler.fish"}
@@ -62,7 +62,7 @@ def lay_out(build: Build, tree: Path, time: datetime) -> None:
     """Everything but the bundled libraries."""
     for source, target in COPIED.items():
         copy(SOURCE / source, tree / target)
-    for page in (SOURCE / "docs").rglob("*.md"):
+    for page in [*(SOURCE / "docs").rglob("*.md"), *(SOURCE / "docs").rglob("*.png")]:
         copy(page, tree / DOC / page.relative_to(SOURCE))
     for example in (SOURCE / "packaging/etc").iterdir():  # Users put credentials in the .env files.
         write(tree / "etc/clouduler" / example.name, example.read_bytes(), 0o600 if example.suffix == ".env" else 0o644)

@@ -27,8 +27,9 @@ struct CommandSpec {
   // more.
   std::vector<std::string> arguments;
   std::vector<FlagSpec> flags;
-  std::string examples;  // Shown below the help.
+  std::string examples;  // Pairs of lines, indented by two: a `# comment` and a command.
   std::function<int(const Invocation&)> run;
+  std::string details = "";  // A few sentences below the usage line; the help wraps them.
 };
 
 /// Drops trailing newlines and replaces the other line breaks with spaces.

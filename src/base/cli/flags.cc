@@ -21,6 +21,25 @@ std::string without_password(std::string text) {
 
 }  // namespace
 
+FlagSpec timeout_flag(std::string fallback, std::string help) {
+  FlagSpec flag{"timeout", "SECONDS", std::move(fallback), std::move(help)};
+  flag.old_name = "patience";
+  return flag;
+}
+
+FlagSpec hidden(FlagSpec flag) {
+  flag.is_hidden = true;
+  return flag;
+}
+
+void add_section(std::vector<FlagSpec>& flags, const std::string& heading,
+                 std::vector<FlagSpec> section) {
+  for (FlagSpec& flag : section) {
+    flag.section = heading;
+    flags.push_back(std::move(flag));
+  }
+}
+
 std::string env_name(const std::string& flag) {
   std::string name = "CLOUDULER_";
   for (const char c : flag) {
@@ -37,17 +56,24 @@ std::optional<std::string> process_variable(const std::string& name) {
 
 Flags::Flags(const std::vector<FlagSpec>& specs, const std::map<std::string, std::string>& given,
              const Environment& environment) {
-  for (const FlagSpec& spec : specs) {
-    Value value{spec.fallback, "--" + spec.name + " " + spec.fallback};
-    const auto flag = given.find(spec.name);
-    if (flag != given.end()) {
-      value = {flag->second, "--" + spec.name + " " + flag->second, true, true};
-      if (spec.value.empty()) value.shown = "--" + spec.name;
-    } else if (const auto variable = environment(env_name(spec.name))) {
-      value = {*variable, env_name(spec.name) + "=" + *variable, true};
-    }
-    values_[spec.name] = value;
+  for (const FlagSpec& spec : specs) values_[spec.name] = find(spec, given, environment);
+}
+
+Flags::Value Flags::find(const FlagSpec& spec, const std::map<std::string, std::string>& given,
+                         const Environment& environment) {
+  // The old name wins: a script that sets it may set the new one for another command.
+  std::vector<std::string> names{spec.name};
+  if (!spec.old_name.empty()) names.insert(names.begin(), spec.old_name);
+  for (const std::string& name : names) {
+    const auto flag = given.find(name);
+    if (flag == given.end()) continue;
+    return {flag->second, "--" + name + (spec.value.empty() ? "" : " " + flag->second), true, true};
   }
+  for (const std::string& name : names) {
+    const auto variable = environment(env_name(name));
+    if (variable) return {*variable, env_name(name) + "=" + *variable, true};
+  }
+  return {spec.fallback, "--" + spec.name + " " + spec.fallback};
 }
 
 const Flags::Value& Flags::value(const std::string& name) const {
@@ -65,7 +91,7 @@ core::Result<std::string> Flags::either(const std::string& one, const std::strin
   const Value& right = value(other);
   if (left.set && right.set && left.typed == right.typed) {
     return refuse(
-        one, "give it or " + right.shown.substr(0, right.shown.find_first_of(" =")) + ", not both");
+        one, "cannot be combined with " + right.shown.substr(0, right.shown.find_first_of(" =")));
   }
   if (left.typed || (left.set && !right.typed)) return one;
   return right.set ? other : std::string();

@@ -18,9 +18,22 @@ struct FlagSpec {
   std::string value;     // What stands for its value in help; empty: a switch.
   std::string fallback;  // Its value when nobody sets it; empty: none.
   std::string help;
-  bool repeats = false;  // Given more than once, the values are one, with commas between them.
-  char letter = 0;       // `-c`, where people expect one.
+  bool repeats = false;       // Given more than once, the values are one, with commas between them.
+  char letter = 0;            // `-c`, where people expect one.
+  std::string section = "";   // Its heading in the help; empty: "Options".
+  bool is_hidden = false;     // For tests only: help and completion omit it.
+  std::string old_name = "";  // Still accepted, as a flag and as a variable.
 };
+
+/// `--timeout SECONDS`, for the commands that first had it as `--patience`.
+FlagSpec timeout_flag(std::string fallback, std::string help);
+
+/// The same flag, omitted from help and completion.
+FlagSpec hidden(FlagSpec flag);
+
+/// Appends `section` to `flags`, under its own heading in the help.
+void add_section(std::vector<FlagSpec>& flags, const std::string& heading,
+                 std::vector<FlagSpec> section);
 
 /// `meta-url` -> `CLOUDULER_META_URL`.
 std::string env_name(const std::string& flag);
@@ -66,6 +79,8 @@ class Flags {
     bool set = false;
     bool typed = false;  // By a flag, not a variable.
   };
+  static Value find(const FlagSpec& spec, const std::map<std::string, std::string>& given,
+                    const Environment& environment);
   const Value& value(const std::string& name) const;
 
   std::map<std::string, Value> values_;

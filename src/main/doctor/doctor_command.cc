@@ -39,7 +39,7 @@ core::Result<std::vector<std::string>> load_environment(const Flags& flags) {
   std::vector<std::string> files;
   if (flags.is_set("env-file")) {
     TRY(const bool exists, load_environment_file(flags.text("env-file")));
-    if (!exists) return flags.refuse("env-file", "there is no such file");
+    if (!exists) return flags.refuse("env-file", "the file does not exist");
     return std::vector{flags.text("env-file")};
   }
   for (auto file = std::rbegin(kServiceEnvironment); file != std::rend(kServiceEnvironment);
@@ -79,7 +79,7 @@ Findings check_streams(const Flags& flags) {
 int run_doctor(const Invocation& invocation) {
   const std::string& service = invocation.arguments.at(0);
   if (!service.empty() && service != "streams" && service != "containers") {
-    return complain("doctor", service + ": the service must be streams or containers", kUsage);
+    return complain("doctor", "unknown service " + service + ": use streams or containers", kUsage);
   }
   const Flags& flags = invocation.flags;
   const auto is_json = flags.on("json");
@@ -105,20 +105,25 @@ CommandSpec doctor_command() {
   std::vector<FlagSpec> flags{
       config_flag(),
       {"env-file", "FILE", "",
-       "A stream node's settings, as for systemd; default: /etc/clouduler/clouduler.env"},
+       "The stream node's systemd environment file (default: /etc/clouduler/clouduler.env)"},
       {"json", "", "", "Print the result as JSON, for scripts"}};
   flags.insert(flags.end(), serve_flags().begin(), serve_flags().end());
   return {.path = "doctor",
-          .summary = "Check whether this machine can run a node, and say how to fix it",
+          .summary = "Check whether this machine can run a node",
           .arguments = {"SERVICE?"},
           .flags = std::move(flags),
           .examples =
+              "  # Check this machine for both services\n"
               "  clouduler doctor\n"
-              "      checks both services; exits with 1 if a check fails\n"
+              "  # Check a container node's configuration\n"
               "  clouduler doctor containers --config clouduler.yaml\n"
-              "  clouduler doctor streams --meta-url postgres://db/app --storage s3://records\n"
-              "      takes the flags and variables of `clouduler serve`\n",
-          .run = run_doctor};
+              "  # Check the database and bucket of a stream cluster\n"
+              "  clouduler doctor streams --meta-url postgres://db/app --storage s3://records\n",
+          .run = run_doctor,
+          .details =
+              "SERVICE is streams or containers; without it, both are checked. The command accepts "
+              "the options of `clouduler serve`, prints a remedy for each problem, and exits with "
+              "1 if a check fails."};
 }
 
 }  // namespace app

@@ -57,7 +57,7 @@ ports::Task<int> check_bucket(std::string url, Findings& findings) {
   if (!warnings) {
     findings.push_back({"bucket", Status::fail, url + ": " + warnings.error().context,
                         "check the URL, the AWS_* credentials and the bucket's permissions; "
-                        "docs/s3.md lists what the store must support"});
+                        "docs/how-to/streams-storage.md lists what the store must support"});
     co_return kDone;
   }
   findings.push_back({"bucket", Status::ok, url + " passes the probe of conditional writes"});

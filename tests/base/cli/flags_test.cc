@@ -29,9 +29,34 @@ TEST(FlagsTest, OfTwoThatExcludeEachOtherAFlagWinsOverAVariable) {
 
 TEST(FlagsTest, TwoThatExcludeEachOtherAreNamed) {
   EXPECT_EQ(either({{"api", "a"}, {"admin-endpoint", "b"}}, {}),
-            "--api a: give it or --admin-endpoint, not both");
+            "--api a: cannot be combined with --admin-endpoint");
   EXPECT_EQ(either({}, {{"CLOUDULER_API", "a"}, {"CLOUDULER_ADMIN_ENDPOINT", "b"}}),
-            "CLOUDULER_API=a: give it or CLOUDULER_ADMIN_ENDPOINT, not both");
+            "CLOUDULER_API=a: cannot be combined with CLOUDULER_ADMIN_ENDPOINT");
+}
+
+/// The value of --timeout, or the error for it.
+std::string timeout(const Given& typed, const Given& variables) {
+  const Flags flags({timeout_flag("30", "")}, typed,
+                    [&](const std::string& name) -> std::optional<std::string> {
+                      const auto found = variables.find(name);
+                      return found == variables.end() ? std::nullopt : std::optional(found->second);
+                    });
+  const auto seconds = flags.seconds("timeout", core::Time(0));
+  return seconds ? flags.text("timeout") : seconds.error().context;
+}
+
+TEST(FlagsTest, PatienceStillSetsTheTimeout) {
+  EXPECT_EQ(timeout({}, {}), "30");
+  EXPECT_EQ(timeout({{"timeout", "1"}}, {}), "1");
+  EXPECT_EQ(timeout({{"patience", "2"}}, {}), "2");
+  EXPECT_EQ(timeout({}, {{"CLOUDULER_TIMEOUT", "3"}}), "3");
+  EXPECT_EQ(timeout({}, {{"CLOUDULER_PATIENCE", "4"}, {"CLOUDULER_TIMEOUT", "3"}}), "4");
+  EXPECT_EQ(timeout({{"timeout", "1"}}, {{"CLOUDULER_PATIENCE", "4"}}), "1");
+}
+
+TEST(FlagsTest, AnErrorUsesTheNameThatWasTyped) {
+  EXPECT_TRUE(timeout({{"patience", "soon"}}, {}).starts_with("--patience soon: "));
+  EXPECT_TRUE(timeout({{"timeout", "soon"}}, {}).starts_with("--timeout soon: "));
 }
 
 }  // namespace

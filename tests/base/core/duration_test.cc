@@ -5,6 +5,19 @@
 namespace core {
 namespace {
 
+TEST(DurationTest, AMeasuredDurationIsRoundedForPeople) {
+  EXPECT_EQ(rounded_duration_text(0), "0 ms");
+  EXPECT_EQ(rounded_duration_text(999), "999 ms");
+  EXPECT_EQ(rounded_duration_text(1'499), "1 s");
+  EXPECT_EQ(rounded_duration_text(3'969), "4 s");
+  EXPECT_EQ(rounded_duration_text(59'500), "1 min");
+  EXPECT_EQ(rounded_duration_text(90'200), "1 min 30 s");
+  EXPECT_EQ(rounded_duration_text(3'599'600), "1 h");
+  EXPECT_EQ(rounded_duration_text(5'429'000), "1 h 30 min");
+  EXPECT_EQ(rounded_duration_text(86'399'000), "1 d");
+  EXPECT_EQ(rounded_duration_text(190'000'000), "2 d 5 h");
+}
+
 TEST(DurationTest, ADurationIsReadAsPeopleWriteIt) {
   EXPECT_EQ(parse_duration_ms("250ms"), 250u);
   EXPECT_EQ(parse_duration_ms("30s"), 30'000u);

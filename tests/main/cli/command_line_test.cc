@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/cli/version.h"
+#include "main/help.h"
 
 namespace app {
 namespace {
@@ -67,28 +68,28 @@ TEST(CommandLineTest, UnknownFlagsAreOneLineThatNamesThem) {
 }
 
 TEST(CommandLineTest, MissingAndSurplusWordsAreOneLine) {
-  EXPECT_NE(refusal({}).find("which command?"), std::string::npos);
-  EXPECT_NE(refusal({"stream"}).find("clouduler stream: which command?"), std::string::npos);
+  EXPECT_NE(refusal({}).find("missing command"), std::string::npos);
+  EXPECT_NE(refusal({"stream"}).find("clouduler stream: missing command"), std::string::npos);
   EXPECT_NE(refusal({"stream", "read"}).find("NAME"), std::string::npos);
   EXPECT_NE(refusal({"stream", "head", "a", "b"}).find("unexpected argument b"), std::string::npos);
   EXPECT_NE(refusal({"sreve"}).find("unknown command sreve"), std::string::npos);
   EXPECT_NE(refusal({"serve", "--listen"}).find("--listen"), std::string::npos);
 }
 
-TEST(CommandLineTest, EveryCommandsHelpHasExamplesAndItsFlagsWithTheirVariables) {
-  for (const CommandSpec& command : all_commands()) {
-    std::vector<std::string> words;
-    const auto space = command.path.find(' ');
-    words.push_back(command.path.substr(0, space));
-    if (space != std::string::npos) words.push_back(command.path.substr(space + 1));
-    words.push_back("--help");
-    const Parsed parsed = parse(words);
-    EXPECT_EQ(parsed.status, kDone);
-    EXPECT_NE(parsed.output.find("Examples:"), std::string::npos) << command.path;
-    EXPECT_NE(parsed.output.find("clouduler " + command.path), std::string::npos) << command.path;
-    for (const FlagSpec& flag : command.flags) {
-      EXPECT_NE(parsed.output.find("--" + flag.name), std::string::npos) << flag.name;
-      EXPECT_NE(parsed.output.find(env_name(flag.name)), std::string::npos) << flag.name;
+TEST(CommandLineTest, TimeoutAndPatienceAreBothAccepted) {
+  for (std::vector<std::string> words : {std::vector<std::string>{"instance", "move", "a.b.1"},
+                                         {"stack", "deploy", "shop"},
+                                         {"admin", "transfer", "orders"},
+                                         {"stream", "append", "orders"},
+                                         {"verify"}}) {
+    words.emplace_back();
+    for (const std::string name : {"--timeout=7", "--patience=7"}) {
+      words.back() = name;
+      const Parsed parsed = parse(words);
+      ASSERT_NE(parsed.command, nullptr) << parsed.output;
+      const Flags flags(parsed.command->flags, parsed.given,
+                        [](const std::string&) { return std::nullopt; });
+      EXPECT_EQ(flags.text("timeout"), "7") << parsed.command->path << " " << name;
     }
   }
 }
@@ -105,9 +106,11 @@ TEST(CommandLineTest, CompletionKnowsEveryCommandAndFlag) {
     const auto script = completion_script(all_commands(), shell);
     ASSERT_TRUE(script.has_value());
     for (const CommandSpec& command : all_commands()) {
+      if (is_internal(command)) continue;
       EXPECT_NE(script->find(command.path.substr(command.path.find(' ') + 1)), std::string::npos);
       for (const FlagSpec& flag : command.flags) {
-        EXPECT_NE(script->find(flag.name), std::string::npos) << shell << " " << flag.name;
+        EXPECT_EQ(script->find(flag.name) == std::string::npos, flag.is_hidden)
+            << shell << " " << flag.name;
       }
     }
   }

@@ -11,7 +11,7 @@ using Json = nlohmann::ordered_json;
 std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
   std::vector<FlagSpec> flags{
       {"admin-endpoint", "URL", "http://127.0.0.1:9090", "URL of a stream node's admin listener"},
-      {"json", "", "", "Print the response as JSON"}};
+      {"json", "", "", "Print the result as JSON, for scripts"}};
   flags.insert(flags.end(), own.begin(), own.end());
   return with_connection(std::move(flags));
 }

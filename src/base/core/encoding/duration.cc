@@ -75,6 +75,22 @@ std::string duration_text(std::uint64_t ms) {
   return text;
 }
 
+std::string rounded_duration_text(std::uint64_t ms) {
+  const auto rounded = [ms](std::uint64_t unit) { return ms / unit + (ms % unit * 2 >= unit); };
+  const auto two_units = [](std::uint64_t count, std::uint64_t per_large, const char* large,
+                            const char* small) {
+    const std::string text = fmt::format("{} {}", count / per_large, large);
+    return count % per_large == 0 ? text : fmt::format("{} {} {}", text, count % per_large, small);
+  };
+  if (ms < 1'000) return fmt::format("{} ms", ms);
+  const std::uint64_t seconds = rounded(1'000);
+  if (seconds < 60) return fmt::format("{} s", seconds);
+  if (seconds < 3'600) return two_units(seconds, 60, "min", "s");
+  const std::uint64_t minutes = rounded(60'000);
+  if (minutes < 1'440) return two_units(minutes, 60, "h", "min");
+  return two_units(rounded(3'600'000), 24, "d", "h");
+}
+
 Result<std::uint64_t> parse_duration_ms(std::string_view text) {
   if (text == "0") return 0;
   if (text.empty()) return fail(Errc::invalid, std::string(kRule));
@@ -84,7 +100,7 @@ Result<std::uint64_t> parse_duration_ms(std::string_view text) {
     const Unit* unit = take_unit(text);
     if (number < 0 || unit == nullptr) return fail(Errc::invalid, std::string(kRule));
     sum += number * unit->ms;
-    if (sum > kLongestMs) return fail(Errc::invalid, "is too long");
+    if (sum > kLongestMs) return fail(Errc::invalid, "must be shorter than 3,000 years");
   }
   // What a fraction such as 0.1s loses in binary must not round up.
   return static_cast<std::uint64_t>(std::ceil(sum - 1e-6));
