@@ -93,14 +93,14 @@ def main():
             time.sleep(IDLE_SEC)
             idle = {name: 100 * (cpu_seconds(pid) - before[name]) / IDLE_SEC for name, pid in pids.items()}
             print("settings: " + ", ".join(f"{name} {value}" for name, value in SETTINGS.items()) + f"; load {os.getloadavg()[0]:.1f}\n")
-            print("| power-off until it goes on elsewhere | median, s | from | to |\n|---|---|---|---|")
+            print("| from power-off to restart | median, s | min | max |\n|---|---|---|---|")
             for what, took in times.items():
                 print(f"| {what} | {statistics.median(took):.1f} | {min(took):.1f} | {max(took):.1f} |")
-            print(f"\nThe writer had {copies} copies one after the other, never two at once.\n")
-            print("| idle daemon | % of a core | MiB in memory | of it its own |\n|---|---|---|---|")
+            print(f"\nThe writer ran in {copies} containers, never in two at once.\n")
+            print("| idle daemon | % of a core | RSS, MiB | anonymous, MiB |\n|---|---|---|---|")
             for name, pid in pids.items():
                 whole, own = memory(pid)
-                print(f"| {name}{', leads' if name == leader else ''} | {idle[name]:.2f} | {whole:.0f} | {own:.0f} |")
+                print(f"| {name}{', leader' if name == leader else ''} | {idle[name]:.2f} | {whole:.0f} | {own:.0f} |")
     finally:
         network.close()
 

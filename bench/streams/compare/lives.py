@@ -44,12 +44,12 @@ def idle_streams(options):
     per_stream = (many_rss - few_rss) / (MANY - FEW)
     per_loaded = (many_loaded - few_loaded) / (MANY - FEW)
     return [
-        Figure("idle", "memory of an idle stream (RSS, after a restart; before it)", "bytes",
+        Figure("idle", "memory per idle stream (RSS)", "bytes",
                "1,024 bytes", per_stream <= 1024,
                {"after the restart": [Sample(per_stream)], "just created": [Sample(per_loaded)]}),
         Figure("idle", "start with 100,000 streams, until /ready", "s", "5 s", seconds <= 5,
                {"clouduler": [Sample(seconds)]}),
-        Figure("idle", "appends of 100 bytes beside 100,000 idle streams and beside 10",
+        Figure("idle", "appends of 100 bytes, by the number of idle streams",
                "records/s", "0.8x", median >= 0.8, samples, found),
     ]
 

@@ -115,7 +115,7 @@ def whole(options):
         for where, measure in (("in memory", warm), ("from the disk", cold)):
             samples = alternate([ours, nginx], options.rounds, measure)
             found = ratios(samples["clouduler"], samples["nginx"])
-            figures.append(Figure("read-whole", f"one answer of {mib} MiB, records of 1 MiB, {where}", "MiB/s",
+            figures.append(Figure("read-whole", f"one response of {mib} MiB, records of 1 MiB, {where}", "MiB/s",
                                   "1x nginx", sorted(found)[len(found) // 2] >= 1, samples, found))
         return figures
     finally:

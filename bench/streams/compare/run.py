@@ -39,6 +39,7 @@ def apply(options):
 
 
 ROWS = {
+    "append-rust": writes.append_rust,
     "append-1": writes.append_1,
     "append-32": writes.append_32,
     "append-64": writes.append_64,
@@ -62,7 +63,7 @@ def parse(words):
     parser.add_argument("--seconds", type=int, default=4, help="length of one round [4]")
     parser.add_argument("--json", type=pathlib.Path, help="also write every sample to this file")
     parser.add_argument("--docs", type=pathlib.Path, metavar="PAGE",
-                        help="rewrite the table of this page, docs/benchmarks.md, and measure nothing: "
+                        help="rewrite the table of this page, docs/reference/benchmarks.md, and measure nothing: "
                         "from the file that --json names")
     parser.add_argument("--dir", type=pathlib.Path, default=ROOT / "build",
                         help="where the servers keep their data, a disk worth measuring [build]")
@@ -86,7 +87,7 @@ def main(words):
     options = parse(words)
     if options.docs:
         stored = json.loads(options.json.read_text())
-        table.rewrite(options.docs, [table.figure_of(figure) for figure in stored])
+        table.rewrite(options.docs, [table.figure_of(figure) for figure in stored if figure["row"] != "apply"])
         return
     base, figures = options.dir, []
     for row in options.rows or ROWS:

@@ -1,4 +1,5 @@
-"""The table of docs/benchmarks.md, made of the samples that run.py wrote with --json."""
+"""The table of docs/reference/benchmarks.md, made of the samples that run.py wrote with --json."""
+import re
 import statistics
 
 from figures import Figure, Sample, short, spread
@@ -13,31 +14,21 @@ def figure_of(stored):
     return Figure(**(fields | {"samples": samples}))
 
 
-def cell(samples, unit):
-    if not samples:
-        return ""
-    text = f"{spread([s.rate for s in samples])} {unit}"
-    cpu = [s.cpu_per_million for s in samples if s.cpu_per_million is not None]
-    if cpu:
-        text += f"<br>{short(statistics.median(cpu))} CPU s per million"
-    for key in samples[0].extra:
-        text += f"<br>{key} {short(statistics.median(s.extra[key] for s in samples))}"
-    return text
+def cell(name, samples, unit):
+    text = f"{short(statistics.median(s.rate for s in samples))} {unit}"
+    if "p99 us" in samples[0].extra:
+        text += f", p99 {short(statistics.median(s.extra['p99 us'] for s in samples) / 1000)} ms"
+    return text if name == "clouduler" else f"{name}: {text}"
 
 
 def markdown(figures):
-    lines = ["| row | what | clouduler | beside it | ratio | aim | |",
-             "|---|---|---|---|---|---|---|"]
+    lines = ["| Workload | Result | Compared with | Ratio |", "|---|---|---|---|"]
     for figure in figures:
-        names = list(figure.samples)
-        beside = "<br>".join(f"{name}: {cell(figure.samples[name], figure.unit)}"
-                             for name in names[1:])
-        ratio = spread(figure.ratios) if figure.ratios else figure.note
-        own = cell(figure.samples[names[0]], figure.unit)
-        if names[0] != "clouduler":
-            own = f"{names[0]}: {own}"
-        lines.append(f"| {figure.row} | {figure.what} | {own} | {beside} | {ratio} | {figure.aim} "
-                     f"| {figure.verdict} |")
+        own, *others = (cell(name, figure.samples[name], figure.unit)
+                        for name in sorted(figure.samples, key=lambda name: name == "cat"))
+        ratio = spread(figure.ratios) if figure.ratios else ""
+        what = re.sub(r"\b(1 \w+)\(s\)", r"\1", figure.what).replace("(s)", "s")
+        lines.append(f"| {what} | {own} | {'; '.join(others)} | {ratio} |")
     return "\n".join(lines) + "\n"
 
 

@@ -1,7 +1,7 @@
 """The rows about appends and what happens at once after them."""
 from figures import Figure, Sample, median_rate, ratios
 from load import run_load, wrk_append, wrk_post
-from servers import BareLog, Clouduler, Nginx, Reference
+from servers import BareLog, Clouduler, Nginx, Reference, RustServer
 
 
 def alternate(servers, rounds, measure, warm_up=True):
@@ -46,6 +46,18 @@ def append_32(options):
                                      seconds=options.seconds))]
 
 
+def append_rust(options):
+    """Appends of several shapes, compared with the fastest peer. Each shape starts both servers with no data."""
+    figures = []
+    for connections, streams, size in ((1, 1, 100), (64, 64, 100), (256, 1000, 100), (64, 64, 4096), (16, 16, 256 << 10)):
+        figures.append(against(
+            Clouduler(options.dir), RustServer(options.dir), options, "append-rust",
+            f"appends of {size:,} bytes, {connections} connection(s), {streams:,} stream(s)", "appends/s", 1, "1x the Rust server",
+            lambda server, n: wrk_append(server, f"rust-{n}-", connections=connections, streams=streams,
+                                         seconds=options.seconds, record_bytes=size)))
+    return figures
+
+
 def append_64(options):
     """Beside a server that does nothing at all: each has core 0 for itself, the load has core 1. The bare log shows what of the
     difference is the disk's."""
@@ -60,8 +72,8 @@ def append_64(options):
         theirs = Nginx(options.dir)
         ours.cores = theirs.cores = {0}
         return against(ours, theirs, options, "append-64", what, "requests/s", 0.6, "0.6x nginx", measure)
-    return [beside_nginx(Clouduler(options.dir), "appends of 100 bytes, 64 connections, 16 streams, one core, beside empty POSTs to nginx"),
-            beside_nginx(BareLog(options.dir), "the same to a server that only syncs, instead of a node")]
+    return [beside_nginx(Clouduler(options.dir), "appends of 100 bytes, 64 connections, one core; empty POSTs for nginx"),
+            beside_nginx(BareLog(options.dir), "appends of 100 bytes, 64 connections, one core, to a server that only syncs")]
 
 
 def json_batch(options):
@@ -110,6 +122,6 @@ def idle_append(options):
     finally:
         server.forget()
     median = sorted(over)[len(over) // 2]
-    return [Figure("idle-append", "one append on an idle node, beside one fdatasync", "us",
+    return [Figure("idle-append", "latency of one append on an idle node", "us",
                    "that + 150 us", median <= 150, samples, [],
                    f"append minus fdatasync: {median:.0f} us ({min(over):.0f}..{max(over):.0f})")]

@@ -26,7 +26,8 @@ class Connection:
             self.served_by = at.port
             if status != 307:
                 return status
-            port = int(headers["location"].removeprefix("http://").partition("/")[0].rsplit(":", 1)[1])
+            authority, _, target = headers["location"].removeprefix("http://").partition("/")
+            port, path = int(authority.rsplit(":", 1)[1]), "/" + target  # A redirected creation has a query.
             at = self if port == self.port else self.others.setdefault(port, Connection(port))
         return 0  # The nodes do not agree yet.
 

@@ -1,6 +1,6 @@
 """What a cluster's failovers, starts and appends take. Real nodes, a private PostgreSQL, and no other machine.
 
-    ./dev bench failover                           # all tables of docs/failover-times.md, about half an hour
+    ./dev bench failover                           # all tables of docs/reference/benchmarks.md
     ./dev bench failover takeover                  # one of them: takeover, join, restart, append
     ./dev bench failover takeover --streams 1000 --mib 10 --dead 2 --place far-s3
 
@@ -46,7 +46,7 @@ def in_words(counts):
 
 
 def takeovers(cases):
-    print_head("logs in", "who", "streams", "MiB", "objects", "first", "median", "last", "of it silent", "replay", "store", "release",
+    print_head("WAL store", "event", "streams", "MiB", "objects", "first", "median", "last", "detection", "replay", "store", "release",
                "log entries", "requests", "$", "CPU s", "load")
     for case in cases:
         with tempfile.TemporaryDirectory() as dir:
@@ -57,14 +57,14 @@ def takeovers(cases):
 
 
 def joins(streams):
-    print_head("streams", "made in s", "snapshot, MiB", "until /ready, s", "memory, MiB", "load")
+    print_head("streams", "creation, s", "snapshot, MiB", "until /ready, s", "memory, MiB", "load")
     with tempfile.TemporaryDirectory() as dir:
         row = join.measure(dir, streams)
     print_row(streams, row["made"], row["snapshot"], row["ready"], row["memory"], os.getloadavg()[0])
 
 
 def restarts(streams):
-    print_head("streams", "adopted", "until /ready, s", "the neighbour's slowest answer, ms", "load")
+    print_head("streams", "adopted", "until /ready, s", "slowest response of another node, ms", "load")
     for how, level in (("at once (format level 5)", 5), ("in pieces", None)):
         with tempfile.TemporaryDirectory() as dir:
             row = restart.measure(dir, streams, level)
@@ -72,7 +72,7 @@ def restarts(streams):
 
 
 def rates():
-    print_head("logs in", "`--wal-flush-ms`", "connections", "appends/s", "p50, ms", "p99, ms", "requests for 1,000 appends",
+    print_head("WAL store", "`--wal-flush-ms`", "connections", "appends/s", "p50, ms", "p99, ms", "requests for 1,000 appends",
                "$ for a million", "load")
     for place, flush_ms in appends.PLACES:
         for row in appends.measure(place, flush_ms):

@@ -32,7 +32,7 @@ class Case:
 
     def text(self):
         who = "stopped" if self.is_stop else "killed"
-        whose = "the lease's holder" if self.is_holder else "an owner"
+        whose = "lease holder" if self.is_holder else "owner"
         also = " and another" if self.dead == 2 else ""
         return f"{whose}{also} {who}"
 

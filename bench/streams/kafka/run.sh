@@ -53,7 +53,7 @@ transact() {
     --timeout 60000 --command-property isolation.level=read_committed --command-property group.protocol=consumer | tail -n 1
 }
 bare() {  # bare LABEL RECORDS TOPIC [OPTION...]
-  printf '%s, a client that costs nothing:\n' "$1"
+  printf '%s, minimal client:\n' "$1"
   topic "${@:3}"
   .venv/bin/python bench/streams/kafka/bare_load.py $port "$3" 16 "$2" "$server"
 }
