@@ -41,9 +41,14 @@ def without_comments(text):
     return re.sub(r"(?m)(^|[^:\"])//[^\n]*", r"\1", text)
 
 
+def without_literals(code):
+    """Replaces each string and character literal with as many letters."""
+    return re.sub(r'"(\\.|[^"\\\n])*"|\'(\\.|[^\'\\\n])\'', lambda m: "s" * len(m[0]), code)
+
+
 def coroutine_traps(code):
     """Offsets where a braced or capturing-lambda temporary is built inside a co_await expression."""
-    code = re.sub(r'"(\\.|[^"\\\n])*"|\'(\\.|[^\'\\\n])\'', lambda m: "s" * len(m[0]), code)
+    code = without_literals(code)
     for start in re.finditer(r"(?<!operator )\bco_await\b", code):
         depth, before = 0, ""
         for at in range(start.end(), len(code)):
@@ -78,7 +83,7 @@ def breaches_of_code(name, text):
         kinds = {"all"}  # what a benchmark measures may be an idle server
     for where, pattern, reason in BANNED:
         if where in kinds:
-            for hit in re.finditer(pattern, code):
+            for hit in re.finditer(pattern, code if pattern.startswith("#include") else without_literals(code)):
                 yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {reason} ({hit[0]})"
     for at in coroutine_traps(code):
         yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
