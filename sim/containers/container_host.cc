@@ -126,7 +126,7 @@ void ContainerHost::suspend() {
 }
 
 /// Its guard is the first to look at the clock. What others do before that is told in
-/// docs/container-failover.md.
+/// docs/internals/container-fencing.md.
 void ContainerHost::wake_up() {
   if (!is_suspended()) return;
   pauses_.push_back({*suspended_, shared_.world.now()});

@@ -10,9 +10,9 @@
 
 namespace cluster {
 
-// Format levels that this build reads and writes: 2 is the first (docs/decisions/0012), 3 came with
-// the settings of topics, 4 with transactions, 5 with a kind of groups, 6 with adoption in pieces,
-// 7 with a slack for placements (docs/log-format.md).
+// Format levels that this build reads and writes: 2 is the first (docs/internals/decisions/0012), 3
+// came with the settings of topics, 4 with transactions, 5 with a kind of groups, 6 with adoption
+// in pieces, 7 with a slack for placements (docs/internals/formats/command-log.md).
 inline constexpr std::uint32_t kOldestFormat = 2;
 inline constexpr std::uint32_t kNewestFormat = 7;
 

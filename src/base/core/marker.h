@@ -16,9 +16,9 @@ enum class StoreKind : std::uint8_t {
   chain_wal = 3,  // Write-ahead logs as chains of objects.
 };
 
-/// What stands in every directory and bucket that a cluster uses, docs/marker-format.md. Made once,
-/// while nothing of that cluster can be there; later its absence means that this is not the place,
-/// or that what was in it is lost.
+/// What stands in every directory and bucket that a cluster uses,
+/// docs/internals/formats/markers.md. Made once, while nothing of that cluster can be there; later
+/// its absence means that this is not the place, or that what was in it is lost.
 struct Marker {
   StoreKind kind = StoreKind::objects;
   ClusterIdentity cluster;

@@ -7,7 +7,7 @@
 
 namespace drivers {
 
-/// The kinds of work that a crash must not harm, in the order of the phase file (docs/cli.md).
+/// The kinds of work that a crash must not harm, in the order of the phase file.
 enum class Phase : std::uint8_t {
   wal_write,   // Records are on their way into the write-ahead log.
   upload,      // Records are packed and stored as an object.

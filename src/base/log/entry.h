@@ -8,8 +8,8 @@
 
 namespace cmdlog {
 
-// What the log stores of one command, docs/log-format.md. The same for every service: each has its
-// own variant of commands.
+// What the log stores of one command, docs/internals/formats/command-log.md. The same for every
+// service: each has its own variant of commands.
 
 inline constexpr std::uint8_t kEntryVersion = 2;
 

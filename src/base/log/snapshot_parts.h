@@ -15,7 +15,7 @@ namespace cmdlog {
 
 // A snapshot is stored in parts: a head that is written whole, then rows of one kind after the
 // other, a map in each part, which ends with the row that makes it long enough. Each part is sealed
-// by itself. docs/snapshot-format.md, docs/container-log.md.
+// by itself. docs/internals/formats/snapshot.md, docs/internals/formats/container-log.md.
 
 inline constexpr std::size_t kSnapshotPartBytes = 4u << 20;
 

@@ -45,7 +45,7 @@ std::optional<Claim> parse_claim(std::string_view text);
 const Token* holder_of(const Tokens& tokens, const Claim& claim);
 
 /// Everything but its name, as text by names of their own: how a token is stored and sent.
-/// Stored: names and forms stay; docs/decisions/0031 has them.
+/// Stored: names and forms stay; docs/internals/decisions/0031 has them.
 using TokenFields = std::map<std::string, std::string>;
 TokenFields fields_of(const Token& token);
 

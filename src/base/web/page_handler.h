@@ -6,8 +6,8 @@
 
 namespace app {
 
-/// The web page before the API that it talks to (docs/web.md): whatever is no file of the page goes
-/// there.
+/// The web page before the API that it talks to (docs/internals/web-ui.md): whatever is no file of
+/// the page goes there.
 class PageHandler final : public ports::HttpHandler {
  public:
   explicit PageHandler(ports::HttpHandler& api) : api_(api) {}

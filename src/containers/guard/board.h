@@ -42,7 +42,8 @@ struct Watched {
 /// is doomed is killed, as often as something turns up in it.
 ///
 /// Plain memory of a fixed size. It lies in a file of the system's memory, so that it outlives the
-/// process at whatever instruction that dies; nothing here allocates. docs/guard.md has the layout.
+/// process at whatever instruction that dies; nothing here allocates. docs/internals/guard.md has
+/// the layout.
 ///
 /// All times are CLOCK_BOOTTIME.
 class Board {

@@ -16,7 +16,8 @@ struct ProcessOptions {
 constexpr const char* kSocketName = "guard.sock";
 
 /// Becomes the guard: a process of its own that ends with nobody's, kills what it watches once the
-/// deadline has passed, and needs nothing for it but the kernel (rules Q07, Q22). docs/guard.md.
+/// deadline has passed, and needs nothing for it but the kernel (rules Q07, Q22).
+/// docs/internals/guard.md.
 ///
 /// Returns once that process is ready, or says why it is not. conflict: there is one already.
 core::Result<void> start(const ProcessOptions& options);

@@ -10,7 +10,7 @@ namespace guard {
 
 // What daemon and guard say to each other on a stream socket of one machine, in its own byte order.
 // A guard outlives upgrades of the daemon: what is here stays as it is, and what is new gets a new
-// deed. docs/guard.md is the page of it.
+// deed. docs/internals/guard.md is the page of it.
 
 constexpr std::uint32_t kWireVersion = 1;
 

@@ -60,8 +60,9 @@ class Appender {
   ports::Task<int> run() {
     const auto done = co_await append_all();
     if (done || requests_ > 0) {
-      tell("{}: appended {} records in {} requests{}, next offset {}\n", wish_.name, records_,
-           requests_, repeated_ > 0 ? fmt::format(" ({} had already been written)", repeated_) : "",
+      tell("{}: appended {} record{} in {} request{}{}, next offset {}\n", wish_.name, records_,
+           records_ == 1 ? "" : "s", requests_, requests_ == 1 ? "" : "s",
+           repeated_ > 0 ? fmt::format(" ({} had already been written)", repeated_) : "",
            next_offset_);
     }
     if (!done) co_return complain_about("stream append", wish_.name, done.error());
@@ -244,8 +245,8 @@ CommandSpec stream_append_command() {
       .details =
           "Each line, including its newline, is one record. In a JSON stream, each line is one "
           "message, and the command stops at the first invalid line. Without --producer, the "
-          "command retries only appends that were certainly not written, and stops if an outcome "
-          "is unknown."};
+          "command fails at once if the stream is unavailable at the start, and later retries only "
+          "appends that were certainly not written."};
 }
 
 }  // namespace app

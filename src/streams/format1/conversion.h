@@ -11,7 +11,7 @@
 namespace format1 {
 
 // The entry point of this folder, and the only header that other folders may include. The folder
-// converts the stores of the first release (format 1); see docs/format-1.md.
+// converts the stores of the first release (format 1); see docs/internals/formats/format-1.md.
 
 /// The stores of one node, as named on the command line.
 struct Stores {

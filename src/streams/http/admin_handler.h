@@ -8,7 +8,8 @@
 
 namespace drivers {
 
-/// The admin listener: JSON for people and supervisors, /metrics for Prometheus (docs/http.md).
+/// The admin listener: JSON for people and supervisors, /metrics for Prometheus
+/// (docs/reference/admin-api.md).
 class AdminHandler : public ports::HttpHandler {
  public:
   AdminHandler(AdminService& service, ports::asio::any_io_executor logic,

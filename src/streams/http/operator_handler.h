@@ -11,10 +11,10 @@
 namespace drivers {
 
 /// What the admin listener of a stream node answers: its administration, and the streams, so that
-/// the web page needs no other address than the one that it came from (docs/web.md). A web page
-/// from elsewhere gets nothing here (rule Q20) but whether the node lives, unless the operator lets
-/// it read administration. What a stream holds is shown as if it came from elsewhere, too: it may
-/// be a page, and that of anybody who may append.
+/// the web page needs no other address than the one that it came from (docs/internals/web-ui.md). A
+/// web page from elsewhere gets nothing here (rule Q20) but whether the node lives, unless the
+/// operator lets it read administration. What a stream holds is shown as if it came from elsewhere,
+/// too: it may be a page, and that of anybody who may append.
 class OperatorHandler final : public ports::HttpHandler {
  public:
   struct Options {

@@ -15,8 +15,8 @@
 
 namespace drivers {
 
-/// Durable Streams over HTTP (docs/http.md): parses on the network thread, asks the service on the
-/// logic thread, answers on the network thread. Outlives the server that calls it.
+/// Durable Streams over HTTP (docs/reference/http.md): parses on the network thread, asks the
+/// service on the logic thread, answers on the network thread. Outlives the server that calls it.
 class StreamHandler : public ports::HttpHandler {
  public:
   /// `threads`: the server's network threads, in their order. `clock`: only its now() and

@@ -40,8 +40,8 @@ struct KafkaOptions {
 };
 
 /// What Kafka's protocol asks of a stream node, without its bytes: topics are streams
-/// (docs/kafka.md), and who owns a stream leads its partition. Lives on the logic thread; outlives
-/// its callers.
+/// (docs/reference/kafka.md), and who owns a stream leads its partition. Lives on the logic thread;
+/// outlives its callers.
 class KafkaService {
  public:
   KafkaService(Engine& engine, KafkaOptions options);

@@ -11,14 +11,16 @@
 
 namespace stream {
 
-// How streams and Kafka's topics are one (docs/kafka.md): partition 3 of the topic `orders` is the
-// stream `orders/3`. Its partitions are as many as there are streams `orders/0`, `orders/1` ...
-// without a gap. If there is no `orders/0`, the stream `orders` is the only partition of the topic
-// `orders`. So each side sees what the other makes, and no state says it twice.
+// How streams and Kafka's topics are one (docs/reference/kafka.md): partition 3 of the topic
+// `orders` is the stream `orders/3`. Its partitions are as many as there are streams `orders/0`,
+// `orders/1` ... without a gap. If there is no `orders/0`, the stream `orders` is the only
+// partition of the topic `orders`. So each side sees what the other makes, and no state says it
+// twice.
 
 inline constexpr std::size_t kMaxTopicName = 249;
 inline constexpr std::int32_t kMaxPartitions = 10'000;
-/// The streams below this are the coordinators' of groups (docs/group-format.md), and no topic.
+/// The streams below this are the coordinators' of groups
+/// (docs/internals/formats/consumer-groups.md), and no topic.
 inline constexpr std::string_view kGroupStreams = "__groups";
 bool is_group_stream(std::string_view name);
 

@@ -15,7 +15,7 @@
 namespace stream {
 
 // The configurations of topics that are known here, by Kafka's names: what each may be, and what it
-// does. docs/kafka.md has the same table for people.
+// does. docs/reference/kafka.md has the same table for people.
 
 enum class SettingType : std::uint8_t { boolean, text, integer, big_integer, real, list };
 

@@ -11,7 +11,7 @@
 namespace drivers {
 
 // Tokens of a stream cluster are streams without records, one each, and what is kept of them are
-// the stream's settings (docs/decisions/0031): `__access/tokens/NAME`.
+// the stream's settings (docs/internals/decisions/0031): `__access/tokens/NAME`.
 inline constexpr std::string_view kTokenStreams = "__access/tokens/";
 
 /// The token of --bootstrap-token-file. Nodes have their own, so none in the log is called so:

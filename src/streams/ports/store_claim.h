@@ -12,8 +12,8 @@ struct StoreClaim {
   bool may_be_new = false;  // Nothing of this cluster can be there yet.
 };
 
-/// Makes or checks a cluster's marker in an object store (docs/marker-format.md). Two that make it
-/// at once agree on the one that won.
+/// Makes or checks a cluster's marker in an object store (docs/internals/formats/markers.md). Two
+/// that make it at once agree on the one that won.
 ///
 /// A marker that an earlier start made, perhaps on another machine, proves what a node alone
 /// cannot: that both see one store, in which neither replaces what the other one created (rule

@@ -27,7 +27,7 @@ def pytest_collection_modifyitems(items):
     named = set().union(*claim_tests().values())
     for item in items:
         marks = {mark for mark, files in MARKED_FILES.items() if item.path.name in files}
-        if f"{item.path.name}::{item.originalname}" in named:
+        if f"{item.path.name}::{item.originalname}" in named or "_tutorial_" in item.originalname:
             marks.add("core")
         for mark in marks:
             item.add_marker(mark)

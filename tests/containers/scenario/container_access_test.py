@@ -1,4 +1,4 @@
-"""Who may do what on a container cluster: tokens and TLS at the API of its nodes. docs/containers.md"""
+"""Who may do what on a container cluster: tokens and TLS at the API of its nodes. docs/how-to/tls-and-tokens.md"""
 import json
 
 import requests

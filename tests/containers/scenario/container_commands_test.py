@@ -1,4 +1,4 @@
-"""Everyday commands of a container cluster, as a script uses them: what is on stdout, `--json`, the exit status (docs/cli.md)."""
+"""Everyday commands of a container cluster, as a script uses them: what is on stdout, `--json`, the exit status (docs/reference/command-line.md)."""
 import json
 import subprocess
 

@@ -1,28 +1,51 @@
-"""What README.md tells a newcomer to type for containers works as it stands there: every ```sh block after the comment
-`<!-- containers -->`, in order, in one empty folder of a machine with Docker."""
+"""The container examples of the README and the tutorials work as written, in empty directories of machines with Docker."""
 import os
 import re
+import shutil
+import time
 
-from conftest import BINARY, ROOT
+from conftest import BINARY, PATIENCE_SEC
+from doc_examples import container_steps, run_in_one_shell
 from docker_host import IMAGE, docker_network  # noqa: F401 (a fixture)
 
 
-def blocks():
-    return re.findall(r"<!-- containers -->\n```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+class Machine:
+    def __init__(self, network, name):
+        self.host = network.host(name)
+        self.host.docker("tag", IMAGE, "busybox")  # There is no registry.
+        self.folder = self.host.dir / "demo"
+        self.folder.mkdir()
+
+    def run(self, script):
+        env = {name: value for name, value in os.environ.items() if not name.startswith("CLOUDULER_")}
+        script = f"set -euo pipefail\ncd {self.folder}\nPATH={BINARY.parent}:$PATH\n{script}"
+        return self.host.run("bash", "-c", script, env=env, timeout=120)
 
 
 def test_the_container_commands_of_the_readme_work_as_written(docker_network):  # noqa: F811
-    steps = blocks()
-    assert len(steps) == 3
-    host = docker_network.host("a")
-    host.docker("tag", IMAGE, "busybox")  # There is no registry.
-    folder = host.dir / "demo"
-    folder.mkdir()
-    script = "\n".join(["set -euo pipefail", f"cd {folder}", f"PATH={BINARY.parent}:$PATH", *steps])
-    env = {name: value for name, value in os.environ.items() if not name.startswith("CLOUDULER_")}
-    printed = host.run("bash", "-c", script, env=env, timeout=120)
-    assert '"ready":true' in printed
-    assert "hello is up" in printed
-    assert re.search(r"hello\.web\.1 +a +running", printed)
-    container = host.docker("ps", "--format", "{{.ID}}")
-    assert printed.count(container) >= 3, "the same container answered before and after"
+    machine = Machine(docker_network, "a")
+    printed = run_in_one_shell(container_steps("README.md"), machine.run)
+    assert machine.host.docker("ps", "--format", "{{.ID}}") in printed.splitlines(), "the container returned its host name"
+
+
+def test_the_first_stack_tutorial_works_as_written(docker_network):  # noqa: F811
+    machine = Machine(docker_network, "a")
+    printed = run_in_one_shell(container_steps("docs/tutorials/first-stack.md"), machine.run)
+    names = re.findall(r"\b[0-9a-f]{12}$", printed, re.M)
+    assert len(names) == 3 and len(set(names)) == 1, f"one container responded before and after the restart:\n{printed}"
+    assert machine.host.docker("ps", "-q") == ""
+
+
+def test_the_container_failover_tutorial_works_as_written(docker_network):  # noqa: F811
+    machines = {name: Machine(docker_network, name) for name in "abc"}
+    for step in container_steps("docs/tutorials/failover.md"):
+        machine = machines[step.host]
+        if step.power_off:
+            machines[step.power_off].host.power_off()
+        if step.host != "a":
+            shutil.copy(machines["a"].folder / f"{step.host}.token", machine.folder)
+        deadline = time.monotonic() + (PATIENCE_SEC if step.is_repeated else 0)
+        while not step.matches(printed := machine.run(step.commands)) and time.monotonic() < deadline:
+            time.sleep(0.5)
+        step.check(printed)
+    assert [len(machines[name].host.docker("ps", "-q").split()) for name in "ab"] == [1, 0]

@@ -1,107 +1,94 @@
-"""What docs/ names is there: tests, flags with their defaults, metrics, lines of the log."""
+"""The manual agrees with the program: links, the command line reference, metrics and log messages."""
+import pathlib
 import re
 import subprocess
+import sys
 
 from conftest import BINARY, ROOT
 
-OPERATIONS = (ROOT / "docs/operations.md").read_text()
+PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
+# Users alert on these phrases, because the operations page of an earlier release listed them.
+ALERT_PHRASES = (ROOT / "tests/golden/releases/alert-phrases.txt").read_text().splitlines()
 
 
-def table_rows(text, begins):
-    """The cells of each row whose first cell begins like this."""
-    rows = [[cell.strip() for cell in line.strip("|").split(" | ")] for line in text.splitlines() if line.startswith("| ")]
-    return [row for row in rows if re.match(begins, row[0])]
+def prose(page):
+    return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.M | re.S)
 
 
-def section(heading):
-    return OPERATIONS.split(f"\n{heading}\n", 1)[1].split("\n## ", 1)[0]
+def anchors(page):
+    """As GitHub derives them from the headings."""
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in re.findall(r"^#+ (.*)$", prose(page), re.M)}
 
 
-def names_there():
-    """All tests of the tree, as docs name them: FILE::Suite.Name and FILE::test_name."""
-    found = set()
-    for file in (ROOT / "tests").rglob("*_test.cc"):
-        for suite, name in re.findall(r"\bTEST(?:_[FP])?\(\s*(\w+),\s*(\w+)\s*\)", file.read_text()):
-            found.add(f"{file.name}::{suite}.{name}")
-    for file in (ROOT / "tests").glob("*/scenario/**/*_test.py"):
-        found |= {f"{file.name}::{name}" for name in re.findall(r"^def (test_\w+)\(", file.read_text(), re.M)}
-    return found
+def links(page):
+    """(file, anchor) of each link within the repository."""
+    targets = re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(page)))
+    parts = [target.partition("#") for target in targets if not re.match("https?://", target)]
+    return [((page.parent / path).resolve() if path else page, anchor) for path, _, anchor in parts]
 
 
-def named_in(page):
-    return set(re.findall(r"`([\w.]+_test\.\w+::[\w.]+)`", (ROOT / "docs" / page).read_text()))
+def source_text():
+    text = "\n".join(file.read_text() for file in sorted((ROOT / "src").rglob("*")) if file.suffix in (".cc", ".h"))
+    return re.sub(r'"\s*\n\s*"', "", text)  # Joins literals that continue on the next line.
 
 
-def test_every_test_that_failover_and_safety_name_is_there():
-    assert len(named_in("failover.md")) > 80
-    assert len(named_in("safety.md")) > 30
-    assert (named_in("failover.md") | named_in("safety.md")) - names_there() == set()
+def test_every_link_has_a_target():
+    found = [(page, file, anchor) for page in PAGES for file, anchor in links(page)]
+    assert len(found) > 200
+    assert [f"{page.relative_to(ROOT)}: {file}#{anchor}" for page, file, anchor in found
+            if not file.exists() or (anchor and anchor not in anchors(file))] == []
 
 
-def test_each_way_to_two_writers_and_each_job_has_a_test():
-    lines = [line for line in (ROOT / "docs/safety.md").read_text().splitlines() if re.match(r"\| (?!-|how it|job )", line)]
-    assert len(lines) > 25
-    assert [line for line in lines if not re.search(r"`\w+_test\.\w+::|the same;", line)] == []
+def test_every_page_can_be_reached_from_the_readme():
+    reached, waiting = set(), [ROOT / "README.md"]
+    while waiting:
+        page = waiting.pop()
+        if page in PAGES and page not in reached:
+            reached.add(page)
+            waiting += [file for file, _ in links(page)]
+    assert set(PAGES) - reached == set()
 
 
-def test_every_mutant_that_failover_names_is_there():
-    text = (ROOT / "docs/failover.md").read_text()
-    named = {name for names in re.findall(r"mutants ([\w, ]+) \|", text) for name in names.split(", ")}
-    assert len(named) > 3
-    assert named <= {file.stem for file in (ROOT / "tests/streams/mutants/cluster").glob("*.mutant")}
+def test_every_page_that_a_message_or_comment_names_exists():
+    found = subprocess.run(["git", "grep", "-IoE", r"\bdocs/[a-z0-9/-]+\.md", "--", ":!tools/files-at-a12c56b.txt", ":!tests/golden"],
+                           cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
+    assert [line for line in found if not (ROOT / line.partition(":")[2]).exists()] == []
 
 
-def test_every_test_and_mutant_that_container_failover_names_is_there():
-    text = (ROOT / "docs/container-failover.md").read_text()
-    named = set(re.findall(r"`([\w.]+_test\.\w+::[\w.]+)`", text))
-    assert len(named) > 30
-    assert named - names_there() == set()
-    mutants = {name for names in re.findall(r"mutants? ([\w, ]+) \|", text) for name in names.split(", ")}
-    assert mutants == {file.stem for folder in ("containers", "quorum") for file in (ROOT / "tests/containers/mutants").rglob(f"{folder}/*.mutant")}
+def test_rule_numbers_appear_in_no_message_and_no_user_page():
+    rule = re.compile(r"\b[SPCQ][0-5]\d\b")
+    user_pages = [page for page in PAGES if "internals" not in page.parts and page.name not in ("ARCHITECTURE.md", "CONTRIBUTING.md")]
+    assert [page.name for page in user_pages if rule.search(page.read_text())] == []
+    literals = re.findall(r'//.*|\'\\?.\'|"((?:[^"\\\n]|\\.)*)"', source_text())
+    assert len(literals) > 2000
+    assert [text for text in literals if rule.search(text)] == []
 
 
-def test_every_claim_and_rule_of_the_container_service_has_a_test_or_mutant_that_names_it():  # Q34
-    files = [file for kind in ("*_test.cc", "*_test.py", "*.mutant") for file in (ROOT / "tests").rglob(kind)]
-    named = {name for file in files for name in re.findall(r"\b[CQ]\d\d\b", file.read_text())}
-    wanted = {f"C{number:02}" for number in range(1, 21)} | {f"Q{number:02}" for number in range(1, 52)}
-    assert wanted - named == set()
+def test_the_command_line_reference_is_current():
+    generated = subprocess.check_output([sys.executable, ROOT / "tools/package/command_reference.py", BINARY], text=True)
+    assert generated == (ROOT / "docs/reference/command-line.md").read_text(), "run ./dev docs"
 
 
-def test_failover_speaks_of_every_claim_once():
-    rows = table_rows((ROOT / "docs/failover.md").read_text(), r"[SP]\d\d$")
-    claims = [f"S{number:02}" for number in range(1, 41)] + [f"P{number:02}" for number in range(1, 26)]
-    assert [row[0] for row in rows] == claims
-    for claim, _, tests, gap in rows:
-        assert "::" in tests or "not shown yet" in gap or "comes with Kafka" in gap, claim
-
-
-def test_every_flag_is_told_with_its_default():
-    help_text = subprocess.run([str(BINARY), "serve", "--help"], capture_output=True, text=True, check=True).stdout
-    flags = dict(re.findall(r"^  (--[a-z-]+) ?[^\n]*?(?:\n {20,})?((?:[^\n]*?)\(CLOUDULER_\w+\))$", help_text, re.M))
-    for flag, rest in flags.items():
-        default = re.search(r"\[([^\]]+)\] \(CLOUDULER_\w+\)$", rest)
-        flags[flag] = default and default[1]
-    assert len(flags) == len(re.findall(r"\(CLOUDULER_\w+\)$", help_text, re.M))
-    told = {}
-    for flag, default, *_ in table_rows(section("## Every flag of `serve`"), r"`--"):
-        told[flag.strip("`")] = default.strip("`") if re.fullmatch(r"`[^`]+`", default) else None
-    assert told == flags
-
-
-def test_every_metric_is_told():
-    named = set(re.findall(r"clouduler_[a-z_]+[a-z]", section("## What to watch")))
+def test_the_reference_lists_every_stream_metric():
+    page = (ROOT / "docs/reference/metrics.md").read_text()
+    named = set(re.findall(r"clouduler_[a-z_]+[a-z]", re.sub(r"\n## Container nodes.*?(?=\n## |\Z)", "", page, flags=re.S)))
     node = (ROOT / "src/streams/cli/server/node_admin.cc").read_text()
     there = {"clouduler_" + name for name in re.findall(r'\b(?:counter|gauge)\(\s*"([a-z_]+)"', node)}
     there |= {"clouduler_" + name for name in re.findall(r'\badd\((?:counter|gauge), "([a-z_]+)"', node)}
-    for file in ("src/streams/cli/server/node_admin.cc", "src/base/cli/server/access_samples.cc", "src/base/cli/server/process_samples.cc", "src/streams/http/metrics.cc"):
-        there |= set(re.findall(r'"(clouduler_[a-z_]+[a-z])"', (ROOT / file).read_text()))
+    for folder in ("src/streams", "src/base"):
+        for file in pathlib.Path(ROOT, folder).rglob("*.cc"):
+            there |= set(re.findall(r'"(clouduler_[a-z_]+[a-z])"', file.read_text()))
     assert named == there
 
 
-def test_every_line_of_the_log_that_is_told_is_there():
-    source = "\n".join(file.read_text() for file in sorted((ROOT / "src").rglob("*.cc")))
-    source = re.sub(r'"\s*\n\s*"', "", source)  # Literals that go on in the next line.
-    rows = table_rows(OPERATIONS.split("### Lines of the log")[1].split("\n## ")[0], "`")
-    lines = [re.fullmatch(r"`(.+)`", row[0])[1] for row in rows]
-    assert len(lines) > 10
-    assert [line for line in lines if line not in source and "log_pkey" not in line] == []
+def test_every_log_message_of_the_reference_is_in_the_program():
+    phrases = re.findall(r"^\| `(.+?)` \|", (ROOT / "docs/reference/log-messages.md").read_text(), re.M)
+    assert len(phrases) > len(ALERT_PHRASES)
+    source = source_text()
+    assert [phrase for phrase in phrases if phrase not in source and "log_pkey" not in phrase] == []
+
+
+def test_the_program_still_logs_every_phrase_that_users_alert_on():
+    source = source_text()
+    assert len(ALERT_PHRASES) > 30
+    assert [phrase for phrase in ALERT_PHRASES if phrase.strip("`") not in source] == []

@@ -1,4 +1,4 @@
-"""Installs Clouduler on fresh systems, which cannot see the checkout, and follows the README there."""
+"""Installs Clouduler on fresh systems, which cannot see the checkout, and follows the tutorials there."""
 import json
 import os
 import shutil

@@ -11,6 +11,7 @@ import requests
 import yaml
 
 from conftest import BINARY, ROOT, free_port, is_free, wait_for
+from doc_examples import run_in_one_shell, stream_steps
 from postgres_server import PROGRAMS
 from s3_server import PROGRAM
 
@@ -126,6 +127,20 @@ def test_what_a_trial_says_can_be_done_next_works(trial):
     done = subprocess.run(["bash", "-euc", steps], cwd=trial.dir.parent, env=env, capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "good morning\n" in done.stdout and "lease_holder" in done.stdout
+
+
+def test_the_stream_failover_tutorial_works_as_written(trial):
+    trial.start()
+    (trial.dir.parent / "packaging").symlink_to(TRIAL.parent)
+
+    def run(script):
+        done = subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=trial.dir.parent, env=trial.env,
+                              capture_output=True, text=True, timeout=120)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+    run_in_one_shell(stream_steps("docs/tutorials/failover.md"), run)
+    assert trial.process.wait(timeout=60) == 0
+    assert any(" is fenced: " in (trial.dir / f"node{node}.log").read_text() for node in (1, 3))
 
 
 def test_a_trial_says_what_is_missing_or_taken(trial):

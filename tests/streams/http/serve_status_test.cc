@@ -101,7 +101,7 @@ TEST(ServeStatusTest, EveryAnswerCarriesTheSecurityAndCorsHeaders) {
     }
     seen.insert(one.status);
   }
-  // All that docs/http.md has.
+  // All that docs/reference/http.md has.
   EXPECT_EQ(seen, (std::set<unsigned>{200, 201, 204, 304, 307, 400, 403, 404, 405, 408, 409, 410,
                                       413, 415, 417, 428, 429, 431, 500, 501, 503, 505, 507}));
 }

@@ -1,4 +1,4 @@
-# What is asked of a real Kafka broker and of clouduler: player.py says how, docs/kafka.md why.
+# What is asked of a real Kafka broker and of clouduler: player.py says how, docs/internals/kafka.md why.
 #
 # A story may have topics that are there before it begins, `play`: versions that it is one of, and `alone: yes` if it asks of all there is. Its
 # steps are facts, each with a request and perhaps:

@@ -10,7 +10,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Load for tests of failover; docs/verify.md says what it prints. It goes on until its input ends.
+ * Load for tests of failover; docs/internals/verify.md says what it prints. It goes on until its input ends.
  *
  * <p>write SERVERS TOPIC PARTITIONS [TRANSACTIONAL_ID], or read SERVERS TOPIC GROUP
  */

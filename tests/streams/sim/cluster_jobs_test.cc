@@ -8,8 +8,8 @@
 #include "streams/model/state/machine.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
-// Work that one node does for all (docs/safety.md, "Who runs which job"): by several at once, by
-// one that is behind, and for one that died in the middle of an upload.
+// Work that one node does for all (docs/internals/stream-safety.md, "Background jobs"): by several
+// at once, by one that is behind, and for one that died in the middle of an upload.
 
 namespace sim {
 namespace {

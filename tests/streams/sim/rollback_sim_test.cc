@@ -13,7 +13,7 @@
 #include "tests/streams/sim/stream_client.h"
 
 // A random history, then the command log loses its last N entries, then the history goes on.
-// docs/simulation.md lists what is checked.
+// docs/internals/simulation.md lists what is checked.
 
 namespace sim {
 namespace {

@@ -6,8 +6,8 @@
 #include "streams/node/rollback/marker.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
-// The command log loses its last entries (docs/safety.md). Unless a test says otherwise, no running
-// node has seen the lost entries, so the stores are the only evidence.
+// The command log loses its last entries (docs/internals/stream-safety.md). Unless a test says
+// otherwise, no running node has seen the lost entries, so the stores are the only evidence.
 
 namespace sim {
 namespace {

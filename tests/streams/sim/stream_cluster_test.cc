@@ -7,7 +7,8 @@
 #include "streams/model/state/machine.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
-// Single claims about a cluster of stream nodes, each as a short story (docs/failover.md).
+// Single claims about a cluster of stream nodes, each as a short story
+// (docs/internals/requirements.md).
 
 namespace sim {
 namespace {

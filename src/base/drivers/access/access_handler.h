@@ -14,7 +14,7 @@
 namespace drivers {
 
 /// What stands before a listener that others reach: who shows no token that grants what a request
-/// needs is told so, and `next` never hears of it (docs/operations.md, "Who may do what").
+/// needs is told so, and `next` never hears of it (docs/how-to/tls-and-tokens.md).
 class AccessHandler final : public ports::HttpHandler {
  public:
   using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;

@@ -11,8 +11,8 @@
 
 namespace adapters {
 
-/// The containers of this machine's Docker, by the Engine API at its socket. docs/docker.md says
-/// what is asked of it and why.
+/// The containers of this machine's Docker, by the Engine API at its socket.
+/// docs/internals/docker.md says what is asked of it and why.
 class DockerEngine final : public ports::ContainerEngine {
  public:
   /// `config_path` is where `docker login` keeps its logins, for images; it need not be there.

@@ -13,7 +13,8 @@
 
 namespace adapters {
 
-// The Engine API's JSON and our values. Pure; docs/docker.md says what is asked of Docker.
+// The Engine API's JSON and our values. Pure; docs/internals/docker.md says what is asked of
+// Docker.
 
 /// The body of POST /containers/create. Further networks are connected to afterwards: before API
 /// 1.44 a container is created in one at most.

@@ -12,7 +12,7 @@
 namespace adapters {
 
 /// With Docker's systemd cgroup driver, systemd creates a slice unit for the cgroup of each run.
-/// This class manages those units; the guard manages the cgroups. See docs/guard.md.
+/// This class manages those units; the guard manages the cgroups. See docs/internals/guard.md.
 class SystemdSlices {
  public:
   /// `group` names the node, as for the guard.

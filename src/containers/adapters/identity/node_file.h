@@ -12,7 +12,7 @@
 namespace adapters {
 
 /// What `data_dir/identity/node` holds: who the node is, and whom it may listen to at first.
-/// docs/peers.md. Fields are only ever appended.
+/// docs/internals/peers.md. Fields are only ever appended.
 struct NodeFile {
   core::NodeId node{};
   core::ClusterIdentity cluster;

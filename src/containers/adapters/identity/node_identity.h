@@ -13,8 +13,8 @@
 
 namespace adapters {
 
-/// Who a container node is, as `data_dir/identity/` keeps it; docs/peers.md has the files. An empty
-/// data_dir is nobody: its node must join again and gets a new number (rule Q31).
+/// Who a container node is, as `data_dir/identity/` keeps it; docs/internals/peers.md has the
+/// files. An empty data_dir is nobody: its node must join again and gets a new number (rule Q31).
 struct NodeIdentity {
   core::NodeId node{};
   core::ClusterIdentity cluster;

@@ -13,7 +13,7 @@
 namespace adapters {
 
 // What goes over a connection between nodes: frames, the first of them a hello from each side.
-// docs/peers.md has the bytes. Pure, and fuzzed.
+// docs/internals/peers.md has the bytes. Pure, and fuzzed.
 
 enum class FrameKind : std::uint8_t {
   hello = 1,  // PeerHello.

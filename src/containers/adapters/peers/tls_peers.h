@@ -16,7 +16,7 @@ namespace adapters {
 class WorkerPool;
 
 /// The other nodes over TCP and mutual TLS 1.3: one port a node, on which nodes also join.
-/// docs/peers.md has what is sent. Everything runs on `executor`, one thread.
+/// docs/internals/peers.md has what is sent. Everything runs on `executor`, one thread.
 ///
 ///     listen -> set_members, on_post, on_ask -> serve -> ... -> stop
 class TlsPeers final : public ports::Peers {

@@ -10,7 +10,7 @@
 namespace adapters {
 
 // How a node gets what makes it one: asked for by the node, given by a voter. The structs are what
-// is sent, docs/peers.md.
+// is sent, docs/internals/peers.md.
 
 struct JoinRequest {
   std::string secret;  // The token's.

@@ -10,9 +10,9 @@
 
 namespace adapters {
 
-// A member's directory, docs/raft.md: the library's files, and beside them ours: `member` says
-// whose it is, `state` is the command log's newest snapshot, `change` what a crash may leave half
-// done, `reserve` space to start with, `lock` who uses it.
+// A member's directory, docs/internals/raft.md: the library's files, and beside them ours: `member`
+// says whose it is, `state` is the command log's newest snapshot, `change` what a crash may leave
+// half done, `reserve` space to start with, `lock` who uses it.
 
 /// Makes it, whole or not at all; `fill` puts in what is there from the start. conflict: it exists.
 core::Result<void> make_raft_directory(

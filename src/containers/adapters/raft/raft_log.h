@@ -17,7 +17,8 @@ namespace adapters {
 
 class RaftRunner;
 
-/// The command log of a cluster whose nodes keep it themselves, by majority: docs/raft.md.
+/// The command log of a cluster whose nodes keep it themselves, by majority:
+/// docs/internals/raft.md.
 ///
 /// Works on every member: what is appended at a follower goes to the leader. `read` gives what is
 /// committed, as far as this member knows. Snapshots and truncation are each member's own affair.

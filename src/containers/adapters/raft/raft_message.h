@@ -10,8 +10,8 @@
 
 namespace adapters {
 
-// What members of a raft group tell each other, docs/raft.md. The sender is known from the
-// connection, so no message names it. Fields are only ever appended.
+// What members of a raft group tell each other, docs/internals/raft.md. The sender is known from
+// the connection, so no message names it. Fields are only ever appended.
 
 // Kinds of entries and roles of members, as the library numbers them.
 constexpr std::uint8_t kRaftCommand = 1;

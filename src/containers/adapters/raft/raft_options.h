@@ -10,7 +10,7 @@
 
 namespace adapters {
 
-/// How one member of a raft group keeps its log, docs/raft.md.
+/// How one member of a raft group keeps its log, docs/internals/raft.md.
 struct RaftOptions {
   std::string directory;  // Of this member and this group alone.
   core::ClusterIdentity cluster;

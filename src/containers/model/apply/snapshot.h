@@ -11,7 +11,7 @@
 
 namespace container {
 
-// The whole state as bytes, docs/container-log.md.
+// The whole state as bytes, docs/internals/formats/container-log.md.
 
 inline constexpr std::uint8_t kSnapshotVersion = 1;
 

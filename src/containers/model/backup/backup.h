@@ -16,7 +16,7 @@
 namespace container {
 
 // The content of a cluster, without its nodes and what they run: what a git repository keeps of it
-// (docs/git-backup.md) and `clouduler restore` reads back.
+// (docs/internals/git-backup.md) and `clouduler restore` reads back.
 
 /// Which state of which cluster it is. Of one cluster the higher (generation, entry) is the later.
 struct BackupStamp {

@@ -7,8 +7,8 @@
 
 namespace container {
 
-// Where the files of a backup lie in its repository: docs/git-backup.md. Stored: a change needs
-// another version.
+// Where the files of a backup lie in its repository: docs/internals/git-backup.md. Stored: a change
+// needs another version.
 
 constexpr std::uint64_t kBackupLayout = 1;
 

@@ -31,8 +31,9 @@ struct ParsedStack {
   bool has_errors() const;
 };
 
-/// Reads a compose file as `docker compose` does; docs/compose.md says what is supported. Pure, but
-/// for `files`: whoever has to send the files along calls this once and keeps what it asked for.
+/// Reads a compose file as `docker compose` does; docs/reference/compose.md says what is supported.
+/// Pure, but for `files`: whoever has to send the files along calls this once and keeps what it
+/// asked for.
 ///
 /// `variables` come before those of the `.env` beside the file. COMPOSE_PROFILES among them chooses
 /// profiles (`a,b` or `*`). `stack_name`, unless empty, is the default of kProjectVariable.

@@ -8,8 +8,8 @@
 namespace container {
 
 // Every time that a node's fence and the leader's patience hang on, in one table (rule Q05). What
-// an operator sets is in FailoverSettings. docs/container-failover.md draws the line that they
-// make:
+// an operator sets is in FailoverSettings. docs/internals/container-fencing.md draws the line that
+// they make:
 //
 //   node     counter leaves ... deadline = it + fence timeout ... look ... grace ... kill
 //   leader       it arrives = E ...................................................... others may

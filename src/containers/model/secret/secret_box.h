@@ -9,7 +9,7 @@
 namespace container {
 
 /// Seals texts with the key that all nodes of a cluster have, and opens them: what is in the log is
-/// sealed. docs/decisions/0027 says what that protects against.
+/// sealed. docs/internals/decisions/0027 says what that protects against.
 ///
 /// A text that is sealed again for the same place comes to the same bytes, so that a deploy that
 /// changes nothing is one, and nothing here needs chance. Holds no state; any thread may use it.

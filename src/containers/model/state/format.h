@@ -8,7 +8,8 @@ namespace container {
 
 // Format levels of the container service's log that this build reads and writes (rule Q18): 2 came
 // with SetFormatLevel and the commands behind it, 3 with RotateKeys, sealed environments and
-// State::drive_ids, 4 with SetDefaultDrive, 5 with instance volumes. docs/container-log.md.
+// State::drive_ids, 4 with SetDefaultDrive, 5 with instance volumes.
+// docs/internals/formats/container-log.md.
 inline constexpr std::uint32_t kOldestFormat = 1;
 inline constexpr std::uint32_t kNewestFormat = 5;
 

@@ -126,7 +126,8 @@ struct AccessRow {
 struct EventRow {
   core::Index index{};
   core::WallMs at_ms = 0;
-  std::string what;  // node-unreachable, instance-placed ... docs/container-api.md lists them.
+  std::string
+      what;  // node-unreachable, instance-placed ... docs/reference/container-api.md lists them.
   std::string text;  // A sentence.
   bool operator==(const EventRow&) const = default;
 };

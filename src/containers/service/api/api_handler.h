@@ -22,8 +22,8 @@ struct ContainerApiOptions {
   std::function<std::vector<Sample>()> process_samples;  // Of the process, for /metrics.
 };
 
-/// What a container node's API answers (docs/container-api.md). Reads come from the node's own
-/// view; changes go through the log from whatever node was asked.
+/// What a container node's API answers (docs/reference/container-api.md). Reads come from the
+/// node's own view; changes go through the log from whatever node was asked.
 ///
 /// Requests are judged and compose files read on the connection's thread; all else happens on the
 /// logic thread.

@@ -13,8 +13,8 @@
 
 namespace adapters {
 
-// One object of an object chain: docs/chain-format.md. A header, the payload, and the header again,
-// so that no single damaged place hides how the chain goes on.
+// One object of an object chain: docs/internals/formats/object-chain.md. A header, the payload, and
+// the header again, so that no single damaged place hides how the chain goes on.
 
 inline constexpr std::size_t kChainHeader = 96;
 inline constexpr std::uint16_t kChainVersion = 2;

@@ -17,8 +17,8 @@
 namespace adapters {
 
 /// Write-ahead logs as chains of objects below `wal/{cluster}/{node}/{epoch}/` of any object store,
-/// so that one node can take over the log of another. docs/chain-format.md has the format. The
-/// store, the timers and this must outlive the logs.
+/// so that one node can take over the log of another. docs/internals/formats/object-chain.md has
+/// the format. The store, the timers and this must outlive the logs.
 class ChainStore final : public ports::SharedWalStore {
  public:
   /// `url` is where the store is, for people.

@@ -32,7 +32,7 @@ struct FileWalOptions {
 };
 
 /// Write-ahead logs in segment files below `{root}/{node}/{epoch}/`, for one process: the root is
-/// locked. docs/wal-format.md has the format. A failed write or sync ends the process.
+/// locked. docs/internals/formats/wal.md has the format. A failed write or sync ends the process.
 ///
 /// Must be destroyed before the executors of those who call it, and after the logs it made.
 class FileWalStore final : public ports::WalStore {

@@ -9,7 +9,8 @@
 namespace adapters {
 
 // The front of a local write-ahead log: the file `front` beside its segments says where the log
-// begins, so that what was trimmed can be told from what is missing. docs/wal-format.md, "Front".
+// begins, so that what was trimmed can be told from what is missing. docs/internals/formats/wal.md,
+// "Front".
 
 struct WalFront {
   std::uint64_t segment = 0;   // The first that anybody needs...

@@ -11,11 +11,11 @@
 
 namespace adapters {
 
-// The outer framing of a local write-ahead log: docs/wal-format.md, "Segments". All integers are
-// little-endian. A segment is a header block, then records, each padded to whole blocks, then
-// zeros, then a footer block. What says how long a record is stands at both of its ends, so that no
-// single damaged place hides where the next one begins. The footer is written when the log goes on
-// in another segment: that one can then not be lost without a trace.
+// The outer framing of a local write-ahead log: docs/internals/formats/wal.md, "Segments". All
+// integers are little-endian. A segment is a header block, then records, each padded to whole
+// blocks, then zeros, then a footer block. What says how long a record is stands at both of its
+// ends, so that no single damaged place hides where the next one begins. The footer is written when
+// the log goes on in another segment: that one can then not be lost without a trace.
 
 inline constexpr std::size_t kWalBlock = 4096;
 inline constexpr std::size_t kRecordHeader = 64;

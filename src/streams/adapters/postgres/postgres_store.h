@@ -21,7 +21,7 @@ struct PostgresStoreOptions {
 
 /// Small objects in a table of a PostgreSQL database: what write-ahead logs there are made of. The
 /// name is the table's key, so of several writers of one name one succeeds, however late a
-/// statement arrives. docs/postgres.md has the table.
+/// statement arrives. docs/internals/postgres.md has the table.
 ///
 /// With synchronous standbys, success and `conflict` from put_if_absent() mean that they have the
 /// object, and list() returns only objects that they have. A takeover relies on the latter: it must

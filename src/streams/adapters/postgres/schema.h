@@ -5,8 +5,8 @@
 
 namespace adapters {
 
-/// Creates the tables of docs/postgres.md unless they are there. Nodes that do so at once wait for
-/// each other.
+/// Creates the tables of docs/internals/postgres.md unless they are there. Nodes that do so at once
+/// wait for each other.
 ///
 /// invalid: the server or the schema is not to be used, and why. unavailable: PostgreSQL is not
 /// there, or refuses it.

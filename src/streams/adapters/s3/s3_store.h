@@ -9,7 +9,8 @@
 
 namespace adapters {
 
-/// Objects in a bucket of S3 or of what speaks its protocol. docs/s3.md says what it asks of it.
+/// Objects in a bucket of S3 or of what speaks its protocol. docs/internals/s3.md says what it asks
+/// of it.
 ///
 /// A creation carries `If-None-Match: *` and a token of its own as metadata. Whenever the store
 /// says that the object exists, its token tells whether that was this very call, whose answer was

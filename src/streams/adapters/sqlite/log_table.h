@@ -15,7 +15,8 @@ class Exception;
 
 namespace adapters {
 
-/// The command log in one SQLite file, docs/log-format.md. Blocks; used by one thread at a time.
+/// The command log in one SQLite file, docs/internals/formats/command-log.md. Blocks; used by one
+/// thread at a time.
 ///
 /// The file is locked as long as this lives. What fails leaves things as they were; after an error
 /// of the disk the file is opened anew by the next call, so that it recovers when the disk does. A

@@ -109,7 +109,8 @@ ports::Task<core::Result<void>> check_that_it_is_lost(core::ClusterIdentity clus
   if (seen.state == State::unseen && !is_unreachable) {
     co_return core::fail(core::Errc::unavailable,
                          log + " cannot be read from this machine: " + seen.why +
-                             ". If its location is permanently unreachable, add --unreachable");
+                             ". Check the credentials and the network. Only if the storage is "
+                             "permanently gone, add --unreachable");
   }
   co_return core::Result<void>{};
 }

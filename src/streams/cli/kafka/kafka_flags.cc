@@ -77,7 +77,7 @@ std::vector<FlagSpec> with_kafka(std::vector<FlagSpec> own) {
 }
 
 FlagSpec json_flag() {
-  return {"json", "", "", "Print the result as JSON"};
+  return {"json", "", "", "Print the result as JSON, for scripts"};
 }
 
 core::Result<KafkaServers> kafka_servers(const Flags& flags) {

@@ -7,8 +7,8 @@
 
 namespace app {
 
-/// Converts the node's stores if the first release wrote them (docs/format-1.md). Call it with the
-/// directory of the SQLite command log locked, before any store is opened.
+/// Converts the node's stores if the first release wrote them (docs/internals/formats/format-1.md).
+/// Call it with the directory of the SQLite command log locked, before any store is opened.
 core::Result<void> convert_format1(const ServeOptions& options, core::Random& random,
                                    core::WallMs now_ms);
 

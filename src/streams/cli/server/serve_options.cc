@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
 
-/// At most twenty objects a second: docs/decisions/0015 has what that costs.
+/// At most twenty objects a second: docs/internals/decisions/0015 has what that costs.
 constexpr core::Time kS3Flush = 50ms;
 
 bool has_scheme(const std::string& url, std::string_view scheme) {

@@ -110,7 +110,7 @@ constexpr core::Time kRelaySlack = std::chrono::seconds(30);
 }  // namespace
 
 /// Connections on the logic thread cost no change of threads, which on two cores is worth more than
-/// a second thread: docs/decisions/0010.
+/// a second thread: docs/internals/decisions/0010.
 std::size_t network_threads(const ServeOptions& options) {
   if (options.network_threads) return *options.network_threads;
   const std::size_t cores = std::thread::hardware_concurrency();

@@ -12,7 +12,7 @@ namespace app::verify {
 
 // What one keeper (keeper.h) did with its few streams, and what it was told: calls and replies in
 // the order in which they happened. Nothing else decides about it, so that a history can be written
-// down and judged elsewhere; docs/verify.md has the lines.
+// down and judged elsewhere; docs/internals/verify.md has the lines.
 
 enum class Verb : std::uint8_t { create, append, close, trim, remove, read, head };
 

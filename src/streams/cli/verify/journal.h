@@ -8,9 +8,9 @@
 
 namespace app::verify {
 
-// The lines of a journal file; docs/verify.md has the format. A line is appended before the request
-// that it speaks of is sent, or before its answer counts, so that a journal that was cut off at any
-// line still tells the truth.
+// The lines of a journal file; docs/internals/verify.md has the format. A line is appended before
+// the request that it speaks of is sent, or before its answer counts, so that a journal that was
+// cut off at any line still tells the truth.
 
 std::string header_line(const std::string& run);
 std::string stream_line(std::size_t number, const StreamFact& stream);

@@ -10,8 +10,8 @@
 
 namespace drivers {
 
-/// Tells operators of groups of consumers, and how far they are behind (docs/http.md), at a path
-/// that no stream has. Everything else is `next`'s.
+/// Tells operators of groups of consumers, and how far they are behind
+/// (docs/reference/admin-api.md), at a path that no stream has. Everything else is `next`'s.
 ///
 /// Each node keeps some of the groups, and tells of those alone: `?node=ID` asks another one, by a
 /// redirect as to the owner of a stream.

@@ -9,7 +9,8 @@
 
 namespace stream {
 
-// Converts between a group of the classic protocol and its record: docs/group-format.md.
+// Converts between a group of the classic protocol and its record:
+// docs/internals/formats/consumer-groups.md.
 
 /// The group's current generation. `assignments`, by member, replaces the members' own if given.
 StoredGroup record_of(const Group& group, core::WallMs at_ms,

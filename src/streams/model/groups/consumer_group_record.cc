@@ -3,7 +3,7 @@
 #include "base/core/encoding/codec.h"
 #include "streams/model/groups/consumer_group.h"
 
-// A group as it is stored: docs/group-format.md.
+// A group as it is stored: docs/internals/formats/consumer-groups.md.
 
 namespace stream {
 namespace {

@@ -21,7 +21,8 @@ struct DurableGroup {
   core::WallMs used_ms = 0;  // The time of its newest record; retention counts from here.
 };
 
-/// The result of applying the records of one internal stream in order (docs/group-format.md).
+/// The result of applying the records of one internal stream in order
+/// (docs/internals/formats/consumer-groups.md).
 ///
 /// A coordinator applies each record here both when it loads the record and when it has stored it.
 /// So the ledger always equals what the next coordinator will load, even while the live groups are

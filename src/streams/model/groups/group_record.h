@@ -13,8 +13,8 @@
 namespace stream {
 
 // What is stored of groups, each a record of one of the internal streams `__groups/N`: the newest
-// word about a group, or about an offset, counts. docs/group-format.md. Fields are only ever added
-// at the end, kinds too.
+// word about a group, or about an offset, counts. docs/internals/formats/consumer-groups.md. Fields
+// are only ever added at the end, kinds too.
 
 struct StoredMember {
   std::string id;

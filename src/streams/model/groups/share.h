@@ -11,7 +11,7 @@
 
 namespace stream {
 
-// How the partitions of topics are shared out among the members of a group. docs/kafka.md
+// How the partitions of topics are shared out among the members of a group. docs/internals/kafka.md
 
 /// A partition of a topic.
 using GroupPart = std::pair<TopicId, std::int32_t>;

@@ -10,9 +10,10 @@
 
 namespace stream {
 
-// A data object: header, blocks, index, footer. See docs/object-format.md. Blocks are whole record
-// batches of one stream, one after the other; the streams follow each other by id. A reader needs
-// the footer (fixed size, at the end) to find the index, and the index to find blocks.
+// A data object: header, blocks, index, footer. See docs/internals/formats/data-object.md. Blocks
+// are whole record batches of one stream, one after the other; the streams follow each other by id.
+// A reader needs the footer (fixed size, at the end) to find the index, and the index to find
+// blocks.
 
 inline constexpr std::size_t kObjectHeaderSize = 56;
 inline constexpr std::size_t kObjectFooterSize = 80;

@@ -12,7 +12,7 @@
 namespace stream {
 
 // What topics forget by `retention.ms` and `retention.bytes`. How old records are is not what their
-// producers say, but when they were appended: StreamRow::ages. docs/decisions/0028.
+// producers say, but when they were appended: StreamRow::ages. docs/internals/decisions/0028.
 
 /// Where the partition is to begin by the rules of its topic; never before where it does.
 core::Offset kept_from(const View& view, const StreamRow& row, const TopicRules& rules,

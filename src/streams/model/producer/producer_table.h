@@ -115,8 +115,8 @@ class ProducerTable {
   /// Takes back the newest apply() that was not taken back yet.
   void undo(ProducerUndo undo);
 
-  /// Stored in the index of data objects (docs/object-format.md). Appends to `out`; an empty table
-  /// is one byte.
+  /// Stored in the index of data objects (docs/internals/formats/data-object.md). Appends to `out`;
+  /// an empty table is one byte.
   void encode(std::string& out) const;
 
   /// All of `bytes`. corrupt: they are no table. invalid: a newer build wrote them.

@@ -4,7 +4,7 @@
 
 namespace stream {
 
-// Byte positions in the header of a record batch (docs/record-batch.md).
+// Byte positions in the header of a record batch (docs/internals/formats/record-batch.md).
 inline constexpr std::size_t kBaseOffsetAt = 0;
 inline constexpr std::size_t kLengthAt = 8;
 inline constexpr std::size_t kLeaderEpochAt = 12;

@@ -11,7 +11,7 @@
 namespace stream {
 
 /// How a Kafka producer's transaction ended, as its streams say it: a control batch of one record,
-/// which consumers know and do not show (docs/record-batch.md).
+/// which consumers know and do not show (docs/internals/formats/record-batch.md).
 struct Marker {
   std::int64_t producer = 0;
   std::int16_t epoch = 0;

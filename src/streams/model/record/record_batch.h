@@ -13,9 +13,9 @@
 
 namespace stream {
 
-// The stored form of an append: a Kafka RecordBatch v2, see docs/record-batch.md. Base offset and
-// partition leader epoch lie outside its checksum, so that a batch is framed and checksummed where
-// it arrives and its base offset is set when it gets its place in the stream.
+// The stored form of an append: a Kafka RecordBatch v2, see docs/internals/formats/record-batch.md.
+// Base offset and partition leader epoch lie outside its checksum, so that a batch is framed and
+// checksummed where it arrives and its base offset is set when it gets its place in the stream.
 
 inline constexpr std::size_t kBatchHeaderSize = 61;
 inline constexpr std::size_t kMaxBatchSize = std::size_t{1} << 30;  // Its length field is an i32.

@@ -17,8 +17,8 @@ namespace stream {
 
 // Everything that can happen to the stream service. Each command is a value that may arrive late or
 // twice, so it carries all that its outcome depends on, time included, and names the life that
-// speaks. Stored (docs/log-format.md): fields are only ever appended, variants only added at the
-// end.
+// speaks. Stored (docs/internals/formats/command-log.md): fields are only ever appended, variants
+// only added at the end.
 
 // What is larger is invalid. Every node must judge the same log alike, so these are part of the
 // log's meaning: they can only ever be raised, and only once all nodes know the new value.
@@ -313,8 +313,8 @@ struct ConfigureTopic {
 };
 
 /// What these streams have in data objects was appended by `at_ms`: the owner says so now and then
-/// of partitions whose records are kept for some time only (docs/decisions/0028). Streams that are
-/// gone, have another owner, or nothing new are passed over. Since kTopicsFormat.
+/// of partitions whose records are kept for some time only (docs/internals/decisions/0028). Streams
+/// that are gone, have another owner, or nothing new are passed over. Since kTopicsFormat.
 struct DateStreams {
   core::Life life;
   std::vector<core::StreamId> streams;

@@ -5,8 +5,8 @@
 
 namespace stream {
 
-// Of rows with a sliding TTL, docs/decisions/0013. Apply goes by these, so they are a part of the
-// log's meaning.
+// Of rows with a sliding TTL, docs/internals/decisions/0013. Apply goes by these, so they are a
+// part of the log's meaning.
 
 core::WallMs ttl_ms(const StreamRow& row);
 

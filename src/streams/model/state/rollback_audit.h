@@ -15,8 +15,8 @@
 namespace stream {
 
 // Decides whether stored data is ahead of the command log, which proves that the log was rolled
-// back (docs/safety.md). A verdict is valid only if the view was read to the log's end after the
-// data was seen. An older view may merely be lagging.
+// back (docs/internals/stream-safety.md). A verdict is valid only if the view was read to the log's
+// end after the data was seen. An older view may merely be lagging.
 
 /// Something in the stores that depends on an entry which the command log lacks.
 struct RollbackEvidence {

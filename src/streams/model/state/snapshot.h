@@ -11,7 +11,7 @@
 
 namespace stream {
 
-// The whole view as bytes, docs/snapshot-format.md.
+// The whole view as bytes, docs/internals/formats/snapshot.md.
 
 inline constexpr std::uint8_t kSnapshotVersion = 2;
 

@@ -11,8 +11,8 @@
 
 namespace stream {
 
-// Kafka's transactions (docs/decisions/0030): who has one, and how it ended, is state of the
-// command log. The owner of a stream sees there which of its streams lack a marker.
+// Kafka's transactions (docs/internals/decisions/0030): who has one, and how it ended, is state of
+// the command log. The owner of a stream sees there which of its streams lack a marker.
 
 /// Of a producer's newest transaction.
 enum class TransactionState : std::uint8_t {

@@ -14,8 +14,9 @@
 namespace stream {
 
 // The payload of one record of the write-ahead log: everything that one flush made durable, for
-// however many streams. See docs/wal-format.md. A table says what the batches are; it is there
-// twice, before and after them, so that no single damaged place hides which streams are concerned.
+// however many streams. See docs/internals/formats/wal.md. A table says what the batches are; it is
+// there twice, before and after them, so that no single damaged place hides which streams are
+// concerned.
 
 /// Stored: numbers never change their meaning.
 enum class WalEntryKind : std::uint8_t {

@@ -13,7 +13,7 @@
 namespace drivers {
 
 /// Keeps a node of a cluster from working on a command log that was rolled back, by checking what
-/// all nodes have stored. It changes no store. docs/safety.md lists the checks.
+/// all nodes have stored. It changes no store. docs/internals/stream-safety.md lists the checks.
 ///
 /// Each check fails with `corrupt` if something is ahead of the log. The node must then stop.
 class RollbackGuard {

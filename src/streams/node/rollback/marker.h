@@ -18,7 +18,7 @@ struct LogPosition {
 };
 
 // A rollback marker is an object whose name holds a position that the command log must contain.
-// Its content is for operators only. See docs/marker-format.md.
+// Its content is for operators only. See docs/internals/formats/markers.md.
 
 /// `clusters/{cluster}/rollback/`
 std::string rollback_marker_prefix(core::ClusterIdentity cluster);

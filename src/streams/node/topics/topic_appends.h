@@ -12,7 +12,7 @@
 namespace drivers {
 
 // Who appends over HTTP knows nothing of Kafka's topics. Where a stream is a partition of one, its
-// settings hold all the same (docs/kafka.md): consumers rely on them.
+// settings hold all the same (docs/reference/kafka.md): consumers rely on them.
 
 /// Those of the topic that the stream of that name is a partition of, or would be. Defaults: of
 /// none.

@@ -26,7 +26,7 @@ inline constexpr std::string_view kProducerEpoch = "Producer-Epoch";
 inline constexpr std::string_view kProducerSeq = "Producer-Seq";
 inline constexpr std::string_view kExpectedSeq = "Producer-Expected-Seq";
 inline constexpr std::string_view kReceivedSeq = "Producer-Received-Seq";
-// Ours, see docs/http.md.
+// Ours, see docs/reference/http.md.
 inline constexpr std::string_view kStartOffset = "Stream-Start-Offset";
 
 /// Whole header lines that every answer to a client has, whoever makes it: security and CORS.

@@ -91,7 +91,7 @@ bool is_reserved(std::string_view name) {
            (name.size() == reserved.size() || name[reserved.size()] == '/');
   };
   return is_at_or_below("__ds") || is_at_or_below(stream::kGroupStreams) ||
-         is_at_or_below("__access");  // Where tokens are (docs/decisions/0031).
+         is_at_or_below("__access");  // Where tokens are (docs/internals/decisions/0031).
 }
 
 }  // namespace durable

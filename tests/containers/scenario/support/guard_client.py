@@ -1,4 +1,4 @@
-"""Speaks to a guard as the daemon does (docs/guard.md). As a program it is a daemon that does nothing but renew:
+"""Speaks to a guard as the daemon does (docs/internals/guard.md). As a program it is a daemon that does nothing but renew:
 
     guard_client.py SOCKET SECONDS    moves the deadline to SECONDS from now, over and over, and prints the first that it has set
 """

@@ -8,9 +8,8 @@ import threading
 import urllib.error
 import urllib.request
 
-import containers_readme_test
-import readme_test
 from conftest import ROOT
+from doc_examples import container_steps, run_in_one_shell, stream_steps
 from docker_host import IMAGE, Network
 
 ROOTS = ROOT / "build/tools/roots"
@@ -54,16 +53,13 @@ class FreshSystem:
     def follow_stream_tutorial(self):
         """A node must be starting, with the default ports."""
         self.sh("until curl -fs http://127.0.0.1:9090/ready; do sleep 0.2; done", timeout=90)
-        steps = readme_test.blocks()
-        assert len(steps) > 3
-        for commands, expected in steps:
-            printed = self.sh(commands)
-            assert expected is None or readme_test.matches(printed, expected), f"{commands}\nprinted\n{printed}"
+        run_in_one_shell(stream_steps("docs/tutorials/first-stream.md"), self.sh)
 
-    def follow_container_tutorial(self, steps=slice(None)):
+    def follow_container_tutorial(self, steps=slice(-1)):
+        """By default, all steps except the cleanup."""
         self.host.docker("tag", IMAGE, "busybox")  # There is no registry.
-        printed = self.sh("mkdir -p demo; cd demo\n" + "".join(containers_readme_test.blocks()[steps]))
-        assert "hello is up" in printed
+        printed = run_in_one_shell(container_steps("docs/tutorials/first-stack.md")[steps],
+                                   lambda script: self.sh("mkdir -p demo; cd demo\n" + script))
         assert self.host.docker("ps", "--format", "{{.ID}}") in printed, "the container answered with its host name"
 
 

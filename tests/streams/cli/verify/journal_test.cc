@@ -5,7 +5,7 @@
 namespace app::verify {
 namespace {
 
-/// One of each line. A change of this text is a change of the format: see docs/verify.md.
+/// One of each line. A change of this text is a change of the format: see docs/internals/verify.md.
 constexpr const char* kGolden =
     "@1 clouduler-verify 2 5f3a\n"
     "@2 stream 0 json verify/5f3a/0\n"

@@ -1,4 +1,4 @@
-// Load for tests of failover, see docs/verify.md for what it prints.
+// Load for tests of failover, see docs/internals/verify.md for what it prints.
 //
 //	write SERVERS TOPIC PARTITIONS [TRANSACTIONAL_ID]
 //	read SERVERS TOPIC GROUP

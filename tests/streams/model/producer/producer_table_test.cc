@@ -221,7 +221,7 @@ TEST(ProducerTableTest, ALossIsRememberedAsLongAsTheLostWouldBe) {
   EXPECT_EQ(table().find_loss(0), nullptr);
 }
 
-// docs/object-format.md: kind 2 alone.
+// docs/internals/formats/data-object.md: kind 2 alone.
 TEST(ProducerTableTest, ALossWithoutATimeIsAsNewAsTheTable) {
   std::string bytes;
   table().encode(bytes);

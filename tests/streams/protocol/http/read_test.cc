@@ -185,7 +185,7 @@ TEST(ReadTest, AReplyIsCutWhereTheTailWas) {
   EXPECT_EQ(reply.next, 4u);
 }
 
-// What may be kept is what stays true: docs/http.md has the table.
+// What may be kept is what stays true: docs/reference/http.md has the table.
 TEST(ReadTest, WhatACacheMayKeepDependsOnWhatCanChange) {
   const auto rule = [](const char* query, core::Offset start, core::Offset next) {
     stream::ReadReply reply;

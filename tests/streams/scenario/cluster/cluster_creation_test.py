@@ -1,4 +1,4 @@
-"""Concurrent creations in a cluster of three nodes. docs/http.md"""
+"""Concurrent creations in a cluster of three nodes. docs/reference/http.md"""
 from concurrent.futures import ThreadPoolExecutor
 
 import requests

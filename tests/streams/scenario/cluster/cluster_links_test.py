@@ -1,5 +1,5 @@
 """Nodes that lose what they need, one by one or all together: PostgreSQL, the bucket, their log's disk.
-docs/failover.md says which claim is shown by which test."""
+docs/internals/requirements.md says which claim is shown by which test."""
 import threading
 import time
 

@@ -1,5 +1,5 @@
 """Streams that move: transfers under load and under kills, stops with live readers, takeovers that die half way.
-docs/failover.md says which claim is shown by which test."""
+docs/internals/requirements.md says which claim is shown by which test."""
 import os
 import random
 import shutil

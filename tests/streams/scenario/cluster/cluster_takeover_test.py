@@ -1,4 +1,4 @@
-"""What the admin API shows of a takeover: when the node is fenced, and where each kind of stream goes. docs/failover.md"""
+"""What the admin API shows of a takeover: when the node is fenced, and where each kind of stream goes. docs/internals/requirements.md"""
 import requests
 from cluster import FAST, NODE_TIMEOUT_SEC, append, append_patiently, cluster, text_of  # noqa: F401
 from cluster_test import id_of, wait_placed

@@ -1,5 +1,5 @@
 """Three nodes on a real PostgreSQL under `clouduler verify`: what happens to nodes costs nobody a record.
-docs/failover.md says which claim is shown by which test."""
+docs/internals/requirements.md says which claim is shown by which test."""
 import threading
 import time
 

@@ -138,7 +138,7 @@ def test_an_empty_database_warns_of_the_cluster_in_the_object_store(cluster):
 
 # ---- a single node, and fsck
 
-CREATE_STREAM, COMMIT_OBJECT = 5, 10  # docs/log-format.md
+CREATE_STREAM, COMMIT_OBJECT = 5, 10  # docs/internals/formats/command-log.md
 
 
 def lose_log_from(dir, command):

@@ -1,4 +1,4 @@
-"""`clouduler topic`, `group`, `produce` and `consume`, beside other clients. docs/cli.md"""
+"""`clouduler topic`, `group`, `produce` and `consume`, beside other clients. docs/reference/command-line.md"""
 import json
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""Kafka's own Java programs: its verifiable clients, Streams and Connect, through crashes. docs/kafka.md"""
+"""Kafka's own Java programs: its verifiable clients, Streams and Connect, through crashes. docs/reference/kafka.md"""
 import collections
 import time
 

@@ -1,5 +1,5 @@
 """Kafka's protocol with real clients: librdkafka (confluent-kafka), kafka-python and aiokafka, beside HTTP, through crashes,
-and in a cluster whose nodes die. docs/kafka.md"""
+and in a cluster whose nodes die. docs/reference/kafka.md"""
 import asyncio
 import threading
 import time

@@ -1,4 +1,4 @@
-"""Kafka's command line tools, which say of a node what they say of Kafka. docs/kafka.md"""
+"""Kafka's command line tools, which say of a node what they say of Kafka. docs/reference/kafka.md"""
 import json
 
 import pytest

@@ -1,4 +1,4 @@
-"""Kafka's transactions with real clients: what is read of them, and exactly once through crashes. docs/kafka.md"""
+"""Kafka's transactions with real clients: what is read of them, and exactly once through crashes. docs/reference/kafka.md"""
 import asyncio
 import pathlib
 import subprocess

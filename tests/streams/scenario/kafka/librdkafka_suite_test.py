@@ -27,7 +27,7 @@ LEFT_OUT = {
     "0150": "it talks to librdkafka's own mock alone, and fails if that is slow",
 }
 
-# Of these only some parts. 0081: what asks for nothing that docs/kafka.md refuses, such as assignments of partitions to nodes,
+# Of these only some parts. 0081: what asks for nothing that docs/reference/kafka.md refuses, such as assignments of partitions to nodes,
 # compression by the server, configurations of brokers and groups, ACLs. 0113: not t_max_poll_interval_exceeded, in which
 # librdkafka's close() may wait for ever after LeaveGroup was answered; in parts it takes three minutes instead of twelve.
 PARTS = {

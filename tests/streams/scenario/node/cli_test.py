@@ -187,7 +187,7 @@ def test_lines_of_json_are_messages(node):
     node.cli("stream", "create", "orders/eu", "--content-type", "application/json")
     lines = b'{"id":1, "big":123456789012345678901234567890}\n\n[1,2]\n"x"\n'
     done = node.cli("stream", "append", "orders/eu", input=lines, check=False)
-    assert b"appended 3 records in 1 requests" in done.stderr
+    assert b"appended 3 records in 1 request," in done.stderr
     assert node.cli("stream", "read", "/orders/eu") == lines.replace(b"\n\n", b"\n").replace(b", ", b",")
     bad = node.cli("stream", "append", "orders/eu", input=b'{"id":2}\n{"id"\n{"id":3}\n', check=False)
     assert bad.returncode == 1 and b"line 2 is not JSON" in bad.stderr
@@ -198,7 +198,7 @@ def test_a_file_is_one_append(node, tmp_path):
     (tmp_path / "letter").write_bytes(bytes(range(256)) * 40)
     node.cli("stream", "create", "files", "--content-type", "application/octet-stream")
     done = node.cli("stream", "append", "files", "--file", tmp_path / "letter", check=False)
-    assert b"appended 1 records in 1 requests" in done.stderr
+    assert b"appended 1 record in 1 request," in done.stderr
     assert node.cli("stream", "read", "files") == bytes(range(256)) * 40
 
 

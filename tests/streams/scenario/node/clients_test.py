@@ -77,7 +77,7 @@ def test_a_database_over_a_stream_is_the_same_for_all_who_follow_it(node):
 
 
 # P21: through a node that owns some of the streams, while all of them move. Not with redirects: the client appends bytes by the
-# fetch of Node.js, which cannot send them a second time (docs/http.md).
+# fetch of Node.js, which cannot send them a second time (docs/reference/http.md).
 def test_the_official_clients_work_in_a_cluster_whose_streams_move(cluster):  # noqa: F811
     nodes = cluster.grow(3, routing="proxy")
     # Of an edit that was answered 503 this client forgets the text, and sends an empty one again.

@@ -33,7 +33,7 @@ def test_the_public_suite_passes(new_node, tmp_path, wal):
 
 
 # P21: through a node that does not own most of the streams, while streams move at random. Not with redirects: the suite
-# appends bytes by the fetch of Node.js 22, which cannot send an ArrayBuffer a second time (docs/http.md).
+# appends bytes by the fetch of Node.js 22, which cannot send an ArrayBuffer a second time (docs/reference/http.md).
 def test_the_public_suite_passes_against_a_cluster_whose_streams_move(cluster, tmp_path):
     nodes = cluster.grow(3, long_poll_timeout_sec=0.5, routing="proxy")
     mover = Mover(nodes)

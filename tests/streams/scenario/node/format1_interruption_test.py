@@ -1,4 +1,4 @@
-"""A conversion from format 1 survives a kill or a power cut after any disk operation. docs/format-1.md"""
+"""A conversion from format 1 survives a kill or a power cut after any disk operation. docs/internals/formats/format-1.md"""
 import hashlib
 import shutil
 

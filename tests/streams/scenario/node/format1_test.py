@@ -1,4 +1,4 @@
-"""Data directories of the first release are converted on the first start. docs/format-1.md"""
+"""Data directories of the first release are converted on the first start. docs/internals/formats/format-1.md"""
 import contextlib
 import fcntl
 import hashlib

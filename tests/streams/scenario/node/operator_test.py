@@ -117,7 +117,7 @@ def test_a_node_that_says_503_makes_place_for_the_next_one(node):
         cli("append", "notes", input=b"one\ntwo\n")
         assert cli("read", "notes") == b"one\ntwo\n"
         assert cli("ls") == b"notes\n"
-        assert b"appended 1 records" in cli("append", "notes", input=b"half a line", check=False).stderr
+        assert b"appended 1 record in" in cli("append", "notes", input=b"half a line", check=False).stderr
         cli("close", "notes")
         cli("close", "notes")  # It is what was asked for.
         assert {"PUT", "HEAD", "GET"} <= set(asked)

@@ -1,54 +1,32 @@
-"""What README.md tells a newcomer to type works as it stands there.
+"""The stream examples of the README and the first tutorial work as written, against a node with default flags.
 
-Every ```sh block after the comment `<!-- test -->` is run, in order, in one empty directory, against
-the node that README starts with no flags. A ```text block after `<!-- prints -->` is what the block
-before it prints; a line `...` there stands for any lines. Where the default ports are taken on
-this machine, 4437 and 9090 are replaced by free ones, in the commands and in the answers.
+Where a default port is in use on this machine, a free one replaces it in the commands.
 """
 import os
 import re
 import subprocess
 
-from conftest import BINARY, ROOT, free_port, is_free
+import pytest
 
-BLOCK = re.compile(r"<!-- (test|prints) -->\n```\w+\n(.*?)```", re.S)
-
-
-def blocks():
-    """[(commands, what they print or None)] of README.md."""
-    found = []
-    for kind, text in BLOCK.findall((ROOT / "README.md").read_text()):
-        if kind == "test":
-            found.append((text, None))
-        else:
-            found[-1] = (found[-1][0], text)
-    return found
+from conftest import BINARY, free_port, is_free
+from doc_examples import run_in_one_shell, stream_steps
 
 
-def matches(printed, expected):
-    pattern = "".join(".*" if line == "..." else re.escape(line) + r"\s*?\n"
-                      for line in expected.strip().splitlines())
-    return re.fullmatch(pattern, printed.strip() + "\n", re.S)
-
-
-def test_the_commands_of_the_readme_work_as_written(new_node):
-    ports = {str(port): str(port if is_free(port) else free_port()) for port in (4437, 9090)}
-
-    def here(text):
-        return re.sub(r"\b(4437|9090)\b", lambda port: ports[port[0]], text)
-
-    listen, admin = f"127.0.0.1:{ports['4437']}", f"127.0.0.1:{ports['9090']}"
+@pytest.mark.parametrize("page", ["README.md", "docs/tutorials/first-stream.md"])
+def test_the_stream_examples_work_as_written(new_node, page):
+    ports = {str(port): str(port if is_free(port) else free_port()) for port in (4437, 9090, 9092)}
+    listen, admin, kafka = (f"127.0.0.1:{port}" for port in ports.values())
     node = new_node(listen=listen if ports["4437"] != "4437" else None,
-                    admin_listen=admin if ports["9090"] != "9090" else None)
+                    admin_listen=admin if ports["9090"] != "9090" else None, no_kafka=None, kafka_listen=kafka)
     node.admin_port = int(ports["9090"])
     node.start()
+    env = node.env | {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "CLOUDULER_ENDPOINT": f"http://{listen}",
+                      "CLOUDULER_ADMIN_ENDPOINT": f"http://{admin}", "CLOUDULER_KAFKA_ENDPOINT": kafka}
 
-    steps = blocks()
-    assert steps, "README.md marks no commands"
-    env = node.env | {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "CLOUDULER_ENDPOINT": f"http://{listen}"}
-    for commands, expected in steps:
-        done = subprocess.run(["bash", "-euo", "pipefail", "-c", here(commands)], cwd=node.dir, env=env,
-                              capture_output=True, text=True, timeout=60)
-        assert done.returncode == 0, f"{commands}\n{done.stdout}\n{done.stderr}"
-        if expected is not None:
-            assert matches(done.stdout, here(expected)), f"{commands}\nprinted\n{done.stdout}"
+    def run(script):
+        script = re.sub(r"\b(4437|9090)\b", lambda port: ports[port[0]], script)
+        done = subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=node.dir, env=env,
+                              capture_output=True, text=True, timeout=120)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+    run_in_one_shell(stream_steps(page), run)

@@ -1,6 +1,6 @@
 """A clean stop: SIGTERM ends live reads, outlasts stalled clients, and leaves nothing to replay.
 
-How long a stop took is judged by the node itself: one that is not done in time ends with 1 (docs/http.md)."""
+How long a stop took is judged by the node itself: one that is not done in time ends with 1 (docs/internals/http-server.md)."""
 import re
 import signal
 import socket

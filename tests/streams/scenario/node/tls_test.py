@@ -1,4 +1,4 @@
-"""TLS on what other machines can reach, with real clients: requests, curl, librdkafka and the command line. docs/operations.md"""
+"""TLS on what other machines can reach, with real clients: requests, curl, librdkafka and the command line. docs/how-to/tls-and-tokens.md"""
 import socket
 import ssl
 import subprocess

@@ -1,4 +1,4 @@
-"""Tokens: who may do what, over HTTP, with the official client, and with Kafka's clients. docs/operations.md"""
+"""Tokens: who may do what, over HTTP, with the official client, and with Kafka's clients. docs/how-to/tls-and-tokens.md"""
 import socket
 import ssl
 import stat

@@ -1,5 +1,5 @@
 """A proxy before a node that keeps its promises about streams' lives, which breaks them: it lies about the keepers'
-streams of `clouduler verify` (docs/verify.md) whenever it can."""
+streams of `clouduler verify` (docs/internals/verify.md) whenever it can."""
 from lying_proxy import Handler, LyingProxy
 
 LIES = {  # What it does -> what verify may call it.

@@ -1,4 +1,4 @@
-"""Load by librdkafka for tests of failover; docs/verify.md says what it prints.
+"""Load by librdkafka for tests of failover; docs/internals/verify.md says what it prints.
 
   write SERVERS TOPIC PARTITIONS [TRANSACTIONAL_ID]
   read SERVERS TOPIC GROUP"""

@@ -1,5 +1,5 @@
 """Programs of load write to a topic, or read it by a group, in whichever language, and print what they are told: the lines that
-`clouduler verify --kafka --check` judges (docs/verify.md). They go on until their input ends, finish what they are doing, and end with 0."""
+`clouduler verify --kafka --check` judges (docs/internals/verify.md). They go on until their input ends, finish what they are doing, and end with 0."""
 import subprocess
 import threading
 

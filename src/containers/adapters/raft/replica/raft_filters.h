@@ -11,8 +11,8 @@
 
 namespace adapters {
 
-// Pure functions that adjust messages on their way to and from the library. docs/raft.md lists
-// the library's behaviour that each one corrects.
+// Pure functions that adjust messages on their way to and from the library. docs/internals/raft.md
+// lists the library's behaviour that each one corrects.
 
 /// The message that a leader sends for `request`. It has at most about 4 MiB of entries, and stops
 /// before an uncommitted configuration in which `to` has no vote.

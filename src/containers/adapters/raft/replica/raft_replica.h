@@ -18,7 +18,7 @@ namespace adapters {
 
 /// One replica of raft's log. It passes events to the library and carries out the updates: it
 /// stores, sends and applies. Where the library is wrong or leaves a case open, the replica
-/// corrects it (rules Q46 and Q47); docs/raft.md lists those cases.
+/// corrects it (rules Q46 and Q47); docs/internals/raft.md lists those cases.
 ///
 /// Everything happens inside its calls and the storage's callbacks, on one thread.
 class RaftReplica {

@@ -7,7 +7,7 @@
 
 namespace drivers {
 
-/// What /metrics tells of the cluster, as this node sees it (docs/container-api.md).
+/// What /metrics tells of the cluster, as this node sees it (docs/reference/container-api.md).
 std::vector<Sample> container_samples(const ApiMoment& moment);
 
 }  // namespace drivers

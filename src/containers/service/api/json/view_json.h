@@ -9,8 +9,8 @@
 
 namespace drivers {
 
-// What a container node answers, as docs/container-api.md lists it. Pure. Times are UTC as text,
-// durations are texts such as 30s; what is not known is null.
+// What a container node answers, as docs/reference/container-api.md lists it. Pure. Times are UTC
+// as text, durations are texts such as 30s; what is not known is null.
 
 using ApiJson = nlohmann::ordered_json;
 

@@ -24,9 +24,9 @@ struct PostgresLogOptions {
   std::chrono::milliseconds append_patience = std::chrono::seconds(6);
 };
 
-/// The command log of a cluster, in a schema of a PostgreSQL database: docs/postgres.md. Appends,
-/// reads, snapshots and listening have a connection and a thread each, so that none waits for
-/// another.
+/// The command log of a cluster, in a schema of a PostgreSQL database: docs/internals/postgres.md.
+/// Appends, reads, snapshots and listening have a connection and a thread each, so that none waits
+/// for another.
 ///
 /// Called on `executor`, which must outlive it. While PostgreSQL is away everything is
 /// `unavailable` at once, and works again by itself.

@@ -30,7 +30,7 @@ std::string value_of(const TopicRecord& record);
 
 /// What the clients of one topic were told: any number of writers, and the one member of the group
 /// that has the topic's name. They say it in lines that a program in any language can print
-/// (docs/verify.md).
+/// (docs/internals/verify.md).
 struct Testimony {
   using Transaction = std::pair<std::string, std::string>;  // Its writer, and what that calls it.
   using Position = std::pair<std::int32_t, std::int64_t>;   // Partition and offset.
