@@ -216,8 +216,8 @@ ports::Task<core::Result<bool>> Engine::settled(core::StreamId id) {
   while (stream->completed() < target) {
     if (timers.now() >= give_up) {
       co_return core::fail(core::Errc::unknown,
-                           "timed out waiting for the write-ahead log to confirm earlier appends "
-                           "to the stream; they may still succeed");
+                           "the write-ahead log did not confirm earlier appends to the stream in "
+                           "time; they may still succeed");
     }
     if (!stream->moved) stream->moved = std::make_unique<ports::Signal>(context_.ports.executor);
     co_await (stream->moved->wait() || timers.sleep_until(give_up));

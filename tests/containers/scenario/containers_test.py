@@ -273,7 +273,7 @@ def test_settings_hold_at_once_or_not_at_all(cluster):  # C13, C14, C16, C17
     assert cluster.first.get("/v1/settings/failover") == before
     try:
         changed = follower.put("/v1/settings/failover", {"stop_grace": "5s"})
-        assert re.search("fence_timeout (3s) plus failover.stop_grace (5s)", changed["warnings"][0])
+        assert "fence_timeout (3s) plus failover.stop_grace (5s)" in changed["warnings"][0]
         for node in cluster.nodes.values():
             wait_for("the warning in each log", lambda node=node: "failover.stop_grace (5s)" in node.output())
             wait_for("each node to keep to them", lambda node=node: cluster.first.node(node.name)["keeps_newest_settings"])

@@ -63,7 +63,8 @@ TEST_F(AccessHandlerTest, WhatIsNotIsRefusedWithWhatItLacks) {
   const ports::HttpResponse& refused = ask(HttpMethod::post, "/admin/transfer", "Bearer a.secret");
   EXPECT_EQ(refused.status, 403U);
   EXPECT_EQ(refused.body.front().view(),
-            "{\"error\":\"forbidden\",\"message\":\"the token 'a' grants viewer; this needs "
+            "{\"error\":\"forbidden\",\"message\":\"the access token 'a' grants viewer, but this "
+            "request requires "
             "operator\"}\n");
   EXPECT_EQ(book.refusals().lacking, 1U);
 }

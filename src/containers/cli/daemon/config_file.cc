@@ -114,6 +114,14 @@ std::string find_config(const Flags& flags) {
   return uses_system ? kSystemConfig : kLocalConfig;
 }
 
+std::string start_command(const std::string& file) {
+  std::error_code ignored;
+  const bool uses_unit =
+      file == kSystemConfig && std::filesystem::exists("/run/systemd/system", ignored);
+  return uses_unit ? "systemctl enable --now clouduler-daemon"
+                   : "clouduler daemon --config " + file;
+}
+
 std::string host_name() {
   std::array<char, 256> name{};
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";

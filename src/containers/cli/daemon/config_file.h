@@ -22,6 +22,9 @@ std::vector<FlagSpec> new_config_flags();
 /// neither does, root gets kSystemConfig and other users ./clouduler.yaml.
 std::string find_config(const Flags& flags);
 
+/// The command that starts the daemon with this configuration: the packaged unit, if that uses it.
+std::string start_command(const std::string& file);
+
 /// Empty if it cannot be read.
 std::string host_name();
 

@@ -106,14 +106,6 @@ int end_with(const std::string& command, const Flags& flags, const ApiJson& json
   return finish(command, print(*is_json ? json.dump() + "\n" : for_people));
 }
 
-std::string start_command(const std::string& file) {
-  std::error_code ignored;
-  const bool uses_unit =
-      file == kSystemConfig && std::filesystem::exists("/run/systemd/system", ignored);
-  return uses_unit ? "systemctl enable --now clouduler-daemon"
-                   : "clouduler daemon --config " + file;
-}
-
 /// Writes the configuration from the flags if there is none. True: it did.
 core::Result<bool> write_config_if_missing(const Flags& flags, const std::string& file) {
   TRY(const bool exists, adapters::exists(file));

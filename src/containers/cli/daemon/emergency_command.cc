@@ -190,9 +190,8 @@ int run_emergency(const Invocation& invocation) {
   if (!config) return complain(kCommand, config.error());
   const auto done = end_quorumless(*config, invocation.flags);
   if (!done) return complain(kCommand, done.error());
-  return finish(kCommand, print(fmt::format("{} is now the only voter; start it with\n"
-                                            "  clouduler daemon --config {}\n",
-                                            config->name, file)));
+  return finish(kCommand, print(fmt::format("{} is now the only voter; start it with\n  {}\n",
+                                            config->name, start_command(file))));
 }
 
 }  // namespace

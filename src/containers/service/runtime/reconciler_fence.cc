@@ -28,7 +28,8 @@ void Reconciler::look_at_marks() {
     if (!drive.is_replicated || drive.generation <= generation_ || !is_over_.empty()) continue;
     is_over_ = fmt::format(
         "drive {} belongs to cluster generation {}, but this node is in generation {}; run "
-        "`clouduler join` to rejoin the cluster",
+        "`clouduler join` to rejoin the cluster. If this is a new cluster on an old drive, see "
+        "docs/how-to/containers-disaster-recovery.md",
         name, drive.generation, generation_);
   }
 }

@@ -192,7 +192,7 @@ def test_a_bucket_that_cannot_be_used_is_refused_with_the_reason(new_s3_node, s3
     assert "AWS_ACCESS_KEY_ID" in refusal(node)
     node.flags["storage"] = "s3://KEY:hidden@records"
     said = refusal(node)
-    assert "no credentials" in said and "hidden" not in said
+    assert "must not contain credentials" in said and "hidden" not in said
 
 
 def test_fsck_looks_into_a_bucket(new_s3_node, s3):

@@ -121,7 +121,7 @@ def test_administration_asks_too_where_it_is_told_to(new_node, tmp_path):
     assert refused.json()["message"] == "the access token 'viewer' grants viewer, but this request requires operator"
     assert requests.get(f"{node.admin_url}/admin/tokens", headers=shown).status_code == 403
     node.cli("admin", "set-slots", "1", "--slots", "2", *at)
-    assert "audit: bootstrap asks for POST /admin/nodes/1" in node.output()
+    assert "audit: bootstrap requested POST /admin/nodes/1" in node.output()
     assert requests.get(f"{node.admin_url}/").status_code == 200  # The page, which asks for a token.
     node.restart()
     node.cli("token", "rm", "viewer", *at)

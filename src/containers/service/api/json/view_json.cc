@@ -138,7 +138,8 @@ ApiJson ready_json(const ApiMoment& moment) {
   add_own_clocks(moment, json);
   if (!is_known) {
     json["reason"] =
-        "this node is not in the cluster's member list; it is still catching up or was removed";
+        "this node is not in the cluster's member list; it is still catching up, was removed, or "
+        "must rejoin after a forced quorum recovery";
   } else if (status.is_fenced) {
     json["reason"] = status.fenced_because;
   } else if (!status.has_quorum) {
