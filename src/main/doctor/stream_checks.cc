@@ -26,7 +26,7 @@ void check_postgres(const adapters::PostgresPlace& place, Findings& findings) {
   if (const auto connected = session.connect(); !connected) {
     const bool is_unfit = connected.error().end == adapters::SqlEnd::unfit;
     findings.push_back({check, Status::fail, place.name + ": " + connected.error().text,
-                        is_unfit ? "change that on the server, or use another server"
+                        is_unfit ? "reconfigure the PostgreSQL server, or use another one"
                                  : "check the URL, PGPASSWORD, and the server's pg_hba.conf"});
     return;
   }
