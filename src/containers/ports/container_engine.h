@@ -57,6 +57,7 @@ struct ContainerConfig {
   std::vector<Port> ports;
   std::string network_mode;                                  // host, bridge, none, or empty.
   std::map<std::string, std::vector<std::string>> networks;  // By name, with aliases.
+  std::map<std::string, std::string> addresses;  // Fixed IPv4 addresses, by the network's name.
   std::vector<std::string> extra_hosts;
   std::vector<std::string> cap_add;
   std::vector<std::string> cap_drop;
@@ -105,6 +106,15 @@ struct NetworkConfig {
   bool is_internal = false;
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> driver_options;
+  /// The network's IPv4 addresses. If `subnet` is empty, the engine chooses them.
+  struct Addressing {
+    std::string subnet;
+    std::string dynamic_range;  // For containers without a fixed address.
+    std::string gateway;
+    std::string reserved;  // An address that the engine never assigns.
+    bool operator==(const Addressing&) const = default;
+  };
+  Addressing addressing = {};  // Used at creation, and not reported back.
   bool operator==(const NetworkConfig&) const = default;
 };
 

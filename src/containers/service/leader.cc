@@ -12,6 +12,8 @@
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
 #include "containers/model/handover/handover.h"
+#include "containers/model/network/floating_ip.h"
+#include "containers/model/network/node_health.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/state/format.h"
@@ -77,6 +79,7 @@ Task<void> Leader::listen(LeadPtr lead) {
   for (;;) {
     lead->tracker.look(ports_.timers.now());
     probe_all(lead);
+    wake();  // Conclusions about silent nodes do not wait for the next tick of rule().
     co_await ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval);
   }
 }
@@ -149,6 +152,13 @@ Task<bool> Leader::decide(LeadPtr lead) {
                          flag.reachable ? "is reachable again" : "is unreachable"));
     commands.emplace_back(std::move(flag));
   }
+  for (const container::SetSuspect& mark : plan_suspects(*view, lead->tracker)) {
+    log_line(fmt::format(
+        "node {} {}", core::raw(mark.node),
+        mark.is_suspect ? "missed two probes; taking its instances out of load balancing"
+                        : "responds to probes again; returning its instances to load balancing"));
+    commands.emplace_back(mark);
+  }
   // What is planned from a view is planned from it once.
   if (commands.empty() && lead->scheduled != view->applied) {
     lead->scheduled = view->applied;
@@ -208,6 +218,9 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
     if (obstacle) handovers_[giving_up.run] = {.safe_in = {}, .why = std::move(*obstacle)};
     return obstacle.has_value();
   });
+  if (auto move = plan_floating_ip(view, contacts, ports_.timers.now(), ports_.timers.wall_now())) {
+    plan.commands.push_back(std::move(*move));
+  }
   return std::move(plan.commands);
 }
 

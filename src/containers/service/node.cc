@@ -50,16 +50,25 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       proposer_(ports_.executor, ports_.log, ports_.timers, options_.proposer),
       pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
       images_(ports_.engine),
+      network_(ports_, options_.node, [this] { return proposer_.view(); }),
       reconciler_(
-          ports_, images_,
+          ports_, images_, network_,
           {.node = options_.node, .cluster = options_.cluster, .generation = options_.generation},
           [this] { return proposer_.view(); }),
+      floating_ip_(ports_, proposer_,
+                   {.node = options_.node,
+                    .life = [this] { return registration_.life(); },
+                    .fence = [this]() -> const container::Fence& { return reconciler_.fence(); }}),
       registration_(ports_, proposer_,
                     {.node = options_.node,
                      .founding = options_.founding,
                      .facts = [this] { return facts(); },
-                     .is_ready = [this] { return reconciler_.has_engine(); },
-                     .keeps_to_settings = [this] { return reconciler_.keeps_to_settings(); }}),
+                     .is_ready = [this] { return reconciler_.has_engine() && network_.is_ready(); },
+                     .keeps_to_settings =
+                         [this] {
+                           return reconciler_.keeps_to_settings() &&
+                                  floating_ip_.keeps_to_settings();
+                         }}),
       leader_(ports_, proposer_, pulse_,
               {.node = options_.node,
                .life = [this] { return registration_.life(); },
@@ -80,9 +89,14 @@ ContainerNode::~ContainerNode() {
 void ContainerNode::wire() {
   const auto tell = [this](const std::string& line) { log_line(line); };
   reconciler_.log_line = tell;
+  network_.log_line = tell;
+  floating_ip_.log_line = tell;
   leader_.log_line = tell;
   backup_keeper_.log_line = tell;
-  pulse_.on_quorum = [this](const container::Quorum& quorum) { reconciler_.see(quorum); };
+  pulse_.on_quorum = [this](const container::Quorum& quorum) {
+    reconciler_.see(quorum);
+    network_.see(quorum);
+  };
   pulse_.tell = [this] { return leader_.news(); };
   reconciler_.report = [this](auto reports, auto stopped) {
     return report(std::move(reports), std::move(stopped));
@@ -107,6 +121,8 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(reconciler_.run());
   loops_.spawn(reconciler_.run_engine());
   loops_.spawn(reconciler_.volumes().run());
+  loops_.spawn(network_.run());
+  loops_.spawn(floating_ip_.run());
   loops_.spawn(run_registration());
   loops_.spawn(leader_.run());
   loops_.spawn(backup_keeper_.run());
@@ -162,7 +178,8 @@ bool ContainerNode::has_work() const {
   const auto may_run = [](const container::Found& one) { return one.may_run(); };
   const auto is_here = [this](const auto& row) { return row.second.node == options_.node; };
   const auto has_run = [&](const auto& row) { return is_here(row) && !is_completed(row.second); };
-  return std::any_of(found.begin(), found.end(), may_run) ||
+  return view->network.floating.holder == options_.node ||
+         std::any_of(found.begin(), found.end(), may_run) ||
          std::any_of(view->instances.begin(), view->instances.end(), has_run) ||
          std::any_of(view->leaving.begin(), view->leaving.end(), is_here);
 }
@@ -197,6 +214,8 @@ Task<void> ContainerNode::learn_capacity() {
 void ContainerNode::on_view(const container::State&) {
   update_members();
   reconciler_.wake();
+  network_.wake();
+  floating_ip_.wake();
   leader_.wake();
 }
 
@@ -234,6 +253,12 @@ container::NodeFacts ContainerNode::facts() const {
   }
   if (view->cluster.format_level >= container::kFormatOfInstanceVolumes) {
     facts.volumes = reconciler_.volumes().report(*view, options_.node);
+  }
+  if (view->cluster.format_level >= container::kFormatOfClusterNetwork) {
+    // Until the host has been checked, the report of the previous process stands.
+    const auto row = view->nodes.find(options_.node);
+    const bool is_known = network_.facts() != container::NodeNetwork() || row == view->nodes.end();
+    facts.network = is_known ? network_.facts() : row->second.facts.network;
   }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();

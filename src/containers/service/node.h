@@ -9,6 +9,8 @@
 #include "base/drivers/loops.h"
 #include "containers/service/backup_keeper.h"
 #include "containers/service/leader.h"
+#include "containers/service/network/floating_ip_keeper.h"
+#include "containers/service/network/network_keeper.h"
 #include "containers/service/node_ports.h"
 #include "containers/service/proposer.h"
 #include "containers/service/pulse.h"
@@ -33,12 +35,13 @@ struct ContainerNodeOptions {
 
 /// One life of a container node, without its adapters: what the daemon and the simulator run alike.
 ///
-///     log ──> ContainerProposer ──> Registration    says in the log what this node is
-///                     │       ├───> Reconciler      makes the engine follow the view; fence and
-///                     guard │       ├───> Leader          while it leads: probes, placement,
-///                     hand-over │       └───> BackupKeeper    while it leads: keeps the git backup
-///                     up to date
-///     peers <──> Pulse ────────────────┘            what proves a quorum
+///     log ──> ContainerProposer ─┬─> Registration      records what this node is in the log
+///                                ├─> Reconciler        makes Docker match the view; fence and
+///                                guard
+///     peers <──> Pulse ──────────┼─> NetworkKeeper     makes the host's network match the view
+///               (proof of        ├─> FloatingIpKeeper  holds the floating IP
+///                quorum)         ├─> Leader            on the leader: probes, placement, handover
+///                                └─> BackupKeeper      on the leader: updates the git backup
 ///
 /// Lives on the logic thread. Containers outlive it: the next life adopts them.
 class ContainerNode final : public ContainerService {
@@ -107,7 +110,9 @@ class ContainerNode final : public ContainerService {
   ContainerProposer proposer_;
   Pulse pulse_;
   Images images_;
+  NetworkKeeper network_;
   Reconciler reconciler_;
+  FloatingIpKeeper floating_ip_;
   Registration registration_;
   Leader leader_;
   BackupKeeper backup_keeper_;

@@ -11,6 +11,7 @@
 #include "containers/ports/container_engine.h"
 #include "containers/ports/fence_guard.h"
 #include "containers/ports/host_files.h"
+#include "containers/ports/host_network.h"
 #include "containers/ports/memory_files.h"
 #include "containers/ports/peers.h"
 #include "containers/ports/storage_fence.h"
@@ -32,6 +33,7 @@ struct ContainerNodePorts {
   container::SecretBox secrets;
   ports::BackupRemote* backups = nullptr;  // Null: this node backs nothing up.
   ports::StorageFence* storage = nullptr;  // Null: no storage can keep anybody out.
+  ports::HostNetwork* network = nullptr;   // Null: this node takes no part in the cluster network.
 };
 
 }  // namespace drivers

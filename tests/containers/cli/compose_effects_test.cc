@@ -63,7 +63,7 @@ std::string docker_requests(const container::StackSpec& stack, const ServiceSpec
   const ports::ContainerConfig config = config_of(stack, service);
   std::string requests = config.name + adapters::create_body(config);
   for (const auto& [network, aliases] : config.networks) {
-    requests += adapters::connect_body(network, aliases);
+    requests += adapters::connect_body("id", config, network);
   }
   for (const container::NetworkUse& use : service.networks) {
     const container::NetworkSpec& network = stack.networks.at(use.network);

@@ -225,7 +225,7 @@ Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
   for (auto network = config.networks.begin(); network != config.networks.end(); ++network) {
     if (network == config.networks.begin()) continue;  // That one it was created in.
     std::string where = "/networks/" + encoded(network->first) + "/connect";
-    std::string how = connect_body(id, network->second);
+    std::string how = connect_body(id, config, network->first);
     const auto joined =
         co_await tell(HttpMethod::post, std::move(where), std::move(how), 200, ports::kChangeLimit);
     if (joined) continue;

@@ -90,6 +90,14 @@ Json health_of(const ContainerConfig::Health& health) {
           {"Retries", health.retries}};
 }
 
+Json endpoint_of(const ContainerConfig& config, const std::string& network) {
+  Json endpoint{{"Aliases", config.networks.at(network)}};
+  if (const auto address = config.addresses.find(network); address != config.addresses.end()) {
+    endpoint["IPAMConfig"] = {{"IPv4Address", address->second}};
+  }
+  return endpoint;
+}
+
 tl::unexpected<core::Error> nonsense(const char* why) {
   return core::fail(core::Errc::corrupt, fmt::format("malformed response from Docker: {}", why));
 }
@@ -166,8 +174,8 @@ std::string create_body(const ContainerConfig& config) {
   for (const auto& port : config.ports) json["ExposedPorts"][port_name(port)] = Json::object();
   for (const auto& port : config.options.exposed) json["ExposedPorts"][port] = Json::object();
   if (config.network_mode.empty() && !config.networks.empty()) {
-    const auto& [network, aliases] = *config.networks.begin();
-    json["NetworkingConfig"]["EndpointsConfig"][network] = {{"Aliases", aliases}};
+    const std::string& network = config.networks.begin()->first;
+    json["NetworkingConfig"]["EndpointsConfig"][network] = endpoint_of(config, network);
   }
   add_options(config, json);
   return json.dump();
@@ -183,15 +191,23 @@ std::vector<std::string> create_warnings(const std::string& body) {
   return warnings;
 }
 
-std::string connect_body(const std::string& container, const std::vector<std::string>& aliases) {
-  return Json{{"Container", container}, {"EndpointConfig", {{"Aliases", aliases}}}}.dump();
+std::string connect_body(const std::string& container, const ContainerConfig& config,
+                         const std::string& network) {
+  return Json{{"Container", container}, {"EndpointConfig", endpoint_of(config, network)}}.dump();
 }
 
 std::string network_body(const ports::NetworkConfig& config) {
-  return Json{{"Name", config.name},     {"CheckDuplicate", true},
-              {"Driver", "bridge"},      {"Internal", config.is_internal},
-              {"Labels", config.labels}, {"Options", config.driver_options}}
-      .dump();
+  Json json{{"Name", config.name},     {"CheckDuplicate", true},
+            {"Driver", "bridge"},      {"Internal", config.is_internal},
+            {"Labels", config.labels}, {"Options", config.driver_options}};
+  if (const auto& addressing = config.addressing; !addressing.subnet.empty()) {
+    json["EnableIPv6"] = false;
+    json["IPAM"]["Config"].push_back({{"Subnet", addressing.subnet},
+                                      {"IPRange", addressing.dynamic_range},
+                                      {"Gateway", addressing.gateway},
+                                      {"AuxiliaryAddresses", {{"router", addressing.reserved}}}});
+  }
+  return json.dump();
 }
 
 core::Result<std::vector<ContainerSeen>> containers_of(const std::string& body, core::WallMs now) {

@@ -24,7 +24,8 @@ std::string create_body(const ports::ContainerConfig& config);
 std::vector<std::string> create_warnings(const std::string& body);
 
 /// The body of POST /networks/NAME/connect.
-std::string connect_body(const std::string& container, const std::vector<std::string>& aliases);
+std::string connect_body(const std::string& container, const ports::ContainerConfig& config,
+                         const std::string& network);
 
 std::string network_body(const ports::NetworkConfig& config);
 

@@ -17,4 +17,9 @@ core::Result<void> run_program(const std::vector<std::string>& command,
                                std::vector<std::string> variables, core::Time timeout,
                                const std::atomic<bool>& cancel);
 
+/// Runs a program in the same way, with `input` as its standard input, and returns its standard
+/// output. The error has the first line that the program wrote to standard error.
+core::Result<std::string> program_output(const std::vector<std::string>& command,
+                                         const std::string& input, core::Time timeout);
+
 }  // namespace adapters

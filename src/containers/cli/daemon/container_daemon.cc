@@ -27,6 +27,7 @@
 #include "containers/cli/daemon/restart.h"
 #include "containers/cli/recovery.h"
 #include "containers/guard/process.h"
+#include "containers/model/network/node_health.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
 
@@ -63,6 +64,12 @@ std::string guard_group(const adapters::NodeIdentity& identity) {
 
 std::string guard_folder(const adapters::NodeIdentity& identity) {
   return "/run/clouduler/" + guard_group(identity);
+}
+
+/// The node's private key makes the tunnel key unique to this node. The secrets key in use, which
+/// is the first line, makes it change with `node rotate-keys`.
+std::string tunnel_secret(const adapters::NodeIdentity& identity) {
+  return identity.key + identity.sealing_key.substr(0, identity.sealing_key.find('\n'));
 }
 
 void log_line(const std::string& line) {
@@ -157,6 +164,11 @@ void ContainerDaemon::make_node() {
     if (!drive.fence_command.empty()) fence_commands[name] = drive.fence_command;
   }
   storage_ = std::make_unique<adapters::FenceCommands>(std::move(fence_commands));
+  network_ = std::make_unique<adapters::LinuxNetwork>(
+      timers_,
+      adapters::LinuxNetwork::Options{.docker_socket = config.docker_socket, .key_secret = [this] {
+                                        return tunnel_secret(peers_->identity());
+                                      }});
 
   drivers::ContainerNodeOptions node;
   node.node = identity_.node;
@@ -184,7 +196,8 @@ void ContainerDaemon::make_node() {
                                   .random = random_,
                                   .secrets = keys_->secrets(),
                                   .backups = backups_.get(),
-                                  .storage = storage_.get()},
+                                  .storage = storage_.get(),
+                                  .network = network_.get()},
       std::move(node));
   door_->follow(*node_);
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
@@ -401,6 +414,7 @@ ports::Task<void> ContainerDaemon::run_warnings() {
     if (view->cluster.identity.is_known()) {
       for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
       for (auto& warning : voter_warnings(*view)) now.insert(warning);
+      for (auto& warning : network_warnings(*view)) now.insert(warning);
     }
     for (const std::string& warning : now) {
       if (!said.contains(warning)) spdlog::warn("{}", warning);

@@ -18,6 +18,7 @@
 #include "containers/adapters/git/git_worker.h"
 #include "containers/adapters/guard/guard_client.h"
 #include "containers/adapters/guard/systemd_slices.h"
+#include "containers/adapters/network/linux_network.h"
 #include "containers/adapters/peers/tls_peers.h"
 #include "containers/adapters/raft/raft_log.h"
 #include "containers/cli/daemon/api_door.h"
@@ -93,6 +94,7 @@ class ContainerDaemon {
   std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.
   std::unique_ptr<adapters::GitWorker> backups_;
   std::unique_ptr<adapters::FenceCommands> storage_;
+  std::unique_ptr<adapters::LinuxNetwork> network_;
   std::unique_ptr<drivers::ContainerNode> node_;
   std::unique_ptr<drivers::ContainerApi> api_;
   std::unique_ptr<ApiDoor> door_;  // Last: its thread calls all of the above.

@@ -17,6 +17,7 @@
 #include "containers/adapters/peers/join.h"
 #include "containers/adapters/raft/raft_directory.h"
 #include "containers/adapters/raft/raft_log.h"
+#include "containers/model/network/network_settings.h"
 #include "containers/model/state/format.h"
 
 namespace app {
@@ -150,7 +151,8 @@ container::FoundCluster founding_command(const NodeConfig& config,
           .address = config.address.text(),
           .key = adapters::fingerprint_of(*public_key),
           .at_ms = at_ms,
-          .format_level = container::kNewestFormat};
+          .format_level = container::kNewestFormat,
+          .network = container::new_cluster_network_settings()};
 }
 
 core::Result<adapters::NodeIdentity> join_cluster(const NodeConfig& config,

@@ -59,6 +59,15 @@ cmdlog::Outcome apply_one(State& state, const ReportBackup& command);
 cmdlog::Outcome apply_one(State& state, const GrantAccess& command);
 cmdlog::Outcome apply_one(State& state, const RevokeAccess& command);
 
+// apply_network.cc
+cmdlog::Outcome apply_one(State& state, const SetNetworkSettings& command);
+cmdlog::Outcome apply_one(State& state, const CreateNetwork& command);
+cmdlog::Outcome apply_one(State& state, const RemoveNetwork& command);
+cmdlog::Outcome apply_one(State& state, const SetSuspect& command);
+cmdlog::Outcome apply_one(State& state, const WithdrawFloatingIp& command);
+cmdlog::Outcome apply_one(State& state, const ReleaseFloatingIp& command);
+cmdlog::Outcome apply_one(State& state, const GrantFloatingIp& command);
+
 // key_rotation.cc
 cmdlog::Outcome apply_one(State& state, const RotateKeys& command);
 cmdlog::Outcome apply_one(State& state, const ReportRotation& command);

@@ -58,7 +58,15 @@ Outcome apply_one(State& state, const GiveUpRun& command) {
                          run, node->name)
            : fmt::format("{} is considered stopped on node {}, which has been unresponsive for {}",
                          run, node->name, core::rounded_duration_text(command.waited_ms)));
-  forget(state, leaving);
+  // A run that may still be running keeps its addresses until its node confirms the stop.
+  const bool keeps_addresses = command.why == GivenUp::prompt &&
+                               !leaving->second.addresses.empty() &&
+                               state.nodes.contains(leaving->second.node);
+  if (keeps_addresses) {
+    drop_claims(state, leaving);
+  } else {
+    forget(state, leaving);
+  }
   return {};
 }
 

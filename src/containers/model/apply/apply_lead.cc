@@ -5,10 +5,12 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/generation.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
+#include "containers/model/state/format.h"
 
 namespace container {
 namespace {
@@ -44,6 +46,7 @@ bool may_take(const State& state, const InstanceKey& key, const ServiceSpec& spe
   if (!takes_work(node) || find_missing_drive(node, spec) != nullptr) return false;
   const auto home = state.homes.find(key);
   if (home != state.homes.end() && home->second != id && is_tied(spec)) return false;
+  if (!find_full_network(state, key).empty()) return false;
   const std::vector<Claim> claims = claims_of(spec, node.facts.drives);
   if (!may_write(node, claims) || find_contested_drive(state, claims) != nullptr) return false;
   return !find_writer(state.writers, claims);
@@ -69,6 +72,7 @@ Outcome apply_one(State& state, const SetReachable& command) {
   if (node.is_reachable == command.reachable) return {.verdict = Verdict::redundant};
 
   node.is_reachable = command.reachable;
+  state.network.stopping.erase(command.node);
   node.flagged = next(state.applied);
   if (command.reachable) {
     if (FailoverRow* failover = open_failover(state, command.node)) {
@@ -91,6 +95,9 @@ Outcome apply_one(State& state, const StopNode& command) {
 
   node.is_reachable = false;
   node.flagged = next(state.applied);
+  if (state.cluster.format_level >= kFormatOfClusterNetwork) {
+    state.network.stopping.emplace(command.life.node, node.flagged);
+  }
   note_loss(state, command.life.node, 0, command.at_ms);
   note(state, command.at_ms, "node-stopping",
        fmt::format("node {} is shutting down; its instances will move to other nodes", node.name));

@@ -4,6 +4,7 @@
 
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/generation.h"
+#include "containers/model/network/network_settings.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/state/events.h"
@@ -61,6 +62,10 @@ bool describe(State& state, core::NodeId id, NodeFacts facts) {
   NodeRow& row = state.nodes.at(id);
   if (facts.address.empty()) facts.address = row.facts.address;
   settle_drives(state, id, facts);
+  // A restarted daemon that has not checked its host yet must not lose its tunnels.
+  if (facts.network == NodeNetwork()) facts.network = row.facts.network;
+  std::erase_if(facts.network.routes,
+                [](const HostRoute& route) { return !route.destination.is_valid(); });
   if (facts == row.facts) return false;
   row.facts = std::move(facts);
   settle_global_slots(state);
@@ -71,8 +76,15 @@ bool describe(State& state, core::NodeId id, NodeFacts facts) {
 void forget_unclaimed(State& state, core::NodeId node) {
   for (auto at = state.leaving.begin(); at != state.leaving.end();) {
     const auto here = at++;
-    if (here->second.node == node && here->second.claims.empty()) forget(state, here);
+    const LeavingRow& row = here->second;
+    if (row.node == node && row.claims.empty() && row.addresses.empty()) forget(state, here);
   }
+}
+
+void forget_in_network(NetworkState& network, core::NodeId id, const NodeRow& node) {
+  network.suspects.erase(id);
+  network.stopping.erase(id);
+  if (network.floating.holder == id) network.floating.fence_timeout_ms = node.fence_timeout_ms;
 }
 
 }  // namespace
@@ -80,7 +92,7 @@ void forget_unclaimed(State& state, core::NodeId node) {
 Outcome apply_one(State& state, const FoundCluster& command) {
   const bool is_sound = command.identity.is_known() && command.format_level != 0 &&
                         is_node_name(command.node) && !command.address.empty() &&
-                        !command.key.empty();
+                        !command.key.empty() && check(command.network);
   if (!is_sound) return {.verdict = Verdict::invalid};
   if (state.cluster.identity == command.identity) {
     return {.verdict = Verdict::redundant, .value = 1};
@@ -88,6 +100,7 @@ Outcome apply_one(State& state, const FoundCluster& command) {
   if (state.cluster.identity.is_known()) return {.verdict = Verdict::exists};
 
   state.cluster = {command.identity, command.label, command.format_level};
+  state.network.settings = command.network;
   state.last_node = 1;
   state.nodes.emplace(core::NodeId{1},
                       new_node(state, command.node, command.key, NodeRole::voter, command.address));
@@ -151,6 +164,7 @@ Outcome apply_one(State& state, const RemoveNode& command) {
     if (row.wanted == command.node) row.wanted = {};
   }
   forget_unclaimed(state, command.node);
+  forget_in_network(state.network, command.node, node->second);
   NodeRow gone = std::move(node->second);
   state.nodes.erase(node);
   note(state, command.at_ms, "node-removed", fmt::format("node {} was removed", gone.name));

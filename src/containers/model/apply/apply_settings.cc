@@ -32,6 +32,10 @@ Outcome apply_one(State& state, const SetFailoverSettings& command) {
   state.settings_version = next(state.applied);
   for (auto& [id, node] : state.nodes) expect_longer(node, command.settings);
   for (auto& [id, node] : state.removed) expect_longer(node, command.settings);
+  if (std::uint64_t& removed_holder = state.network.floating.fence_timeout_ms;
+      removed_holder != 0) {
+    removed_holder = std::max(removed_holder, command.settings.fence_timeout_ms);
+  }
   note_backup_change(state, command.at_ms);
   note(state, command.at_ms, "settings-changed", "the failover settings were changed");
   return {.verdict = Verdict::applied, .value = core::raw(state.settings_version)};

@@ -5,6 +5,7 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/apply/check_stack.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/placement/runs.h"
@@ -119,6 +120,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   if (state.cluster.format_level >= kFormatOfInheritedHomes) {
     state.homes.merge(inherited_homes(state, command.name, command.spec));
   }
+  state.network = *networks_after_deploy(state, command.name, command.spec);
   if (is_there) carry_over(state, command);
   const core::Index version = next(state.applied);
   state.stacks.insert_or_assign(command.name, StackRow{.version = version,
@@ -142,6 +144,7 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     withdraw(state, at->first, at->second);
     at = state.instances.erase(at);
   }
+  state.network = *networks_after_deploy(state, command.name, StackSpec());
   state.stacks.erase(command.name);
   note_backup_change(state, command.at_ms);
   note(state, command.at_ms, "stack-removed", fmt::format("stack {} was removed", command.name));

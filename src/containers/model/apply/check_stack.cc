@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/spec/way_out.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
@@ -138,6 +139,9 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
         "the stack declares {} as external, but it does not exist; create it with `clouduler {} "
         "create`",
         text_of(file), file.is_secret ? "secret" : "config");
+  }
+  if (const auto networks = networks_after_deploy(state, stack, spec); !networks) {
+    return tl::unexpected(networks.error());
   }
   return check_writers(state, stack, spec);
 }

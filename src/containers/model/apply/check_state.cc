@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "containers/model/apply/check_network.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/files.h"
 
@@ -29,7 +30,7 @@ class StateCheck {
     expect(writers_ == state_.writers,
            "the index of drive writers does not match the running containers");
     check_writers();
-    return broken_;
+    return broken_.empty() ? check_network(state_) : broken_;
   }
 
  private:

@@ -35,6 +35,7 @@ State begin_generation(State state, const Emergency& emergency) {
   state.applied = core::Index{core::raw(first_entry(generation)) - 1};  // That of the entry before.
   state.lead = {};                                                      // Terms begin anew.
   state.reclaimed.clear();
+  state.network.stopping.clear();
   state.rotation = {};  // Those who had its keys may be gone.
   for (auto& [id, node] : state.nodes) {
     const bool is_survivor = id == emergency.survivor;

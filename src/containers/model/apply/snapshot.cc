@@ -42,6 +42,7 @@ struct Head {
   std::map<std::string, std::string> drive_ids;
   KeyRotation rotation;
   std::string default_drive;
+  NetworkState network;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -69,7 +70,8 @@ Head head_of(const State& state) {
           state.access,
           state.drive_ids,
           state.rotation,
-          state.default_drive};
+          state.default_drive,
+          state.network};
 }
 
 State state_of(Head head) {
@@ -92,6 +94,7 @@ State state_of(Head head) {
   state.drive_ids = std::move(head.drive_ids);
   state.rotation = std::move(head.rotation);
   state.default_drive = std::move(head.default_drive);
+  state.network = std::move(head.network);
   return state;
 }
 
@@ -127,9 +130,12 @@ bool decode_part(core::CborReader& in, std::uint8_t kind, State& state) {
 void derive(State& state) {
   for (const auto& [key, row] : state.instances) {
     for (const Claim& claim : row.claims) state.writers.insert({claim, {key, row.epoch}});
+    for (const auto& [name, address] : row.addresses)
+      state.leases.emplace(address, Run{key, row.epoch});
   }
   for (const auto& [run, row] : state.leaving) {
     for (const Claim& claim : row.claims) state.writers.insert({claim, run});
+    for (const auto& [name, address] : row.addresses) state.leases.emplace(address, run);
   }
 }
 

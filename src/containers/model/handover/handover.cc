@@ -41,7 +41,7 @@ class Handovers {
     if (node.is_reachable) {
       wait(run, {}, fmt::format("node {} is stopping the old container", node.name));
     } else if (state_.settings.handover == Handover::prompt) {
-      give_up(run, node, GivenUp::prompt, now_ - last_heard(row.node));
+      give_up(run, node, GivenUp::prompt, now_ - contacts_.last_heard(row.node));
     } else if (!node.facts.has_guard || contacts_.unsure.contains(row.node)) {
       // Q27: nothing makes sure that it ends by itself.
       wait(run, {},
@@ -59,15 +59,8 @@ class Handovers {
   HandoverPlan take() { return std::move(plan_); }
 
  private:
-  /// Rule Q26: no evidence of a quorum that is newer than this can have reached the node.
-  core::Time last_heard(core::NodeId node) const {
-    const core::Time first = first_contact(contacts_.began);
-    const auto heard = contacts_.heard.find(node);
-    return heard == contacts_.heard.end() ? first : std::max(first, heard->second);
-  }
-
   void look_at_clock(const Run& run, const LeavingRow& row, const NodeRow& node) {
-    const core::Time heard = last_heard(row.node);
+    const core::Time heard = contacts_.last_heard(row.node);
     const core::Time ends = heard + longest_afterlife(core::from_ms(node.fence_timeout_ms),
                                                       core::from_ms(row.grace_ms));
     if (now_ > ends) {
@@ -100,6 +93,12 @@ class Handovers {
 };
 
 }  // namespace
+
+core::Time Contacts::last_heard(core::NodeId node) const {
+  const core::Time first = first_contact(began);
+  const auto found = heard.find(node);
+  return found == heard.end() ? first : std::max(first, found->second);
+}
 
 HandoverPlan plan_handover(const State& state, const Contacts& contacts, core::Time now,
                            core::WallMs at_ms) {

@@ -19,6 +19,9 @@ struct Contacts {
   std::map<core::NodeId, core::Time> heard;
   /// Nodes whose last answer told of a stop that was not confirmed (rule Q27).
   std::set<core::NodeId> unsure;
+
+  /// Rule Q26: no evidence of a quorum that is newer than this can have reached the node.
+  core::Time last_heard(core::NodeId node) const;
 };
 
 /// A leaving run that holds somebody up.

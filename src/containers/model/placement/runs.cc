@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/core/check.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/format.h"
@@ -53,6 +54,7 @@ void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId 
   row.seen = {};
   row.claims = claims_of(*spec, state.nodes.at(node).facts.drives);
   hold(state, {key, row.epoch}, row.claims);
+  row.addresses = assign_addresses(state, {key, row.epoch});
   if (is_tied(*spec)) state.homes.insert_or_assign(key, node);
 }
 
@@ -65,7 +67,9 @@ void withdraw(State& state, const InstanceKey& key, InstanceRow& row) {
                         LeavingRow{.node = row.node,
                                    .withdrawn = next(state.applied),
                                    .claims = std::move(row.claims),
-                                   .grace_ms = spec->stop_grace_ms.value_or(node.stop_grace_ms)});
+                                   .grace_ms = spec->stop_grace_ms.value_or(node.stop_grace_ms),
+                                   .addresses = std::move(row.addresses)});
+  row.addresses.clear();
   row.node = {};
   row.seen = {};
   row.claims.clear();
@@ -84,9 +88,15 @@ void renew(State& state, const InstanceKey& key, InstanceRow& row, const Service
   }
 }
 
+void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving) {
+  let_go(state, leaving->first, leaving->second.claims);
+  leaving->second.claims.clear();
+}
+
 void forget(State& state, std::map<Run, LeavingRow>::iterator leaving) {
   const core::NodeId node = leaving->second.node;
-  let_go(state, leaving->first, leaving->second.claims);
+  drop_claims(state, leaving);
+  release_addresses(state, leaving->second.addresses);
   state.leaving.erase(leaving);
   if (!state.removed.contains(node)) return;
   const auto is_there = [node](const auto& entry) { return entry.second.node == node; };

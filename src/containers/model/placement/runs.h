@@ -19,6 +19,9 @@ void withdraw(State& state, const InstanceKey& key, InstanceRow& row);
 /// other is withdrawn.
 void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted);
 
+/// Lets other runs write to what a leaving run writes to. The run keeps its addresses.
+void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving);
+
 /// A leaving run holds nobody up any more.
 void forget(State& state, std::map<Run, LeavingRow>::iterator leaving);
 

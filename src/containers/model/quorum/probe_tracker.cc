@@ -19,6 +19,10 @@ ProbeTracker::Probe ProbeTracker::begin_probe(core::NodeId to, core::Index commi
   const auto [found, is_new] = rows_.try_emplace(to);
   Row& row = found->second;
   if (is_new) row.answered = awake_;
+  // Keeps the first two, and the newest two in case a late response covers the earlier ones.
+  constexpr std::size_t kMaxUnanswered = 4;
+  if (row.unanswered.size() == kMaxUnanswered) row.unanswered.erase(row.unanswered.begin() + 2);
+  row.unanswered.push_back(awake_);
   // It has had the time between two probes to apply what the last one knew.
   return Probe{.left = awake_, .needed = std::exchange(row.committed, committed)};
 }
@@ -43,6 +47,7 @@ void ProbeTracker::on_answer(core::NodeId from, Probe probe, const ProbeAnswer& 
     return;
   }
   row.has_answered = true;
+  std::erase_if(row.unanswered, [&probe](core::Time left) { return left <= probe.left; });
   row.applied = answer.applied;
   row.answered = std::max(row.answered, probe.left);
   row.problem = answer.problem;
@@ -55,6 +60,12 @@ void ProbeTracker::on_silence(core::NodeId from, std::string why) {
 core::Time ProbeTracker::silence(core::NodeId node) const {
   const auto found = rows_.find(node);
   return found == rows_.end() ? core::Time(0) : awake_ - found->second.answered;
+}
+
+bool ProbeTracker::has_missed_two(core::NodeId node) const {
+  const auto found = rows_.find(node);
+  if (found == rows_.end() || found->second.unanswered.size() < 2) return false;
+  return awake_ - found->second.unanswered[1] >= kWatchInterval;
 }
 
 bool ProbeTracker::has_answered(core::NodeId node, core::Index known) const {

@@ -51,6 +51,8 @@ class ProbeTracker {
 
   /// Since the last answered probe left, or the first one if none was (rule Q04).
   core::Time silence(core::NodeId node) const;
+  /// Whether two probes in a row are unanswered, the later one for at least a watch interval.
+  bool has_missed_two(core::NodeId node) const;
   /// Knowing that entry: what it answered before counts for nothing.
   bool has_answered(core::NodeId node, core::Index known = {}) const;
   /// What its last answer, or its silence, says is wrong; empty: nothing.
@@ -66,6 +68,7 @@ class ProbeTracker {
     core::Index committed{};  // When the newest probe left.
     std::string problem;
     bool is_fenced = false;
+    std::vector<core::Time> unanswered;  // When the probes after `answered` left; at most a few.
   };
 
   core::Time looked_;

@@ -14,6 +14,7 @@ constexpr const char* kSlot = "io.clouduler.slot";
 constexpr const char* kEpoch = "io.clouduler.epoch";
 constexpr const char* kRun = "io.clouduler.run";
 constexpr const char* kNetworks = "io.clouduler.networks";
+constexpr const char* kClusterNetwork = "io.clouduler.network";
 constexpr const char* kRestarts = "io.clouduler.restarts";
 
 constexpr std::size_t kUniqueDigits = 16;
@@ -89,6 +90,14 @@ Texts network_labels(const core::ClusterIdentity& cluster, const std::string& st
 
 std::string stack_of_network(const Texts& labels) {
   return find(labels, kStack);
+}
+
+Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name) {
+  return {{kClusterLabel, core::text_of(cluster)}, {kClusterNetwork, docker_name}};
+}
+
+std::string owner_of_network(const Texts& labels) {
+  return find(labels, labels.contains(kClusterNetwork) ? kClusterNetwork : kStack);
 }
 
 }  // namespace container

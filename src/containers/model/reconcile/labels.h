@@ -43,4 +43,11 @@ std::optional<Run> run_of_start(std::string_view name);
 Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack);
 std::string stack_of_network(const Texts& labels);
 
+/// The labels of a node's bridge for a cluster network, which belongs to no single stack.
+Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name);
+
+/// The stack of a single-node network, or Docker's name of a cluster network. Empty: Clouduler did
+/// not create the network.
+std::string owner_of_network(const Texts& labels);
+
 }  // namespace container

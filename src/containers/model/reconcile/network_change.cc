@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "containers/model/network/address_layout.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/spec/parts.h"
 
@@ -16,7 +17,7 @@ constexpr const char* kOptionNames = "io.clouduler.network.options";
 bool has_same_settings(NetworkSpec existing, NetworkSpec wanted) {
   // Networks of earlier releases do not have the label.
   if (!existing.labels.contains(kOptionNames)) wanted.labels.erase(kOptionNames);
-  if (stack_of_network(existing.labels) != stack_of_network(wanted.labels)) {
+  if (owner_of_network(existing.labels) != owner_of_network(wanted.labels)) {
     existing.labels = wanted.labels;  // Stacks may share a network; its labels are its creator's.
   }
   return existing.is_internal == wanted.is_internal && existing.labels == wanted.labels &&
@@ -34,20 +35,37 @@ bool is_changed(const StackSpec& before, const std::string& stack, const std::st
   });
 }
 
-}  // namespace
-
-NetworkSpec labelled(NetworkSpec network, const core::ClusterIdentity& cluster,
-                     const std::string& stack) {
-  network.labels.merge(network_labels(cluster, stack));
+NetworkSpec with_labels(NetworkSpec network, Texts labels) {
+  network.labels.merge(labels);
   for (const auto& [option, value] : network.driver_options) {
     network.labels[kOptionNames] += option + " ";
   }
   return network;
 }
 
+}  // namespace
+
+NetworkSpec labelled(NetworkSpec network, const core::ClusterIdentity& cluster,
+                     const std::string& stack) {
+  return with_labels(std::move(network), network_labels(cluster, stack));
+}
+
+NetworkSpec cluster_bridge(const State& state, const std::string& name) {
+  const NetworkRow& row = state.network.networks.at(name);
+  NetworkSpec bridge{.name = docker_network_name(name, row.subnet),
+                     .is_internal = row.is_internal,
+                     .labels = row.labels,
+                     .driver_options = row.driver_options,
+                     .is_cluster = true};
+  bridge.driver_options["com.docker.network.bridge.name"] =
+      interface_name(kBridgePrefix, row.subnet);
+  Texts labels = cluster_network_labels(state.cluster.identity, bridge.name);
+  return with_labels(std::move(bridge), std::move(labels));
+}
+
 NetworkFit fit_of(const NetworkSpec& existing, const NetworkSpec& wanted) {
   if (has_same_settings(existing, wanted)) return NetworkFit::same;
-  const bool is_own = stack_of_network(existing.labels) == stack_of_network(wanted.labels);
+  const bool is_own = owner_of_network(existing.labels) == owner_of_network(wanted.labels);
   return is_own ? NetworkFit::outdated : NetworkFit::foreign;
 }
 

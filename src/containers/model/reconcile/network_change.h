@@ -14,6 +14,9 @@ namespace container {
 NetworkSpec labelled(NetworkSpec network, const core::ClusterIdentity& cluster,
                      const std::string& stack);
 
+/// The labelled bridge that a node needs for the cluster network `name`.
+NetworkSpec cluster_bridge(const State& state, const std::string& name);
+
 enum class NetworkFit : std::uint8_t {
   same,
   outdated,  // This stack created it with other settings.

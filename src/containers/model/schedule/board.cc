@@ -3,12 +3,20 @@
 #include <algorithm>
 #include <tuple>
 
+#include "containers/model/network/node_health.h"
+
 namespace container {
 
 Board::Board(const State& state) : state_(state) {
   seats_.reserve(state.nodes.size());
-  for (const auto& [id, row] : state.nodes)
-    seats_.push_back({.id = id, .row = &row, .reserved = {}, .ports = {}});
+  const NetworkHealth health(state);
+  for (const auto& [id, row] : state.nodes) {
+    seats_.push_back({.id = id,
+                      .row = &row,
+                      .reserved = {},
+                      .ports = {},
+                      .network_problem = health.problem(id)});
+  }
 
   // Stacks, their services and instances are in the same order: one walk over all three.
   slots_.reserve(state.instances.size());

@@ -20,6 +20,7 @@ struct Seat {
   std::uint32_t instances = 0;
   Resources reserved;
   std::vector<PublishedPort> ports;  // Those with a number of their own on the host.
+  std::string network_problem = {};  // NetworkHealth::problem().
 };
 
 struct Slot {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
@@ -98,6 +99,14 @@ std::string explain(const Board& board, const InstanceKey& instance) {
   if (row == state.instances.end()) return "the instance does not exist";
   if (row->second.node != core::NodeId{}) return "";
   if (is_completed(row->second)) return "the instance has completed";
+
+  if (const std::string full = find_full_network(state, instance); !full.empty()) {
+    return fmt::format(
+        "network {} has no free address; remove instances or unreachable nodes, or move the "
+        "service "
+        "to a new network",
+        full);
+  }
 
   const std::size_t index = board.service_at(instance.stack, instance.service);
   const ServiceSlots& service = board.services()[index];

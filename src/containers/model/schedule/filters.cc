@@ -62,6 +62,11 @@ constexpr Filter kLasting[] = {
      [](const Need& need) {
        return fmt::format("constraint {} is not met", text_of(need.lasting.constraints));
      }},
+    {[](const Need& need) { return need.lasting.uses_cluster_network; },
+     [](const Need&, const Seat& seat) { return seat.network_problem.empty(); },
+     [](const Need&) {
+       return std::string("the cluster network is down; see `clouduler network status`");
+     }},
     {[](const Need& need) { return !need.lasting.drives.empty(); }, has_drives,
      [](const Need& need) {
        return fmt::format("drive {} is missing", fmt::join(need.lasting.drives, " or "));
@@ -143,6 +148,9 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
     insert(lasting.drives, mount.source);
     if (!mount.read_only) insert(lasting.written, mount.source);
   }
+  if (is_on_cluster_network(board.state().stacks.at(slot.key->stack).spec, spec)) {
+    lasting.uses_cluster_network = true;
+  }
   if (spec.is_global) need.only.push_back(core::NodeId{static_cast<std::uint32_t>(slot.key->slot)});
   if (is_tied(spec)) {
     const auto home = board.state().homes.find(*slot.key);
@@ -152,7 +160,7 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
   need.reserved.memory_bytes += spec.reservations.memory_bytes;
   need.reserved.pids += spec.reservations.pids;
   for (const PublishedPort& port : spec.ports) {
-    if (port.host_port != 0) need.ports.push_back(port);
+    if (port.host_port != 0 && port.mode != PortMode::ingress) need.ports.push_back(port);
   }
 }
 

@@ -15,6 +15,7 @@ struct Need {
     std::vector<Constraint> constraints;
     std::vector<std::string> drives;   // Ascending.
     std::vector<std::string> written;  // Those of them that are written to.
+    bool uses_cluster_network = false;
     bool operator==(const Lasting&) const = default;
   };
   Lasting lasting;

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
@@ -215,6 +216,7 @@ class Scheduler {
       const std::vector<Claim> claims = claims_of(spec, node.row->facts.drives);
       if (find_contested_drive(state_, claims) != nullptr) continue;
       if (find_writer(state_.writers, claims) || find_writer(planned_, claims)) continue;
+      if (!reserve_addresses(board_.services()[member.service])) continue;
       for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, 0}});
       commands_.push_back(PlaceInstance{.lead = state_.lead.index,
                                         .instance = *slot.key,
@@ -226,6 +228,18 @@ class Scheduler {
     }
   }
 
+  /// Reserves an address in each cluster network of the service. False: a network is full.
+  bool reserve_addresses(const ServiceSlots& service) {
+    const Words networks = cluster_networks_of(*service.of, *service.stack, *service.spec);
+    for (const std::string& name : networks) {
+      const auto [free, is_new] = free_addresses_.try_emplace(name);
+      if (is_new) free->second = free_addresses(state_, state_.network.networks.at(name));
+      if (free->second == 0) return false;
+    }
+    for (const std::string& name : networks) free_addresses_[name] -= 1;
+    return true;
+  }
+
   const State& state_;
   const core::WallMs at_ms_;
   Board board_;
@@ -233,6 +247,8 @@ class Scheduler {
   std::optional<Spread> spread_;  // Of the service that is settled.
   std::vector<std::pair<Need::Lasting, std::vector<std::uint32_t>>> candidates_;
   std::set<Writer> planned_;
+  std::map<std::string, std::uint64_t>
+      free_addresses_;  // By network, after the planned placements.
   std::vector<Command> commands_;
 };
 

@@ -19,6 +19,7 @@ std::optional<core::NodeId> standby_of(const State& state, const InstanceKey& in
   const std::string first =
       group_of(state.stacks.at(instance.stack).spec, instance.service).front();
   const std::uint64_t service = core::crc32c(instance.stack + "." + first);
+  const bool needs_network = is_on_cluster_network(state.stacks.at(instance.stack).spec, *spec);
   std::optional<core::NodeId> best;
   using Rank = std::pair<bool, std::uint64_t>;
   Rank most;
@@ -28,7 +29,8 @@ std::optional<core::NodeId> standby_of(const State& state, const InstanceKey& in
     const Rank rank{!lacks_image(node, *spec), drawn};
     if (id == home || (best && rank <= most)) continue;
     const bool fits = takes_work(node) && satisfies(id, node, spec->constraints) &&
-                      find_missing_drive(node, *spec) == nullptr;
+                      find_missing_drive(node, *spec) == nullptr &&
+                      (!needs_network || node.facts.network.missing.empty());
     if (!fits) continue;
     best = id;
     most = rank;

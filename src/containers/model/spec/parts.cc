@@ -20,6 +20,9 @@ ServiceSpec container_part(ServiceSpec spec) {
   spec.reservations = {};
   spec.pull_policy.clear();
   spec.updates_at_once = 1;
+  spec.is_dns_round_robin = false;
+  std::erase_if(spec.ports,
+                [](const PublishedPort& port) { return port.mode == PortMode::ingress; });
   for (Mount& mount : spec.mounts) drop_first_start_options(mount);
   return spec;
 }
@@ -30,9 +33,11 @@ bool is_local(const Mount& mount) {
 }
 
 /// What ties services together: networks and local volumes, told apart by their first letter.
-std::set<std::string> ties_of(const ServiceSpec& spec) {
+std::set<std::string> ties_of(const StackSpec& stack, const ServiceSpec& spec) {
   std::set<std::string> ties;
-  for (const NetworkUse& use : spec.networks) ties.insert("n" + use.network);
+  for (const NetworkUse& use : spec.networks) {
+    if (!is_cluster_network(stack, use)) ties.insert("n" + use.network);
+  }
   for (const Mount& mount : spec.mounts) {
     if (is_local(mount) && !mount.source.empty()) ties.insert("v" + mount.source);
   }
@@ -78,6 +83,25 @@ std::string network_name(const StackSpec& stack, const std::string& stack_name,
   return is_named ? found->second.name : stack_name + "_" + key;
 }
 
+bool is_cluster_network(const StackSpec& stack, const NetworkUse& use) {
+  const auto found = stack.networks.find(use.network);
+  return found != stack.networks.end() && found->second.is_cluster;
+}
+
+bool is_on_cluster_network(const StackSpec& stack, const ServiceSpec& service) {
+  return std::ranges::any_of(service.networks,
+                             [&](const NetworkUse& use) { return is_cluster_network(stack, use); });
+}
+
+std::string host_port_text(const PublishedPort& port) {
+  return std::to_string(port.host_port) + "/" + port.protocol;
+}
+
+std::string container_name_of(const InstanceKey& instance, const ServiceSpec& service) {
+  if (!service.container_name.empty()) return service.container_name;
+  return instance.stack + "-" + instance.service + "-" + std::to_string(instance.slot);
+}
+
 std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
                                     const ServiceSpec& spec) {
   std::set<std::string> data;
@@ -95,12 +119,12 @@ std::vector<std::string> group_of(const StackSpec& stack, const std::string& ser
   if (first->second.is_global) return {service};
 
   std::set<std::string> group{service};
-  std::set<std::string> ties = ties_of(first->second);
-  for (bool grows = true; grows;) {
+  std::set<std::string> ties = ties_of(stack, first->second);
+  for (bool grows = !ties.empty(); grows;) {
     grows = false;
     for (const auto& [name, spec] : stack.services) {
       if (spec.is_global || spec.replicas == 0 || group.contains(name)) continue;
-      const std::set<std::string> more = ties_of(spec);
+      const std::set<std::string> more = ties_of(stack, spec);
       const auto is_tied = [&ties](const std::string& tie) { return ties.contains(tie); };
       if (std::none_of(more.begin(), more.end(), is_tied)) continue;
       group.insert(name);

@@ -38,13 +38,25 @@ std::string volume_name(const StackSpec& stack, const std::string& stack_name,
 std::string network_name(const StackSpec& stack, const std::string& stack_name,
                          const std::string& key);
 
+/// Whether the network that a service uses spans the nodes.
+bool is_cluster_network(const StackSpec& stack, const NetworkUse& use);
+
+/// Whether the service uses at least one such network.
+bool is_on_cluster_network(const StackSpec& stack, const ServiceSpec& service);
+
+/// The published side of a port, such as `80/tcp`.
+std::string host_port_text(const PublishedPort& port);
+
+/// Docker's name of an instance's container.
+std::string container_name_of(const InstanceKey& instance, const ServiceSpec& service);
+
 /// What ties it: Docker's names of volumes, and paths, which begin with a slash.
 std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
                                     const ServiceSpec& spec);
 
 /// The services whose first instances must run on one node with that of `service`, itself included,
-/// by name: they share a network, so that they find each other as compose promises, or a volume
-/// (rules Q13, Q14). Alone if it is global.
+/// by name: they share a single-node network, so that they find each other as compose promises, or
+/// a volume (rules Q13, Q14). Alone if it is global.
 std::vector<std::string> group_of(const StackSpec& stack, const std::string& service);
 
 /// The instances that must run on one node with `instance`, itself included. Further ones of a

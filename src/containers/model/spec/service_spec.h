@@ -57,11 +57,20 @@ struct Mount {
   bool operator==(const Mount&) const = default;
 };
 
+/// A stored spec has only `unspecified`, which then means host mode, and `ingress`.
+enum class PortMode : std::uint8_t {
+  unspecified,
+  host,     // Published by Docker on the nodes that run an instance.
+  ingress,  // Published on every node and balanced over the service's backends.
+};
+
 struct PublishedPort {
   std::string host_ip;          // Empty: all addresses.
   std::uint16_t host_port = 0;  // 0: any that is free.
   std::uint16_t container_port = 0;
   std::string protocol = "tcp";
+  PortMode mode = PortMode::unspecified;
+  static constexpr std::size_t kFieldsAtFirst = 4;
   bool operator==(const PublishedPort&) const = default;
 };
 
@@ -172,6 +181,7 @@ struct ServiceSpec {
   /// In place of `environment`, which is empty then: it, sealed.
   /// containers/model/secret/environment.h.
   std::string sealed_environment;
+  bool is_dns_round_robin = false;  // endpoint_mode: dnsrr. The service has no virtual IP.
   static constexpr std::size_t kFieldsAtFirst = 42;
   bool operator==(const ServiceSpec&) const = default;
 };
@@ -182,6 +192,8 @@ struct NetworkSpec {
   bool is_internal = false;
   Texts labels;
   Texts driver_options;
+  bool is_cluster = false;  // It spans the nodes: State::network has it under Docker's name.
+  static constexpr std::size_t kFieldsAtFirst = 5;
   bool operator==(const NetworkSpec&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include "base/core/identity.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
+#include "containers/model/network/network_commands.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/backup_row.h"
 #include "containers/model/state/file_key.h"
@@ -39,7 +40,9 @@ struct FoundCluster {
   std::string key;      // Fingerprint of its certificate's public key.
   core::WallMs at_ms = 0;
   std::uint32_t format_level = 1;
+  NetworkSettings network = {};
   bool operator==(const FoundCluster&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
 /// A node may join with the token of this hash, once, until it expires.
@@ -375,6 +378,7 @@ using Command =
                  SetFailoverSettings, DeployStack, RemoveStack, MoveInstance, ConfirmDown, PutFile,
                  RemoveFile, ReclaimDrive, SetFormatLevel, StopNode, SetRecoveryKey, SetBackup,
                  ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation,
-                 SetDefaultDrive>;
+                 SetDefaultDrive, SetNetworkSettings, CreateNetwork, RemoveNetwork, SetSuspect,
+                 WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp>;
 
 }  // namespace container

@@ -32,6 +32,17 @@ bool has_first_start_options(const StackSpec& spec) {
   });
 }
 
+bool has_network_options(const StackSpec& spec) {
+  const auto has_mode = [](const PublishedPort& port) {
+    return port.mode != PortMode::unspecified;
+  };
+  const auto has_option = [&](const auto& service) {
+    return service.second.is_dns_round_robin || std::ranges::any_of(service.second.ports, has_mode);
+  };
+  return std::ranges::any_of(spec.services, has_option) ||
+         std::ranges::any_of(spec.networks, [](const auto& one) { return one.second.is_cluster; });
+}
+
 }  // namespace
 
 void drop_exposed_and_uncopied(StackSpec& spec) {
@@ -45,6 +56,7 @@ std::uint32_t format_of(const Command& command) {
   // Raises the level itself, once all nodes read it.
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) {
+    if (has_network_options(deploy->spec)) return kFormatOfClusterNetwork;
     if (has_first_start_options(deploy->spec)) return kFormatOfInstanceVolumes;
     if (deploy->is_new) return kFormatOfDefaultDrive;
     if (has_exposed_or_uncopied(deploy->spec)) return kFormatOfExposedPorts;
@@ -54,6 +66,8 @@ std::uint32_t format_of(const Command& command) {
   constexpr std::size_t kCommandsOf1 = 25;
   constexpr std::size_t kCommandsOf2 = 32;
   constexpr std::size_t kCommandsOf3 = 34;
+  constexpr std::size_t kCommandsOf4 = 35;
+  if (command.index() >= kCommandsOf4) return kFormatOfClusterNetwork;
   if (command.index() >= kCommandsOf3) return 4;
   if (command.index() >= kCommandsOf2) return 3;
   return command.index() < kCommandsOf1 ? 1 : 2;

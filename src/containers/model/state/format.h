@@ -8,10 +8,10 @@ namespace container {
 
 // Format levels of the container service's log that this build reads and writes (rule Q18): 2 came
 // with SetFormatLevel and the commands behind it, 3 with RotateKeys, sealed environments and
-// State::drive_ids, 4 with SetDefaultDrive, 5 with instance volumes.
+// State::drive_ids, 4 with SetDefaultDrive, 5 with instance volumes, 6 with the cluster network.
 // docs/internals/formats/container-log.md.
 inline constexpr std::uint32_t kOldestFormat = 1;
-inline constexpr std::uint32_t kNewestFormat = 5;
+inline constexpr std::uint32_t kNewestFormat = 6;
 
 /// From this level on apply() judges some commands otherwise than before: whatever changes that has
 /// to ask for the cluster's level.
@@ -28,6 +28,9 @@ inline constexpr std::uint32_t kFormatOfExposedPorts = 4;  // And Mount::is_unco
 /// InstanceRow::arrived and has_moved, NodeFacts::volumes, Mount::creates_source, and
 /// Mount::is_uncopied of a drive.
 inline constexpr std::uint32_t kFormatOfInstanceVolumes = 5;
+/// State::network, NodeFacts::network, the addresses of runs, and the fields that choose_network()
+/// sets.
+inline constexpr std::uint32_t kFormatOfClusterNetwork = 6;
 
 /// Takes out of a spec what came with kFormatOfExposedPorts: earlier builds ignored those keys.
 void drop_exposed_and_uncopied(StackSpec& spec);

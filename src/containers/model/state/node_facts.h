@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "containers/model/network/network_state.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/instance_key.h"
 
@@ -67,6 +68,7 @@ struct NodeFacts {
   /// That it has not, and could not fetch when it last tried (rule Q44). Ascending.
   Words lacked_images = {};
   std::vector<InstanceVolume> volumes = {};  // At most kMaxReportedVolumes.
+  NodeNetwork network = {};
   bool operator==(const NodeFacts&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 12;
 };

@@ -12,6 +12,7 @@
 #include "base/core/identity.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
+#include "containers/model/network/network_state.h"
 #include "containers/model/placement/claim.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/backup_row.h"
@@ -93,7 +94,8 @@ struct InstanceRow {
   /// The epoch of its first run on `last` since it was created or ran elsewhere. 0: it was placed
   /// there below kFormatOfInstanceVolumes.
   std::uint64_t arrived = 0;
-  bool has_moved = false;  // It has had a run on another node than `last`.
+  bool has_moved = false;    // It has had a run on another node than `last`.
+  Addresses addresses = {};  // Of its current run.
   bool operator==(const InstanceRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 9;
 };
@@ -105,7 +107,9 @@ struct LeavingRow {
   core::Index withdrawn{};  // The entry that took it away.
   std::vector<Claim> claims;
   std::uint64_t grace_ms = 0;  // The time that it has to stop.
+  Addresses addresses = {};    // They stay reserved as long as this row exists.
   bool operator==(const LeavingRow&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 4;
 };
 
 /// A config or secret that the cluster keeps.
@@ -180,6 +184,9 @@ struct State {
   std::vector<FailoverRow> failovers;
   /// All claims of runs that may be running, placed or leaving. Follows from them.
   std::set<Writer> writers;
+  NetworkState network;
+  /// The addresses of all runs that may be running, placed or leaving. Derived from their rows.
+  std::map<Ipv4, Run> leases;
   bool operator==(const State&) const = default;
 };
 

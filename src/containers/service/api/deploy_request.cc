@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/network/deploy_choice.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/reconcile/network_change.h"
 #include "containers/model/state/first_start.h"
@@ -210,6 +211,9 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
+    request.warnings.push_back(std::move(warning));
+  }
+  for (std::string& warning : choose_network(state, stack, parsed.spec).warnings) {
     request.warnings.push_back(std::move(warning));
   }
   TRY_VOID(check_network_changes(state, stack, parsed.spec));

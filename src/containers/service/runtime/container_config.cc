@@ -1,9 +1,9 @@
 #include "containers/service/runtime/container_config.h"
 
-#include <fmt/format.h>
-
+#include <algorithm>
 #include <chrono>
 
+#include "containers/model/network/address_layout.h"
 #include "containers/model/spec/memory_reservation.h"
 #include "containers/model/spec/parts.h"
 
@@ -17,6 +17,8 @@ using std::chrono::milliseconds;
 namespace {
 
 using Config = ports::ContainerConfig;
+
+constexpr const char* kResolvConf = "/etc/resolv.conf";
 
 Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
                        const container::Mount& mount, const std::string& source) {
@@ -51,14 +53,28 @@ void add_instance_volumes(container::Texts volumes, Config& config) {
   }
 }
 
-void add_networks(const StackSpec& stack, const ServiceSpec& service, const std::string& stack_name,
+void add_networks(const StackSpec& stack, const ServiceSpec& service, const ContainerPlace& place,
                   Config& config) {
   config.network_mode = service.network_mode;
   for (const container::NetworkUse& use : service.networks) {
+    const std::string name = network_name(stack, place.labels.run.instance.stack, use.network);
+    if (is_cluster_network(stack, use)) continue;
     container::Words aliases = use.aliases;
     aliases.push_back(service.name);  // As compose promises.
-    config.networks[network_name(stack, stack_name, use.network)] = std::move(aliases);
+    config.networks[name] = std::move(aliases);
   }
+  // Docker gets no aliases here, so its DNS server forwards service names to the cluster's.
+  for (const auto& [name, endpoint] : place.endpoints) {
+    const std::string bridge = docker_network_name(name, endpoint.subnet);
+    config.networks.try_emplace(bridge);
+    config.addresses[bridge] = container::ipv4_text(endpoint.address);
+  }
+  if (!place.endpoints.empty()) config.options.dns = {container::ipv4_text(dns_server(place))};
+  if (place.resolv_conf.empty()) return;
+  config.mounts.push_back({.kind = Config::Mount::Kind::bind,
+                           .source = place.resolv_conf,
+                           .target = kResolvConf,
+                           .read_only = service.is_read_only});
 }
 
 void add_limits(const ServiceSpec& service, Config& config) {
@@ -77,13 +93,24 @@ void add_limits(const ServiceSpec& service, Config& config) {
 
 }  // namespace
 
+container::Ipv4 dns_server(const ContainerPlace& place) {
+  return router_address(place.endpoints.begin()->second.subnet);
+}
+
+bool needs_resolv_conf(const StackSpec& stack, const ServiceSpec& service,
+                       const ContainerPlace& place) {
+  const auto replaces_it = [](const auto& mount) { return mount.target == kResolvConf; };
+  const auto spans_nodes = [&stack](const auto& use) { return is_cluster_network(stack, use); };
+  return !place.endpoints.empty() && std::ranges::all_of(service.networks, spans_nodes) &&
+         std::ranges::none_of(service.mounts, replaces_it) &&
+         std::ranges::none_of(service.files, replaces_it);
+}
+
 Config container_config(const StackSpec& stack, const ServiceSpec& service,
                         const ContainerPlace& place) {
   const container::InstanceKey& instance = place.labels.run.instance;
   Config config;
-  config.name = service.container_name.empty()
-                    ? fmt::format("{}-{}-{}", instance.stack, instance.service, instance.slot)
-                    : service.container_name;
+  config.name = container_name_of(instance, service);
   config.labels = service.labels;
   for (const auto& [name, value] : to_labels(place.labels)) config.labels[name] = value;
   config.image = image_of(service);
@@ -106,12 +133,14 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
                              .read_only = true});
   }
   for (const container::PublishedPort& port : service.ports) {
+    if (port.mode == container::PortMode::ingress) continue;
     config.ports.push_back({.host_ip = port.host_ip,
                             .host_port = port.host_port,
                             .container_port = port.container_port,
                             .protocol = port.protocol});
   }
-  add_networks(stack, service, instance.stack, config);
+  config.options = service.engine;
+  add_networks(stack, service, place, config);
   config.extra_hosts = service.extra_hosts;
   config.cap_add = service.cap_add;
   config.cap_drop = service.cap_drop;
@@ -123,7 +152,6 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   config.is_privileged = service.is_privileged;
   add_limits(service, config);
   config.cgroup_parent = place.cgroup_parent;
-  config.options = service.engine;
   config.memory_reservation_bytes = docker_memory_reservation(service);
   return config;
 }

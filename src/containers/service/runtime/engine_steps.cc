@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/network/allocation.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/image_needs.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/files.h"
-#include "containers/service/runtime/container_config.h"
 #include "containers/service/runtime/stack_networks.h"
 
 namespace drivers {
@@ -54,17 +54,29 @@ Result<std::string> EngineSteps::text_of_file(const container::State& view, cons
                     fmt::format("cannot decrypt secret {}: {}", use.source, text.error().context));
 }
 
-/// The configs and secrets of a container, in memory until it is removed.
-Task<Result<std::vector<std::string>>> EngineSteps::put_files(container::StatePtr view,
-                                                              container::ServiceSpec service,
-                                                              container::RunLabels labels) {
-  if (service.files.empty()) co_return std::vector<std::string>();
+/// The configs, secrets and resolv.conf of a container, in memory until it is removed. Returns
+/// `place` with their paths.
+Task<Result<ContainerPlace>> EngineSteps::put_files(container::StatePtr view,
+                                                    ContainerPlace place) {
+  const container::InstanceKey instance = place.labels.run.instance;
+  const container::ServiceSpec& service = *find_spec(*view, instance);
   std::vector<ports::MemoryFile> files;
   for (const container::FileUse& use : service.files) {
-    CO_TRY(std::string text, text_of_file(*view, labels.run.instance.stack, use));
+    CO_TRY(std::string text, text_of_file(*view, instance.stack, use));
     files.push_back({.content = std::move(text), .uid = use.uid, .gid = use.gid, .mode = use.mode});
   }
-  co_return co_await ports_.memory.put(std::move(labels.start), std::move(files));
+  const bool has_resolver = needs_resolv_conf(view->stacks.at(instance.stack).spec, service, place);
+  if (has_resolver) {
+    files.push_back({.content = resolv_conf(dns_server(place), service.engine, network_.resolver()),
+                     .mode = 0644});
+  }
+  if (files.empty()) co_return place;
+  CO_TRY(place.files, co_await ports_.memory.put(place.labels.start, std::move(files)));
+  if (has_resolver) {
+    place.resolv_conf = std::move(place.files.back());
+    place.files.pop_back();
+  }
+  co_return place;
 }
 
 /// An engine makes a volume that it lacks: one that somebody else was to fill would be empty.
@@ -97,6 +109,12 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     co_return core::fail(Errc::conflict, "the instance was replaced");
   }
   const container::StackSpec& stack = view->stacks.at(instance.stack).spec;
+  container::Words addressed;
+  for (const auto& [name, address] : row->second.addresses) addressed.push_back(name);
+  if (addressed != cluster_networks_of(stack, instance.stack, *service)) {
+    co_return core::fail(Errc::conflict,
+                         "the service's networks changed; the instance will be replaced");
+  }
 
   ContainerPlace place;
   place.labels.cluster = cluster_;
@@ -104,6 +122,10 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.start = container::start_name(step.run, ports_.random.next());
   place.labels.restarts = step.restarts;
   CO_TRY(place.labels.networks, co_await ensure_networks(ports_.engine, view, instance, log_));
+  CO_TRY_VOID(co_await network_.attach(row->second.addresses));
+  for (const auto& [name, address] : row->second.addresses) {
+    place.endpoints[name] = {view->network.networks.at(name).subnet, address};
+  }
   CO_TRY_VOID(co_await find_volumes(stack, *service, instance.stack));
   CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(*service)));
   CO_TRY(place.sources, co_await sources_.prepare(view, step.run, declared));
@@ -124,13 +146,12 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     if (parent) place.cgroup_parent = std::move(*parent);
   }
   made_.insert(start);
-  auto files = co_await put_files(view, *service, place.labels);
-  if (!files) {
+  const auto prepared = co_await put_files(view, std::move(place));
+  if (!prepared) {
     co_await forget(start);
-    co_return tl::unexpected(files.error());
+    co_return tl::unexpected(prepared.error());
   }
-  place.files = std::move(*files);
-  ports::ContainerConfig config = container_config(stack, *service, place);
+  ports::ContainerConfig config = container_config(stack, *service, *prepared);
   config.environment = std::move(environment);
   const auto id = co_await create(std::move(config));
   if (id) co_return Result<void>();

@@ -11,7 +11,9 @@
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/reconcile/reconcile_plan.h"
 #include "containers/model/reconcile/without_engine.h"
+#include "containers/service/network/network_keeper.h"
 #include "containers/service/node_ports.h"
+#include "containers/service/runtime/container_config.h"
 #include "containers/service/runtime/endings.h"
 #include "containers/service/runtime/images.h"
 #include "containers/service/runtime/mount_sources.h"
@@ -25,10 +27,11 @@ class EngineSteps {
  public:
   using View = std::function<container::StatePtr()>;
 
-  EngineSteps(const ContainerNodePorts& ports, Images& images, core::ClusterIdentity cluster,
-              View view, VolumeRegistry::Log log)
+  EngineSteps(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
+              core::ClusterIdentity cluster, View view, VolumeRegistry::Log log)
       : ports_(ports),
         images_(images),
+        network_(network),
         cluster_(cluster),
         view_(std::move(view)),
         log_(std::move(log)),
@@ -93,9 +96,8 @@ class EngineSteps {
                                                std::string stack_name);
   core::Result<std::string> text_of_file(const container::State& view, const std::string& name,
                                          const container::FileUse& use) const;
-  ports::Task<core::Result<std::vector<std::string>>> put_files(container::StatePtr view,
-                                                                container::ServiceSpec service,
-                                                                container::RunLabels labels);
+  ports::Task<core::Result<ContainerPlace>> put_files(container::StatePtr view,
+                                                      ContainerPlace place);
   ports::Task<core::Result<std::string>> create(ports::ContainerConfig config);
   ports::Task<bool> clear_name(std::string name);
   ports::Task<core::Result<void>> kill(std::string start);
@@ -118,6 +120,7 @@ class EngineSteps {
 
   const ContainerNodePorts& ports_;
   Images& images_;
+  NetworkKeeper& network_;
   const core::ClusterIdentity cluster_;
   View view_;
   VolumeRegistry::Log log_;

@@ -20,7 +20,7 @@ ports::Task<void> NetworkSweep::run() {
   if (!networks) co_return;
   bool is_done = true;
   for (const auto& [name, labels] : *networks) {
-    const std::string stack = container::stack_of_network(labels);
+    const std::string stack = container::owner_of_network(labels);
     // Asked each time: an instance may have come meanwhile.
     if (stack.empty() || stacks_().contains(stack)) continue;
     const auto removed = co_await ports_.engine.remove_network(name);

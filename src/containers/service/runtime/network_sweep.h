@@ -14,7 +14,7 @@ namespace drivers {
 /// they were removed, or moved elsewhere.
 class NetworkSweep {
  public:
-  /// The stacks that have something here, or are about to.
+  /// The owners (owner_of_network()) that have something here, or are about to.
   using Stacks = std::function<std::set<std::string>()>;
 
   NetworkSweep(const ContainerNodePorts& ports, std::string cluster, Stacks stacks)

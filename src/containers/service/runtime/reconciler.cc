@@ -33,14 +33,15 @@ const container::Run& run_of(const container::Step& step) {
 
 }  // namespace
 
-Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, Self self, View view)
+Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
+                       Self self, View view)
     : ports_(ports),
       self_(self.node),
       generation_(self.generation),
       cluster_(core::text_of(self.cluster)),
       view_(view),
       fence_(std::nullopt),
-      steps_(ports, images, self.cluster, std::move(view),
+      steps_(ports, images, network, self.cluster, std::move(view),
              [this](const std::string& line) { log_line(line); }),
       exit_logs_(ports.engine),
       networks_(ports, cluster_, [this] { return stacks_here(); }),
@@ -193,14 +194,24 @@ std::set<InstanceKey> Reconciler::busy() const {
   return instances;
 }
 
-/// The stacks that have something on this node, or are about to.
+/// The stacks and cluster networks that have something on this node, or are about to.
 std::set<std::string> Reconciler::stacks_here() const {
   const StatePtr view = view_();
   std::set<std::string> stacks;
   for (const auto& [key, row] : view->instances) {
-    if (row.node == self_) stacks.insert(key.stack);
+    if (row.node != self_) continue;
+    stacks.insert(key.stack);
+    for (const auto& [name, address] : row.addresses) {
+      stacks.insert(container::docker_network_name(name, view->network.networks.at(name).subnet));
+    }
   }
-  for (const container::Found& found : found_) stacks.insert(found.run.instance.stack);
+  for (const container::Found& found : found_) {
+    stacks.insert(found.run.instance.stack);
+    // A stack's name has no dot, and Docker's name of a cluster network always has one.
+    for (const std::string& name : found.networks) {
+      if (name.find('.') != std::string::npos) stacks.insert(name);
+    }
+  }
   for (const auto& [key, work] : work_) stacks.insert(key.stack);
   return stacks;
 }

@@ -39,7 +39,8 @@ class Reconciler {
     std::uint64_t generation = 1;
   };
 
-  Reconciler(const ContainerNodePorts& ports, Images& images, Self self, View view);
+  Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network, Self self,
+             View view);
 
   /// Learns what an earlier process left to the guard. Once, before the rest.
   ports::Task<void> start();

@@ -12,7 +12,7 @@ namespace drivers {
 ports::NetworkConfig network_config(const container::NetworkSpec& network);
 
 /// Creates the networks that an instance needs, and recreates those whose settings have changed.
-/// Returns Docker's names of them; external networks are left out.
+/// Returns Docker's names of them; external single-node networks are left out.
 ///
 /// conflict: a network has other settings and cannot be recreated yet. If it never can, and the
 /// difference does not weaken the instance's isolation, the network is used and `log` is called.

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/core/ids.h"
+#include "containers/model/network/ipv4.h"
+
+namespace container {
+
+// The fixed addresses and interface names of the cluster network. Running containers and nodes of
+// other releases depend on them. docs/internals/network.md has a diagram.
+
+/// The first addresses of every subnet are local to each node and never cross the tunnel: Docker's
+/// gateway, the router, and addresses for containers that were started outside of Clouduler.
+inline constexpr std::uint32_t kLocalPrefix = 28;
+inline constexpr std::uint32_t kLocalAddresses = 16;
+
+inline Subnet local_block(const Subnet& subnet) {
+  return {subnet.first, kLocalPrefix};
+}
+inline Ipv4 gateway_address(const Subnet& subnet) {
+  return subnet.first + 1;
+}
+/// Also the address of the network's DNS server.
+inline Ipv4 router_address(const Subnet& subnet) {
+  return subnet.first + 2;
+}
+
+/// Each router has an address in this range, which only routers see.
+inline constexpr Subnet kTunnelRange{make_ipv4(240, 0, 0, 0), 5};
+
+inline Ipv4 tunnel_address(core::NodeId node) {
+  return kTunnelRange.first + static_cast<Ipv4>(core::raw(node) % kTunnelRange.size());
+}
+
+/// The link between a host and its router, which carries ingress and DNS traffic.
+inline constexpr Subnet kUplink{make_ipv4(169, 254, 84, 20), 30};
+inline constexpr Ipv4 kUplinkHost = kUplink.first + 1;
+inline constexpr Ipv4 kUplinkRouter = kUplink.first + 2;
+
+inline constexpr const char* kUplinkOnHost = "cld-router";
+inline constexpr const char* kUplinkInRouter = "uplink";
+inline constexpr const char* kTunnelInterface = "cld-tunnel";
+
+// The interfaces of a network. Each name is a prefix followed by the subnet's address.
+inline constexpr const char* kBridgePrefix = "cldb-";  // Docker's bridge.
+inline constexpr const char* kPortPrefix = "cldp-";    // The router's port on that bridge.
+inline constexpr const char* kRouterPrefix = "net-";   // The other end of the port.
+
+std::string interface_name(const char* prefix, const Subnet& subnet);
+
+/// Docker's name of a cluster network. It differs from the name of the single-node network that the
+/// stack may have used before, so that both can exist during a rolling update.
+std::string docker_network_name(const std::string& name, const Subnet& subnet);
+
+}  // namespace container

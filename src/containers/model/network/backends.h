@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "containers/model/network/node_health.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+/// Whether an instance gets new connections through its service's virtual IPs and ingress ports.
+enum class BackendState : std::uint8_t {
+  serving,
+  unhealthy,  // Its container is not running, or has not passed its health check.
+  suspect,    // Its node is doubtful (NetworkHealth), and the service has other backends.
+  fenced,     // The traffic of its node is dropped.
+};
+
+const char* name_of(BackendState state);
+
+/// A placed instance with addresses on the cluster network. Points into the State.
+struct Backend {
+  const InstanceKey* key = nullptr;
+  const InstanceRow* row = nullptr;
+  BackendState state = BackendState::unhealthy;
+};
+
+/// The backends of a service, ordered by slot.
+std::vector<Backend> backends_of(const State& state, const NetworkHealth& health,
+                                 const ServiceKey& service);
+
+/// The addresses that the serving backends have in one network.
+std::vector<Ipv4> serving_addresses(const std::vector<Backend>& backends,
+                                    const std::string& network);
+
+}  // namespace container

@@ -1,0 +1,129 @@
+#include "containers/model/network/network_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "containers/model/network/backends.h"
+#include "containers/model/network/name_views.h"
+#include "containers/model/network/network_settings.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+namespace {
+
+class NetworkPlanner {
+ public:
+  NetworkPlanner(const State& state, core::NodeId self)
+      : state_(state), self_(self), health_(state) {}
+
+  NetworkPlan run() {
+    const NodeNetwork& facts = state_.nodes.at(self_).facts.network;
+    plan_.node = self_;
+    plan_.public_key = facts.public_key;
+    plan_.tunnel_port = state_.network.settings.tunnel_port;
+    plan_.mtu = tunnel_mtu(state_);
+    for (const auto& [name, network] : state_.network.networks) {
+      const auto overlaps = [&subnet = network.subnet](const HostRoute& route) {
+        return route.destination.overlaps(subnet);
+      };
+      if (std::ranges::none_of(facts.routes, overlaps)) plan_.subnets.push_back(network.subnet);
+    }
+    for (const auto& [key, row] : state_.instances) add_run(row.node, row.addresses);
+    for (const auto& [run, row] : state_.leaving) add_run(row.node, row.addresses);
+    add_peers();
+    add_local_networks();
+    add_ingress();
+    plan_.views = plan_name_views(state_, health_, self_);
+    return std::move(plan_);
+  }
+
+ private:
+  void add_run(core::NodeId node, const Addresses& addresses) {
+    for (const auto& [network, address] : addresses) {
+      (node == self_ ? local_[network] : remote_[node]).insert(address);
+    }
+  }
+
+  void add_peers() {
+    for (const auto& [id, node] : state_.nodes) {
+      if (id == self_ || node.facts.network.public_key.empty()) continue;
+      TunnelPeer peer{.node = id,
+                      .public_key = node.facts.network.public_key,
+                      .host = host_of_address(node.facts.address),
+                      .is_fenced = health_.is_fenced(id),
+                      .addresses = {}};
+      if (!peer.is_fenced) peer.addresses.assign(remote_[id].begin(), remote_[id].end());
+      plan_.peers.push_back(std::move(peer));
+    }
+  }
+
+  void add_local_networks() {
+    for (const auto& [name, addresses] : local_) {
+      const NetworkRow& network = state_.network.networks.at(name);
+      plan_.networks.push_back({network.subnet, {addresses.begin(), addresses.end()}});
+      for (const auto& [service, address] : network.virtual_ips) {
+        plan_.virtual_ips.push_back(
+            {address, serving_addresses(backends_of(state_, health_, service), name)});
+      }
+    }
+  }
+
+  void add_ingress() {
+    for (const auto& [stack, row] : state_.stacks) {
+      for (const auto& [name, service] : row.spec.services) {
+        if (!service.ports.empty()) add_ingress_of({stack, name}, service);
+      }
+    }
+  }
+
+  /// Ingress traffic comes from a router, so any one address of a backend will do.
+  void add_ingress_of(const ServiceKey& key, const ServiceSpec& service) {
+    std::vector<Ipv4> addresses;
+    for (const Backend& backend : backends_of(state_, health_, key)) {
+      if (backend.state != BackendState::serving) continue;
+      addresses.push_back(backend.row->addresses.begin()->second);
+    }
+    for (const PublishedPort& port : service.ports) {
+      if (port.mode != PortMode::ingress) continue;
+      plan_.ingress.push_back({.is_udp = port.protocol == "udp",
+                               .published = port.host_port,
+                               .target = port.container_port,
+                               .backends = addresses});
+    }
+  }
+
+  const State& state_;
+  const core::NodeId self_;
+  const NetworkHealth health_;
+  std::map<std::string, std::set<Ipv4>> local_;
+  std::map<core::NodeId, std::set<Ipv4>> remote_;
+  NetworkPlan plan_;
+};
+
+}  // namespace
+
+NetworkPlan plan_network(const State& state, core::NodeId self) {
+  if (state.network.networks.empty() || !state.nodes.contains(self)) return {};
+  return NetworkPlanner(state, self).run();
+}
+
+std::vector<Ipv4> routed_addresses(const NetworkPlan& plan) {
+  std::vector<Ipv4> all;
+  for (const LocalNetwork& network : plan.networks) {
+    all.insert(all.end(), network.addresses.begin(), network.addresses.end());
+  }
+  for (const TunnelPeer& peer : plan.peers) {
+    all.insert(all.end(), peer.addresses.begin(), peer.addresses.end());
+  }
+  std::ranges::sort(all);
+  return all;
+}
+
+std::string host_of_address(const std::string& address) {
+  const std::string host = address.substr(0, address.rfind(':'));
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  return has_brackets ? host.substr(1, host.size() - 2) : host;
+}
+
+}  // namespace container

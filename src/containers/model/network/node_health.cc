@@ -1,0 +1,144 @@
+#include "containers/model/network/node_health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/network/floating_ip.h"
+#include "containers/model/network/network_settings.h"
+
+namespace container {
+namespace {
+
+constexpr const char* kNotChecked = "the node has not yet checked its host for the cluster network";
+
+std::string find_route_conflict(const State& state, const NodeNetwork& facts) {
+  for (const auto& [name, network] : state.network.networks) {
+    for (const HostRoute& route : facts.routes) {
+      if (!route.destination.overlaps(network.subnet)) continue;
+      return fmt::format(
+          "the host's route to {} overlaps network {} ({}); remove the route, or change "
+          "network.range and recreate the network",
+          text_of(route.destination), name, text_of(network.subnet));
+    }
+  }
+  return "";
+}
+
+std::string find_host_problem(const State& state, const NodeNetwork& facts) {
+  if (!facts.missing.empty()) return facts.missing;
+  if (facts.public_key.empty()) return kNotChecked;
+  if (!facts.problem.empty()) return facts.problem;
+  return find_route_conflict(state, facts);
+}
+
+}  // namespace
+
+NetworkHealth::NetworkHealth(const State& state) : state_(state) {
+  if (!is_network_in_use(state)) return;
+  for (const auto& [run, row] : state.leaving) {
+    const auto node = state.nodes.find(row.node);
+    const bool is_stale = node != state.nodes.end() && node->second.is_reachable &&
+                          row.withdrawn < node->second.flagged && !row.addresses.empty();
+    if (is_stale) stale_.insert(row.node);
+  }
+  for (const auto& [id, node] : state.nodes) {
+    std::string problem = find_host_problem(state, node.facts.network);
+    if (!problem.empty()) problems_.emplace(id, std::move(problem));
+  }
+  find_broken_tunnels();
+  for (const core::NodeId id : stale_) {
+    problems_.try_emplace(id, "the node is still stopping containers from when it was unreachable");
+  }
+}
+
+/// A broken tunnel has two ends. Blames the node that most others cannot reach, until the remaining
+/// nodes all reach each other.
+void NetworkHealth::find_broken_tunnels() {
+  std::set<core::NodeId> remaining;
+  for (const auto& [id, node] : state_.nodes) {
+    if (node.is_reachable && !problems_.contains(id)) remaining.insert(id);
+  }
+  for (;;) {
+    std::map<core::NodeId, Words> reporters;
+    for (const core::NodeId id : remaining) {
+      const NodeRow& node = state_.nodes.at(id);
+      for (const core::NodeId other : node.facts.network.unreached) {
+        if (remaining.contains(other)) reporters[other].push_back(node.name);
+      }
+    }
+    if (reporters.empty()) return;
+    const auto worst = std::max_element(reporters.rbegin(), reporters.rend(),
+                                        [](const auto& left, const auto& right) {
+                                          return left.second.size() < right.second.size();
+                                        });
+    problems_.emplace(
+        worst->first,
+        fmt::format("the tunnel to the node is down, as seen from {}; check that UDP "
+                    "port {} is open between the nodes",
+                    fmt::join(worst->second, ", "), state_.network.settings.tunnel_port));
+    remaining.erase(worst->first);
+  }
+}
+
+bool NetworkHealth::is_fenced(core::NodeId node) const {
+  const auto row = state_.nodes.find(node);
+  if (row == state_.nodes.end()) return true;
+  return row->second.is_reachable ? stale_.contains(node) : !state_.network.stopping.contains(node);
+}
+
+const std::string& NetworkHealth::problem(core::NodeId node) const {
+  static const std::string kNone;
+  const auto found = problems_.find(node);
+  return found == problems_.end() ? kNone : found->second;
+}
+
+bool NetworkHealth::is_doubtful(core::NodeId node) const {
+  const auto row = state_.nodes.find(node);
+  // While Docker is down, the node cannot tell which of its containers have stopped.
+  return row == state_.nodes.end() || !row->second.is_reachable || !row->second.facts.has_engine ||
+         state_.network.suspects.contains(node) || problems_.contains(node);
+}
+
+std::vector<SetSuspect> plan_suspects(const State& state, const ProbeTracker& tracker) {
+  std::vector<SetSuspect> plan;
+  for (const auto& [id, node] : state.nodes) {
+    const bool is_silent = tracker.has_missed_two(id);
+    const bool changes = state.network.suspects.contains(id)
+                             ? !is_silent && tracker.has_answered(id)
+                             : is_silent && !state.network.networks.empty();
+    if (changes) plan.push_back({.lead = state.lead.index, .node = id, .is_suspect = is_silent});
+  }
+  return plan;
+}
+
+std::vector<std::string> network_warnings(const State& state) {
+  std::vector<std::string> warnings;
+  const NetworkHealth health(state);
+  const Ipv4 floating = state.network.settings.floating_ip;
+  bool has_link = false;
+  for (const auto& [id, node] : state.nodes) {
+    has_link = has_link || is_on_link(node, floating) || node.facts.network.routes.empty();
+    if (!node.is_reachable || state.network.networks.empty()) continue;
+    if (const std::string& problem = health.problem(id);
+        !problem.empty() && problem != kNotChecked) {
+      warnings.push_back(fmt::format("node {} gets no instances that use the cluster network: {}",
+                                     node.name, problem));
+    }
+    for (const std::string& port : node.facts.network.blocked_ports) {
+      warnings.push_back(fmt::format(
+          "ingress port {} is not published on node {}, because another program there uses the "
+          "port; stop that program or publish another port",
+          port, node.name));
+    }
+  }
+  if (floating != 0 && !has_link) {
+    warnings.push_back(fmt::format(
+        "no node can hold the floating IP {}, because no node is directly connected to its subnet; "
+        "change network.floating_ip",
+        ipv4_text(floating)));
+  }
+  return warnings;
+}
+
+}  // namespace container

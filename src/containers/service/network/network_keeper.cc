@@ -1,0 +1,128 @@
+#include "containers/service/network/network_keeper.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/experimental/awaitable_operators.hpp>
+#include <chrono>
+#include <utility>
+
+#include "containers/model/state/format.h"
+
+namespace drivers {
+
+using container::StatePtr;
+using ports::Task;
+
+namespace {
+
+constexpr core::Time kCheckInterval = std::chrono::seconds(1);
+// Bounds the processor time that a burst of changes takes.
+constexpr core::Time kPauseBetweenPasses = std::chrono::milliseconds(50);
+
+}  // namespace
+
+NetworkKeeper::NetworkKeeper(const ContainerNodePorts& ports, core::NodeId self, View view)
+    : ports_(ports),
+      self_(self),
+      view_(std::move(view)),
+      woken_(ports.executor),
+      passed_(ports.executor) {}
+
+void NetworkKeeper::wake() {
+  is_due_ = true;
+  woken_.notify_all();
+}
+
+void NetworkKeeper::see(const container::Quorum& quorum) {
+  if (first_committed_) return;
+  first_committed_ = quorum.committed;
+  wake();
+}
+
+bool NetworkKeeper::is_available(const container::State& view) const {
+  return ports_.network != nullptr &&
+         view.cluster.format_level >= container::kFormatOfClusterNetwork;
+}
+
+bool NetworkKeeper::is_ready() const {
+  return inspected_ || !is_available(*view_());
+}
+
+Task<void> NetworkKeeper::run() {
+  using namespace ports::asio::experimental::awaitable_operators;
+  if (ports_.network == nullptr) co_return;
+  for (;;) {
+    const core::Time began = ports_.timers.now();
+    const std::uint64_t pass = ++passes_begun_;
+    is_due_ = false;
+    if (is_available(*view_())) {
+      if (!inspected_ || began - *inspected_ >= kCheckInterval) co_await inspect(view_());
+      const bool is_current = first_committed_ && view_()->applied >= *first_committed_;
+      if (is_current && !facts_.public_key.empty()) co_await apply(view_());
+    }
+    passes_done_ = pass;
+    passed_.notify_all();
+    co_await ports_.timers.sleep_until(began + kPauseBetweenPasses);
+    if (!is_due_) co_await (woken_.wait() || ports_.timers.sleep_until(began + kCheckInterval));
+  }
+}
+
+Task<void> NetworkKeeper::inspect(StatePtr view) {
+  const core::Time began = ports_.timers.now();
+  std::vector<std::string> peers;
+  for (const auto& [id, node] : view->nodes) {
+    if (id != self_) peers.push_back(container::host_of_address(node.facts.address));
+  }
+  auto host = co_await ports_.network->inspect(std::move(peers));
+  if (!host) co_return;
+  inspected_ = began;
+  if (host->missing != facts_.missing && !host->missing.empty() &&
+      view->network.settings.is_enabled) {
+    log_line("this node cannot use the cluster network: " + host->missing);
+  }
+  facts_.public_key = std::move(host->public_key);
+  facts_.missing = std::move(host->missing);
+  facts_.link_mtu = host->link_mtu;
+  facts_.routes = std::move(host->routes);
+  resolver_ = std::move(host->resolver);
+}
+
+Task<void> NetworkKeeper::apply(StatePtr view) {
+  if (!plan_ || planned_ != view->applied) {
+    auto plan = std::make_shared<const container::NetworkPlan>(plan_network(*view, self_));
+    if (!plan_ || *plan != *plan_) plan_ = std::move(plan);
+    planned_ = view->applied;
+  }
+  auto status = co_await ports_.network->apply(plan_);
+  const std::string problem =
+      status ? "" : "cannot configure the cluster network: " + status.error().context;
+  if (problem != facts_.problem) {
+    log_line(status ? "the cluster network is configured again" : problem);
+  }
+  facts_.problem = problem;
+  if (!status) co_return;
+  attached_ = std::move(status->attached);
+  facts_.unreached = std::move(status->unreached);
+  facts_.blocked_ports = std::move(status->blocked_ports);
+}
+
+Task<core::Result<void>> NetworkKeeper::attach(container::Addresses addresses) {
+  if (addresses.empty()) co_return core::Result<void>();
+  const std::uint64_t needed = passes_begun_ + 1;
+  wake();
+  while (ports_.network != nullptr && passes_done_ < needed) co_await passed_.wait();
+  const std::string& reason = facts_.missing.empty() ? facts_.problem : facts_.missing;
+  if (!reason.empty()) co_return core::fail(core::Errc::unavailable, reason);
+  for (const auto& [name, address] : addresses) {
+    const auto has_it = [address = address](const auto& subnet) {
+      return subnet.contains(address);
+    };
+    if (std::ranges::any_of(attached_, has_it)) continue;
+    co_return core::fail(core::Errc::unavailable,
+                         fmt::format("network {} is not connected on this node yet", name));
+  }
+  co_return core::Result<void>();
+}
+
+}  // namespace drivers

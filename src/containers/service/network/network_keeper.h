@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/ports/signal.h"
+#include "containers/model/quorum/evidence.h"
+#include "containers/model/state/state.h"
+#include "containers/service/node_ports.h"
+
+namespace drivers {
+
+/// Keeps the host's network configuration equal to plan_network() of the view.
+class NetworkKeeper {
+ public:
+  using View = std::function<container::StatePtr()>;
+
+  NetworkKeeper(const ContainerNodePorts& ports, core::NodeId self, View view);
+
+  /// Runs until it is cancelled.
+  ports::Task<void> run();
+
+  /// The view has changed.
+  void wake();
+
+  /// Takes a proof of quorum. The host is left as an earlier process configured it until the view
+  /// has caught up with a proof, because the view of a starting node can be arbitrarily old.
+  void see(const container::Quorum& quorum);
+
+  /// Applies the current view, and checks that the networks of `addresses` are connected to their
+  /// Docker bridges. Call it before a container with these addresses is created.
+  ports::Task<core::Result<void>> attach(container::Addresses addresses);
+
+  /// What the node reports in NodeFacts::network.
+  const container::NodeNetwork& facts() const { return facts_; }
+  const container::ResolverSettings& resolver() const { return resolver_; }
+
+  /// Whether facts() is complete enough for the node's first report.
+  bool is_ready() const;
+
+  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+
+ private:
+  bool is_available(const container::State& view) const;
+  ports::Task<void> inspect(container::StatePtr view);
+  ports::Task<void> apply(container::StatePtr view);
+
+  const ContainerNodePorts& ports_;
+  const core::NodeId self_;
+  View view_;
+  container::NodeNetwork facts_;
+  container::ResolverSettings resolver_;
+  std::optional<core::Time> inspected_;
+  std::optional<core::Index> first_committed_;  // By the first proof of quorum.
+  core::Index planned_{};                       // The view that plan_ was made from.
+  std::shared_ptr<const container::NetworkPlan> plan_;
+  std::vector<container::Subnet> attached_;
+  std::uint64_t passes_begun_ = 0;
+  std::uint64_t passes_done_ = 0;
+  bool is_due_ = false;
+  ports::Signal woken_;
+  ports::Signal passed_;
+};
+
+}  // namespace drivers
