@@ -34,6 +34,13 @@ const std::vector<GroupSpec>& groups() {
        "  # Deploy ./compose.yaml and list its instances\n"
        "  clouduler stack deploy shop\n"
        "  clouduler stack ps shop\n"},
+      {"service", "Show the addresses and healthy backends of services",
+       "  # List the services of all stacks\n"
+       "  clouduler service ls\n"},
+      {"network", "Inspect and manage the networks that span a container cluster",
+       "  # Check the tunnels between the nodes, then list the networks\n"
+       "  clouduler network status\n"
+       "  clouduler network ls\n"},
       {"instance", "Inspect and move the instances of a service",
        "  # List the instances of all stacks\n"
        "  clouduler instance ls\n"},
@@ -74,8 +81,9 @@ std::vector<CommandSpec> all_commands() {
         restore_command(), guard_command(), git_worker_command(), stack_check_command()}) {
     commands.push_back(command);
   }
-  for (const auto& group : {node_commands(), stack_commands(), instance_commands(), file_commands(),
-                            backup_commands(), settings_commands()}) {
+  for (const auto& group :
+       {node_commands(), stack_commands(), service_commands(), instance_commands(),
+        network_commands(), file_commands(), backup_commands(), settings_commands()}) {
     commands.insert(commands.end(), group.begin(), group.end());
   }
   commands.push_back(doctor_command());

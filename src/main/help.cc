@@ -36,8 +36,8 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
       {"Streams", {"serve", "stream", "admin"}},
       {"Kafka", {"topic", "group", "produce", "consume"}},
       {"Containers",
-       {"init", "join", "daemon", "stack", "instance", "node", "config", "secret", "settings",
-        "mark-drive", "backup", "recovery-key", "restore", "emergency"}},
+       {"init", "join", "daemon", "stack", "service", "instance", "node", "network", "config",
+        "secret", "settings", "mark-drive", "backup", "recovery-key", "restore", "emergency"}},
       {"Tools", {"token", "doctor", "fsck", "verify", "bench", "completion"}}};
   return kHeadings;
 }

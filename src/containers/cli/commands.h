@@ -18,6 +18,8 @@ CommandSpec rotate_keys_command();
 std::vector<CommandSpec> node_commands();
 std::vector<CommandSpec> stack_commands();
 std::vector<CommandSpec> instance_commands();
+std::vector<CommandSpec> service_commands();
+std::vector<CommandSpec> network_commands();
 std::vector<CommandSpec> settings_commands();
 std::vector<CommandSpec> file_commands();  // config and secret
 std::vector<CommandSpec> backup_commands();

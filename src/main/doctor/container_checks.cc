@@ -6,6 +6,7 @@
 #include "base/cli/command.h"
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/drives/drive_marker.h"
+#include "containers/adapters/network/host_check.h"
 #include "containers/adapters/raft/raft_directory.h"
 #include "containers/cli/daemon/node_config.h"
 #include "containers/cli/daemon/peer_address.h"
@@ -79,6 +80,7 @@ Findings check_container_node(const std::string& config_file, bool is_wanted) {
     return check_docker(executor, config->docker_socket, is_wanted || is_configured, findings);
   });
   check_node_ports(*config, is_wanted || is_configured, findings);
+  findings.push_back(judge_cluster_network(adapters::network::find_missing_support()));
   if (!is_configured) return findings;
   findings.push_back(unless_hung("node data", config->data_dir,
                                  [path = config->data_dir] { return check_data_dir(path); }));

@@ -150,6 +150,16 @@ Finding judge_cgroups(const ports::EngineFacts& engine, const CgroupFacts& machi
           R"(set "exec-opts": ["native.cgroupdriver=systemd"] in /etc/docker/daemon.json)"};
 }
 
+Finding judge_cluster_network(const std::string& missing) {
+  const char* check = "cluster network";
+  if (missing.empty()) return {check, Status::ok, "nftables, WireGuard and dnsmasq are available"};
+  // The remedy follows the last semicolon, unless that is in a quoted error message.
+  const std::size_t end = missing.ends_with(')') ? std::string::npos : missing.rfind("; ");
+  return {check, Status::warn, "unavailable on this host: " + missing.substr(0, end),
+          end == std::string::npos ? "upgrade the kernel or the package nftables"
+                                   : missing.substr(end + 2)};
+}
+
 Finding judge_replication(const std::string& server,
                           const core::Result<std::uint64_t>& asynchronous) {
   const char* check = "postgres replication";

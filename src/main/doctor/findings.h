@@ -70,6 +70,10 @@ struct CgroupFacts {
 
 Finding judge_cgroups(const ports::EngineFacts& engine, const CgroupFacts& machine);
 
+/// `missing`: see adapters::network::find_missing_support. Never a failure, because stacks also run
+/// without the cluster network.
+Finding judge_cluster_network(const std::string& missing);
+
 /// `asynchronous`: see adapters::count_only_asynchronous_replicas.
 Finding judge_replication(const std::string& server,
                           const core::Result<std::uint64_t>& asynchronous);

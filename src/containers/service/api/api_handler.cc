@@ -111,7 +111,8 @@ ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
       options_(std::move(options)),
       secrets_(options_.secrets),
       changes_(service, timers, secrets_, options_.new_token),
-      backup_(service, timers, secrets_, options_.seal_keys) {}
+      backup_(service, timers, secrets_, options_.seal_keys),
+      network_(service, timers) {}
 
 ports::Task<void> ContainerApi::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
@@ -196,6 +197,7 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
     co_return text_answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(samples));
   }
   if (path.size() < 2 || path.size() > 4 || path[0] != "v1") co_return nothing_here(path);
+  if (auto json = read_network_route(*now.view, path, query)) co_return answered(std::move(*json));
   const std::string& kind = path[1];
   if (path.size() == 2) {
     if (kind == "nodes") co_return json_answer(200, nodes_json(now));
@@ -319,6 +321,11 @@ ContainerChanges::Answer ContainerApi::change(core::HttpMethod method, Path path
     if (kind == "settings" && name == "volumes" && !removes) {
       co_return co_await changes_.set_volumes(std::move(asked));
     }
+    if (kind == "settings" && name == "network" && !removes) {
+      co_return co_await network_.set_settings(std::move(asked));
+    }
+    if (kind == "networks" && removes) co_return co_await network_.remove(name);
+    if (kind == "networks") co_return co_await network_.create(name, std::move(asked));
   }
   if (path.size() == 4 && method == HttpMethod::post) {
     if (kind == "instances" && path[3] == "move") {

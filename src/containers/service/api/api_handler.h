@@ -11,6 +11,7 @@
 #include "containers/service/api/api_path.h"
 #include "containers/service/api/backup_changes.h"
 #include "containers/service/api/changes.h"
+#include "containers/service/api/network/network_routes.h"
 
 namespace drivers {
 
@@ -59,6 +60,7 @@ class ContainerApi final : public ports::HttpHandler {
   const container::SecretBox& secrets_;
   ContainerChanges changes_;
   BackupChanges backup_;
+  NetworkChanges network_;
 };
 
 }  // namespace drivers

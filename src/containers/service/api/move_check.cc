@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "containers/model/network/node_health.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
@@ -42,12 +43,18 @@ core::Result<void> check_move(const container::State& state, const container::In
     return fail(Errc::conflict,
                 fmt::format("cannot move an instance to node {}: {}", node.name, why_idle(node)));
   }
+  const container::NetworkHealth health(state);
   for (const container::InstanceKey& key : beside(stack, instance)) {
     const container::ServiceSpec& service = stack.services.at(key.service);
     if (const std::string* drive = find_missing_drive(node, service)) {
       return fail(Errc::conflict,
                   fmt::format("{} needs the drive '{}', which node {} does not have", text_of(key),
                               *drive, node.name));
+    }
+    if (is_on_cluster_network(stack, service) && !health.problem(to).empty()) {
+      return fail(Errc::conflict,
+                  fmt::format("{} needs the cluster network, which is down on node {}: {}",
+                              text_of(key), node.name, health.problem(to)));
     }
     const auto home = state.homes.find(key);
     const bool has_data = home != state.homes.end() && container::is_tied(service);

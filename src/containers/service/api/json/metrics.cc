@@ -5,8 +5,11 @@
 #include <string>
 
 #include "base/drivers/metrics_text.h"
+#include "containers/model/network/allocation.h"
+#include "containers/model/network/network_settings.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/service/api/names.h"
+#include "containers/service/api/network/network_json.h"
 
 namespace drivers {
 namespace {
@@ -21,6 +24,53 @@ Sample gauge(const char* name, const char* help, std::size_t value) {
 
 double seconds(core::Time time) {
   return static_cast<double>(time.count()) / 1e6;
+}
+
+void add_node_network_samples(const container::State& state, const container::NetworkHealth& health,
+                              std::vector<Sample>& samples) {
+  const auto add = [&](const char* name, const char* help, const auto& is_true) {
+    for (const auto& [id, row] : state.nodes) {
+      samples.push_back(gauge(name, help, std::size_t{is_true(id)}));
+      samples.back().labels = {{"node", row.name}};
+    }
+  };
+  add("network_tunnel_up",
+      "1 if the node is reachable and its cluster network has no known problem, otherwise 0",
+      [&](core::NodeId id) {
+        return state.nodes.at(id).is_reachable && health.problem(id).empty();
+      });
+  add("network_fenced", "1 if the other nodes drop the node's container traffic, otherwise 0",
+      [&](core::NodeId id) { return health.is_fenced(id); });
+  add("network_suspect", "1 if the node missed two probes and has not responded since, otherwise 0",
+      [&](core::NodeId id) { return state.network.suspects.contains(id); });
+  const container::FloatingIpRow& floating = state.network.floating;
+  if (state.network.settings.floating_ip == 0) return;
+  add("floating_ip_holder", "1 if the node holds the floating IP and may renew it, otherwise 0",
+      [&](core::NodeId id) { return floating.holder == id && !floating.is_withdrawn; });
+}
+
+void add_network_samples(const container::State& state, std::vector<Sample>& samples) {
+  const container::NetworkHealth health(state);
+  if (is_network_in_use(state)) add_node_network_samples(state, health, samples);
+  for (const auto& [name, row] : state.network.networks) {
+    samples.push_back(gauge("network_free_addresses",
+                            "Number of addresses that the network can still assign",
+                            static_cast<double>(free_addresses(state, row))));
+    samples.back().labels = {{"network", name}};
+  }
+  std::vector<Sample> healthy;  // The samples of one metric must be adjacent.
+  for (const auto& [stack, row] : state.stacks) {
+    for (const auto& [name, service] : row.spec.services) {
+      const auto backends = service_backends(state, health, {stack, name});
+      samples.push_back(
+          gauge("service_backends", "Number of the service's placed instances", backends.size()));
+      healthy.push_back(gauge("service_healthy_backends",
+                              "Number of the service's instances that get new connections",
+                              count_serving(backends)));
+      samples.back().labels = healthy.back().labels = {{"stack", stack}, {"service", name}};
+    }
+  }
+  samples.insert(samples.end(), healthy.begin(), healthy.end());
 }
 
 }  // namespace
@@ -67,6 +117,7 @@ std::vector<Sample> container_samples(const ApiMoment& moment) {
     samples.push_back(gauge("instances", "Number of instances by last reported state", count));
     samples.back().labels = {{"state", name}};
   }
+  add_network_samples(state, samples);
   return samples;
 }
 

@@ -11,6 +11,7 @@
 #include "containers/service/api/json/volumes_json.h"
 #include "containers/service/api/json/why.h"
 #include "containers/service/api/names.h"
+#include "containers/service/api/network/network_json.h"
 
 namespace drivers {
 namespace {
@@ -64,7 +65,8 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"seen_at", time_json(seen.at_ms)},
       {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
       {"start_failures", start_failures(seen)},
-      {"unschedulable", !is_placed && container::means_no_node_fits(why)}};
+      {"unschedulable", !is_placed && container::means_no_node_fits(why)},
+      {"addresses", addresses_json(row.addresses)}};
 }
 
 ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,
@@ -94,13 +96,17 @@ auto instances_of(const container::State& state, const std::string& stack) {
 ApiJson stack_row(const container::State& state, const std::string& name,
                   const container::StackRow& row) {
   const auto [first, last] = instances_of(state, name);
+  const auto uses_cluster_network = [&row](const auto& service) {
+    return is_on_cluster_network(row.spec, service.second);
+  };
   return ApiJson{
       {"name", name},
       {"version", core::raw(row.version)},
       {"deployed_at", time_json(row.deployed_ms)},
       {"service_count", row.spec.services.size()},
       {"instance_count", std::distance(first, last)},
-      {"up", std::count_if(first, last, [](const auto& entry) { return is_up(entry.second); })}};
+      {"up", std::count_if(first, last, [](const auto& entry) { return is_up(entry.second); })},
+      {"cluster_network", std::ranges::any_of(row.spec.services, uses_cluster_network)}};
 }
 
 ApiJson ports_json(const container::ServiceSpec& service) {
@@ -109,7 +115,8 @@ ApiJson ports_json(const container::ServiceSpec& service) {
     ports.push_back(ApiJson{{"address", port.host_ip},
                             {"published", port.host_port},
                             {"container", port.container_port},
-                            {"protocol", port.protocol}});
+                            {"protocol", port.protocol},
+                            {"mode", port_mode_name(port)}});
   }
   return ports;
 }

@@ -15,6 +15,8 @@
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
 #include "containers/service/api/names.h"
+#include "containers/service/api/network/network_json.h"
+#include "containers/service/api/network/network_settings_json.h"
 
 namespace drivers {
 namespace {
@@ -82,8 +84,8 @@ std::map<core::NodeId, std::size_t> count_instances(const State& state) {
   return counts;
 }
 
-ApiJson node_row(const ApiMoment& moment, core::NodeId id, const NodeRow& row,
-                 std::size_t instances) {
+ApiJson node_row(const ApiMoment& moment, const container::NetworkHealth& health, core::NodeId id,
+                 const NodeRow& row, std::size_t instances) {
   ApiJson drives = ApiJson::object();
   for (const auto& [name, drive] : row.facts.drives) {
     drives[name] = ApiJson{{"replicated", drive.is_replicated}};
@@ -100,7 +102,8 @@ ApiJson node_row(const ApiMoment& moment, core::NodeId id, const NodeRow& row,
                  {"address", row.facts.address},
                  {"labels", texts_json(row.facts.labels)},
                  {"drives", std::move(drives)},
-                 {"instance_count", instances}};
+                 {"instance_count", instances},
+                 {"network", node_network_json(*moment.view, health, id)}};
 }
 
 /// How long a node is covered by something that is known here alone.
@@ -167,18 +170,22 @@ ApiJson cluster_json(const State& state) {
 ApiJson nodes_json(const ApiMoment& moment) {
   ApiJson list = ApiJson::array();
   std::map<core::NodeId, std::size_t> instances = count_instances(*moment.view);
+  const container::NetworkHealth health(*moment.view);
   for (const auto& [id, row] : moment.view->nodes) {
-    list.push_back(node_row(moment, id, row, instances[id]));
+    list.push_back(node_row(moment, health, id, row, instances[id]));
     if (id == moment.status.self) add_own_clocks(moment, list.back());
   }
-  return ApiJson{{"nodes", std::move(list)}, {"warnings", voter_warnings(*moment.view)}};
+  ApiJson warnings = voter_warnings(*moment.view);
+  for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
+  return ApiJson{{"nodes", std::move(list)}, {"warnings", std::move(warnings)}};
 }
 
 std::optional<ApiJson> node_json(const ApiMoment& moment, const std::string& name) {
   const auto id = find_node_id(*moment.view, name);
   if (!id) return std::nullopt;
   const NodeRow& row = moment.view->nodes.at(*id);
-  ApiJson node = node_row(moment, *id, row, count_instances(*moment.view)[*id]);
+  const container::NetworkHealth health(*moment.view);
+  ApiJson node = node_row(moment, health, *id, row, count_instances(*moment.view)[*id]);
   node["epoch"] = core::raw(row.epoch);
   node["hostname"] = row.facts.hostname;
   node["build"] = row.facts.build;
@@ -269,6 +276,7 @@ ApiJson volume_settings_json(const State& state) {
 ApiJson settings_json(const State& state) {
   ApiJson json = failover_settings_json(state);
   json["volumes"] = volume_settings_json(state);
+  json["network"] = network_settings_json(state);
   return json;
 }
 

@@ -1,0 +1,173 @@
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "base/cli/client/client_flags.h"
+#include "containers/adapters/network/linux_network.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/network_tables.h"
+
+namespace app {
+namespace {
+
+std::string network_target(const Invocation& invocation) {
+  return "/v1/networks/" + escaped(invocation.arguments.at(0));
+}
+
+CommandSpec network_status_command() {
+  return {.path = "network status",
+          .summary = "Show the state of each node's tunnel and the holder of the floating IP",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples =
+              "  # Find out why a node gets no instances that use the cluster network\n"
+              "  clouduler network status\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(invocation, "network status", {.target = "/v1/network"},
+                           network_status_text);
+          }};
+}
+
+CommandSpec network_ls_command() {
+  return {.path = "network ls",
+          .summary = "List the networks that span the cluster",
+          .arguments = {},
+          .flags = api_flags(),
+          .examples =
+              "  # List the networks with their subnets and stacks\n"
+              "  clouduler network ls\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(invocation, "network ls", {.target = "/v1/networks"}, networks_text);
+          }};
+}
+
+CommandSpec network_inspect_command() {
+  return {.path = "network inspect",
+          .summary = "Show a network's services, virtual IPs and backends",
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples =
+              "  # Show the default network of stack shop\n"
+              "  clouduler network inspect shop_default\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(invocation, "network inspect", {.target = network_target(invocation)},
+                           network_text);
+          }};
+}
+
+int create_network(const Invocation& invocation) {
+  const auto is_internal = invocation.flags.on("internal");
+  if (!is_internal) return complain("network create", is_internal.error());
+  return ask_api(invocation, "network create",
+                 {.method = core::HttpMethod::put,
+                  .target = network_target(invocation),
+                  .body = {{"internal", *is_internal}}},
+                 [](const ApiJson& network) {
+                   return fmt::format("network {} has the subnet {}\n", network.value("name", ""),
+                                      network.value("subnet", ""));
+                 });
+}
+
+CommandSpec network_create_command() {
+  return {.path = "network create",
+          .summary = "Create a network that several stacks can share",
+          .arguments = {"NAME"},
+          .flags = api_flags(
+              {{"internal", "", "", "Give the containers no outside access through this network"}}),
+          .examples =
+              "  # Create a network for a proxy and the stacks behind it\n"
+              "  clouduler network create edge\n",
+          .run = create_network,
+          .details =
+              "A compose file uses the network by declaring it with `external: true`. The command "
+              "also succeeds if it has already created the same network."};
+}
+
+CommandSpec network_rm_command() {
+  return {.path = "network rm",
+          .summary = "Remove a network that `network create` created and no stack uses",
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples =
+              "  # Remove the network named edge\n"
+              "  clouduler network rm edge\n",
+          .run = [](const Invocation& invocation) {
+            return ask_api(
+                invocation, "network rm",
+                {.method = core::HttpMethod::remove, .target = network_target(invocation)},
+                [](const ApiJson& response) {
+                  return fmt::format("network {} was removed\n", response.value("removed", ""));
+                });
+          }};
+}
+
+int clean_network(const Invocation& invocation) {
+  const std::string command = "network clean";
+  const auto is_json = invocation.flags.on("json");
+  if (!is_json) return complain(command, is_json.error());
+  if (::geteuid() != 0) {
+    return complain(command, "only root can remove firewall rules and interfaces; use sudo",
+                    kFailed);
+  }
+  const auto removed = adapters::LinuxNetwork::remove_from_host();
+  if (!removed && removed.error().code == core::Errc::conflict) {
+    return complain(command,
+                    fmt::format("a running daemon uses the cluster network on this host; stop the "
+                                "daemon first ({})",
+                                removed.error().context),
+                    kFailed);
+  }
+  if (!removed) return complain(command, removed.error().context, kFailed);
+  if (*is_json) return finish(command, print(ApiJson{{"removed", *removed}}.dump(2) + "\n"));
+  return finish(command, print(*removed ? "the cluster network was removed from this host\n"
+                                        : "nothing to remove: this host has no cluster network\n"));
+}
+
+CommandSpec network_clean_command() {
+  return {.path = "network clean",
+          .summary = "Remove the cluster network's rules, interfaces and helpers from this host",
+          .arguments = {},
+          .flags = {{"json", "", "", "Print the result as JSON, for scripts"}},
+          .examples =
+              "  # Clean up a host that has left the cluster\n"
+              "  sudo clouduler network clean\n",
+          .run = clean_network,
+          .details =
+              "Run this as root after stopping the daemon. Containers that still run on the host "
+              "lose name resolution and their connections to other nodes. The cluster's state does "
+              "not change, and the daemon installs the network again when it starts."};
+}
+
+}  // namespace
+
+std::vector<CommandSpec> network_commands() {
+  return {network_status_command(), network_ls_command(), network_inspect_command(),
+          network_create_command(), network_rm_command(), network_clean_command()};
+}
+
+std::vector<CommandSpec> service_commands() {
+  return {{.path = "service ls",
+           .summary = "List services with their healthy instances, virtual IPs and ports",
+           .arguments = {},
+           .flags = api_flags(),
+           .examples = "  # List the services of all stacks\n"
+                       "  clouduler service ls\n",
+           .run =
+               [](const Invocation& invocation) {
+                 return ask_api(invocation, "service ls", {.target = "/v1/services"},
+                                services_text);
+               }},
+          {.path = "service inspect",
+           .summary = "Show a service's names, addresses, ports and backends",
+           .arguments = {"ID"},
+           .flags = api_flags(),
+           .examples = "  # Show which instances of service web in stack shop get new connections\n"
+                       "  clouduler service inspect shop.web\n",
+           .run =
+               [](const Invocation& invocation) {
+                 const std::string target = "/v1/services/" + escaped(invocation.arguments.at(0));
+                 return ask_api(invocation, "service inspect", {.target = target}, service_text);
+               },
+           .details = "ID has the form STACK.SERVICE."}};
+}
+
+}  // namespace app
