@@ -1,0 +1,66 @@
+#include "containers/service/api/discovery/discovery.h"
+
+#include <fmt/format.h>
+
+#include "containers/model/network/network_settings.h"
+#include "containers/service/api/discovery/documents.h"
+#include "containers/service/api/discovery/label_text.h"
+
+namespace drivers {
+namespace {
+
+constexpr std::size_t kMaxDiscoveryWarnings = 50;
+
+core::Result<void> check_discovery_network(const container::State& state,
+                                           std::string_view network) {
+  if (network.empty() || state.network.networks.contains(std::string(network))) return {};
+  return core::fail(core::Errc::not_found,
+                    fmt::format("network {} does not exist; `clouduler network ls` lists them",
+                                discovery::quoted_label(network)));
+}
+
+/// `stack` is empty for the warnings of all stacks.
+std::vector<std::string> collect_discovery_warnings(const container::State& state,
+                                                    const std::string& stack,
+                                                    const container::StackSpec* spec) {
+  // Without the cluster network, the labels are meant for a program that reads them from Docker.
+  if (!container::is_network_in_use(state)) return {};
+  discovery::Catalog catalog(state, "", stack, spec);
+  discovery::traefik_document(catalog);
+  discovery::prometheus_document(catalog);
+  std::vector<std::string> texts;
+  for (const discovery::Warning& warning : catalog.warnings()) {
+    if (stack.empty() || warning.stack == stack) texts.push_back(warning.text);
+  }
+  if (texts.size() > kMaxDiscoveryWarnings) {
+    const std::size_t more = texts.size() - kMaxDiscoveryWarnings;
+    texts.resize(kMaxDiscoveryWarnings);
+    texts.push_back(fmt::format("Traefik and Prometheus labels have {} more problems", more));
+  }
+  return texts;
+}
+
+}  // namespace
+
+core::Result<ApiJson> traefik_config(const container::State& state, std::string_view network) {
+  TRY_VOID(check_discovery_network(state, network));
+  discovery::Catalog catalog(state, network);
+  return discovery::traefik_document(catalog);
+}
+
+core::Result<ApiJson> prometheus_targets(const container::State& state, std::string_view network) {
+  TRY_VOID(check_discovery_network(state, network));
+  discovery::Catalog catalog(state, network);
+  return discovery::prometheus_document(catalog);
+}
+
+std::vector<std::string> discovery_warnings(const container::State& state) {
+  return collect_discovery_warnings(state, "", nullptr);
+}
+
+std::vector<std::string> discovery_warnings(const container::State& state, const std::string& stack,
+                                            const container::StackSpec& spec) {
+  return collect_discovery_warnings(state, stack, &spec);
+}
+
+}  // namespace drivers

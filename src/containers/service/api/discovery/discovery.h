@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/core/result.h"
+#include "containers/model/state/state.h"
+#include "containers/service/api/json/view_json.h"
+
+namespace drivers {
+
+// Service discovery for other programs: docs/how-to/containers-http-routing.md. `network` is the
+// cluster network on which the caller reaches services that do not name one; empty: none is given.
+// not_found: there is no such network. All strings in the results are valid UTF-8.
+
+/// The dynamic configuration for Traefik's HTTP provider, from the services' `traefik.*` labels.
+core::Result<ApiJson> traefik_config(const container::State& state, std::string_view network);
+
+/// The target groups for Prometheus's HTTP service discovery.
+core::Result<ApiJson> prometheus_targets(const container::State& state, std::string_view network);
+
+/// The problems with the discovery labels of all stacks. Each warning names its service.
+std::vector<std::string> discovery_warnings(const container::State& state);
+
+/// The problems that the discovery labels of `stack` have once it is deployed with `spec`, whose
+/// networks choose_network() has already chosen. `state` may be from before or after that deploy.
+std::vector<std::string> discovery_warnings(const container::State& state, const std::string& stack,
+                                            const container::StackSpec& spec);
+
+}  // namespace drivers
