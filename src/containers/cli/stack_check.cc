@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 namespace app {
 namespace {
 
+using container::compose::AppliesTo;
 using container::compose::Message;
 using container::compose::Severity;
 using Json = nlohmann::ordered_json;
@@ -28,12 +30,31 @@ struct Findings {
   Json json = Json::array();
 };
 
+const char* applies_to_name(AppliesTo applies_to) {
+  switch (applies_to) {
+    case AppliesTo::cluster_network: return "cluster_network";
+    case AppliesTo::single_node_networks: return "single_node_networks";
+    case AppliesTo::host_ports: return "host_ports";
+    default: return "any_network";
+  }
+}
+
 Json json_of(const Message& message) {
   return {{"severity", message.severity == Severity::error ? "error" : "warning"},
           {"line", message.line},
           {"column", message.column},
           {"path", message.path},
-          {"text", message.text}};
+          {"text", message.text},
+          {"applies_to", applies_to_name(message.applies_to)}};
+}
+
+/// One line in place of the warnings that do not apply with a new cluster's network settings.
+std::string cluster_network_note(const std::string& file, const std::set<int>& lines) {
+  if (lines.empty()) return "";
+  return fmt::format(
+      "{}: note: the file relies on the cluster network ({} {}); --json lists the warnings for "
+      "single-node networks and host ports\n",
+      file, lines.size() == 1 ? "line" : "lines", fmt::join(lines, ", "));
 }
 
 /// Adds what is said of one file; returns it as lines.
@@ -43,11 +64,18 @@ core::Result<std::string> check_file(const std::string& file, Findings& findings
   const auto parsed = folder.parse(text, kAnyStackName);
   std::string lines;
   Json messages = Json::array();
+  std::set<int> network_lines;
   for (const Message& message : parsed.messages) {
-    lines += fmt::format("{}:{}\n", file, text_of(message));
     messages.push_back(json_of(message));
+    if (message.applies_to == AppliesTo::single_node_networks ||
+        message.applies_to == AppliesTo::host_ports) {
+      network_lines.insert(message.line);
+      continue;
+    }
+    lines += fmt::format("{}:{}\n", file, text_of(message));
     if (message.severity == Severity::warning) ++findings.warnings;
   }
+  lines += cluster_network_note(file, network_lines);
   ++findings.files;
   if (parsed.has_errors()) ++findings.refused;
   findings.json.push_back(

@@ -83,11 +83,16 @@ std::string cluster_fields(const ServiceSpec& service) {
   std::string first_start;
   for (const container::Mount& mount : service.mounts)
     first_start += bytes_of(mount.creates_source);
+  std::string ingress;  // Docker does not get these ports.
+  for (const container::PublishedPort& port : service.ports) {
+    if (port.mode == container::PortMode::ingress) ingress += bytes_of(port);
+  }
   return bytes_of(first_start, service.depends_on, service.restart, service.stop_grace_ms,
                   service.is_global, service.replicas, service.constraints, service.spread_over,
                   service.most_per_node, service.reservations.nano_cpus, service.reservations.pids,
                   service.may_share_writers, service.pull_policy, service.updates_at_once,
-                  service.files);
+                  service.files, service.service_labels, service.is_dns_round_robin) +
+         ingress;
 }
 
 /// Everything that a file causes. Of the warnings, only those about `key` itself count.

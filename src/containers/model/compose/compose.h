@@ -37,7 +37,8 @@ struct ParsedStack {
 ///
 /// `variables` come before those of the `.env` beside the file. COMPOSE_PROFILES among them chooses
 /// profiles (`a,b` or `*`). `stack_name`, unless empty, is the default of kProjectVariable.
-/// Every service of the result has a network or a network_mode.
+/// Every service of the result has a network or a network_mode. Port and endpoint modes are as the
+/// file has them: pass the spec through choose_network() before storing or comparing it.
 ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,
                           const std::string& stack_name = "");
 

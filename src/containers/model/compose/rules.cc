@@ -157,7 +157,7 @@ void check_overlaps(const std::vector<Writes>& all) {
   }
 }
 
-/// Rule Q14: a network is a bridge of one node, where the first instances of its services are.
+/// A single-node network is a bridge on the node that runs the first instances of its services.
 void check_names_resolve(const Services& services) {
   constexpr std::size_t kMostNamed = 3;
   std::map<std::string, Words> users;  // By network; as many as can be named, and one more.
@@ -181,9 +181,9 @@ void check_names_resolve(const Services& services) {
       named.resize(kMostNamed);
       named.emplace_back("others");
     }
-    service.place.say_of_key(
-        Severity::warning,
-        fmt::format("networks do not span nodes, so {} cannot resolve these service names: {}",
+    service.place.warn_of_key_for(
+        AppliesTo::single_node_networks,
+        fmt::format("without the cluster network, {} cannot resolve these service names: {}",
                     spec.is_global ? "instances of this global service on other nodes"
                                    : "replicas of this service on other nodes",
                     fmt::join(named, ", ")));

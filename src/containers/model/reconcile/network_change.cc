@@ -29,6 +29,7 @@ bool is_changed(const StackSpec& before, const std::string& stack, const std::st
                 const NetworkSpec& wanted) {
   return std::ranges::any_of(before.networks, [&](const auto& entry) {
     const NetworkSpec& had = entry.second;
+    if (had.is_cluster != wanted.is_cluster) return false;  // Docker's names differ.
     return !had.is_external && network_name(before, stack, entry.first) == name &&
            (had.is_internal != wanted.is_internal || had.labels != wanted.labels ||
             had.driver_options != wanted.driver_options);

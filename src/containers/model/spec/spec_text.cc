@@ -89,8 +89,11 @@ std::string text_of(const FileUse& file) {
 
 std::string text_of(const PublishedPort& port) {
   const std::string host = port.host_port == 0 ? "any" : fmt::format("{}", port.host_port);
-  return fmt::format("{}{}{} -> {}/{}", port.host_ip, port.host_ip.empty() ? "" : " ", host,
-                     port.container_port, port.protocol);
+  const char* mode = "";
+  if (port.mode == PortMode::host) mode = ", host mode";
+  if (port.mode == PortMode::ingress) mode = ", ingress mode";
+  return fmt::format("{}{}{} -> {}/{}{}", port.host_ip, port.host_ip.empty() ? "" : " ", host,
+                     port.container_port, port.protocol, mode);
 }
 
 std::string text_of(const Dependency& dependency) {
@@ -159,6 +162,7 @@ void add_surroundings(Lines& lines, const ServiceSpec& service) {
     lines.add("network",
               use.network + (use.aliases.empty() ? "" : " as " + in_quotes(use.aliases)));
   }
+  if (service.is_dns_round_robin) lines.add("endpoint mode", "dnsrr");
   lines.add_words("host", service.extra_hosts);
   for (const Dependency& one : service.depends_on) lines.add("awaits", text_of(one));
 }
@@ -236,6 +240,7 @@ std::string text_of(const std::string& key, const NetworkSpec& network) {
   lines.add_text("name", network.name);
   lines.add_flag("external", network.is_external);
   lines.add_flag("internal", network.is_internal);
+  lines.add_flag("cluster network", network.is_cluster);
   lines.add_texts("label", network.labels);
   lines.add_texts("driver option", network.driver_options);
   return lines.take();

@@ -2,21 +2,29 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "base/core/encoding/base64.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/compose/keys/no_effect.h"
+#include "containers/model/compose/limits.h"
 #include "containers/model/network/deploy_choice.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/reconcile/network_change.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
+#include "containers/service/api/discovery/discovery.h"
 #include "containers/service/api/redeploy.h"
 
 namespace drivers {
 namespace {
 
+using container::compose::AppliesTo;
 using container::compose::kProjectVariable;
 using container::compose::kVolumesVariable;
 using container::compose::NearbyFile;
@@ -159,6 +167,139 @@ void fit_format_level(const container::State& state, const std::string& stack,
       "run; deploy again afterwards");
 }
 
+/// The fields of a request that replace the cluster's network settings.
+struct NetworkOverrides {
+  std::optional<bool> is_enabled;
+  std::optional<std::set<std::string>> ingress_ports;
+};
+
+core::Result<NetworkOverrides> network_overrides_in(const ApiJson& asked) {
+  NetworkOverrides overrides;
+  if (const auto given = asked.find("cluster_network"); given != asked.end()) {
+    if (!given->is_boolean()) return fail(Errc::invalid, "'cluster_network' must be true or false");
+    overrides.is_enabled = given->get<bool>();
+  }
+  const auto ports = asked.find("ingress_ports");
+  if (ports == asked.end()) return overrides;
+  const auto is_text = [](const ApiJson& port) { return port.is_string(); };
+  if (!ports->is_array() || ports->size() > container::compose::kMostPorts ||
+      !std::all_of(ports->begin(), ports->end(), is_text)) {
+    return fail(
+        Errc::invalid,
+        fmt::format("'ingress_ports' must be a list of at most {} strings such as \"80/tcp\"",
+                    container::compose::kMostPorts));
+  }
+  overrides.ingress_ports = ports->get<std::set<std::string>>();
+  return overrides;
+}
+
+core::Result<void> set_ingress_ports(const std::set<std::string>& ingress,
+                                     container::StackSpec& spec) {
+  std::set<std::string> unused = ingress;
+  for (auto& [name, service] : spec.services) {
+    for (container::PublishedPort& port : service.ports) {
+      const std::string text = host_port_text(port);
+      port.mode = ingress.contains(text) ? container::PortMode::ingress : container::PortMode::host;
+      unused.erase(text);
+    }
+  }
+  if (unused.empty()) return {};
+  return fail(Errc::invalid, fmt::format("'ingress_ports' lists {}, which the compose file does "
+                                         "not publish; remove it from the list",
+                                         container::compose::shown(*unused.begin())));
+}
+
+/// Calls choose_network() with the request's overrides, within the cluster's format level.
+core::Result<container::NetworkChoice> choose_requested_network(const container::State& state,
+                                                                const std::string& stack,
+                                                                const NetworkOverrides& overrides,
+                                                                container::StackSpec& spec) {
+  if (overrides.ingress_ports) TRY_VOID(set_ingress_ports(*overrides.ingress_ports, spec));
+  const bool is_enabled = state.cluster.format_level >= container::kFormatOfClusterNetwork &&
+                          overrides.is_enabled.value_or(state.network.settings.is_enabled);
+  if (is_enabled == state.network.settings.is_enabled) return choose_network(state, stack, spec);
+  container::State changed = state;
+  changed.network.settings.is_enabled = is_enabled;
+  return choose_network(changed, stack, spec);
+}
+
+/// The parser's warning as it applies to the chosen networks and ports; none: it does not apply.
+std::optional<std::string> applicable_warning(container::compose::Message message,
+                                              const container::StackSpec& spec) {
+  if (message.applies_to == AppliesTo::any_network) return text_of(message);
+  if (message.applies_to != AppliesTo::host_ports) {
+    const bool is_for_cluster = message.applies_to == AppliesTo::cluster_network;
+    if (is_for_cluster != has_cluster_service(spec)) return std::nullopt;
+    return text_of(message);
+  }
+  const container::ServiceSpec& service = spec.services.at(message.service);
+  for (const container::PublishedPort& port : service.ports) {
+    if (port.host_port == 0 || port.mode == container::PortMode::ingress) continue;
+    message.text = container::compose::host_port_warning(service.replicas, port.host_port);
+    return text_of(message);
+  }
+  return std::nullopt;
+}
+
+/// How a stack with single-node networks can get the cluster network. Empty if it has no networks,
+/// or if choose_network() has already reported the obstacle.
+std::string cluster_network_hint(const container::State& state, const std::string& stack,
+                                 const container::StackSpec& spec) {
+  if (spec.networks.empty()) return "";
+  if (state.cluster.format_level < container::kFormatOfClusterNetwork) {
+    return "warning: the cluster network is off; to use it, run `clouduler node finalize-upgrade` "
+           "and `clouduler settings set network.enabled=true`, then deploy again";
+  }
+  if (!state.network.settings.is_enabled) {
+    return "warning: the cluster network is off; to use it, run `clouduler settings set "
+           "network.enabled=true`, then deploy again";
+  }
+  for (const auto& [key, network] : spec.networks) {
+    if (!network.is_external || state.network.networks.contains(network.name)) return "";
+  }
+  return fmt::format(
+      "warning: the external network {0} is not a cluster network; to make it span the nodes, "
+      "deploy the stack that defines it or run `clouduler network create {0}`, then deploy again",
+      network_name(spec, stack, spec.networks.begin()->first));
+}
+
+/// Chooses the networks and port modes of `parsed.spec`. Returns the parser's warnings that apply
+/// to that choice, followed by the warnings about the choice itself.
+core::Result<std::vector<std::string>> settle_stack_networks(
+    const container::State& state, const std::string& stack, const ApiJson& asked,
+    container::compose::ParsedStack& parsed) {
+  TRY(const NetworkOverrides overrides, network_overrides_in(asked));
+  TRY(const auto choice, choose_requested_network(state, stack, overrides, parsed.spec));
+  std::vector<std::string> warnings;
+  bool needs_hint = overrides.is_enabled == true;
+  for (const auto& message : parsed.messages) {
+    auto warning = applicable_warning(message, parsed.spec);
+    if (!warning) continue;
+    warnings.push_back(std::move(*warning));
+    needs_hint = needs_hint || message.applies_to != AppliesTo::any_network;
+  }
+  warnings.insert(warnings.end(), choice.warnings.begin(), choice.warnings.end());
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto moves = network_move_warnings(stack, row->second.spec, parsed.spec);
+    warnings.insert(warnings.end(), moves.begin(), moves.end());
+    needs_hint = needs_hint || !moves.empty();
+  }
+  if (needs_hint && !choice.is_on_cluster_network) {
+    std::string hint = cluster_network_hint(state, stack, parsed.spec);
+    if (!hint.empty()) warnings.push_back(std::move(hint));
+  }
+  return warnings;
+}
+
+std::string error_lines(const container::compose::ParsedStack& parsed) {
+  std::string errors;
+  for (const auto& message : parsed.messages) {
+    if (message.severity != container::compose::Severity::error) continue;
+    errors += (errors.empty() ? "" : "\n") + text_of(message);
+  }
+  return errors;
+}
+
 }  // namespace
 
 core::Result<DeployRequest> read_deploy_request(const container::State& state,
@@ -198,25 +339,18 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   auto source = text.get<std::string>();
   const std::string project = default_project_name(state, stack, secrets, variables);
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
-  std::string errors;
+  if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed));
   DeployRequest request;
-  for (const auto& message : parsed.messages) {
-    if (message.severity == container::compose::Severity::warning) {
-      request.warnings.push_back(text_of(message));
-    } else {
-      errors += (errors.empty() ? "" : "\n") + text_of(message);
-    }
-  }
-  if (parsed.has_errors()) return fail(Errc::invalid, errors);
+  TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed));
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
     request.warnings.push_back(std::move(warning));
   }
-  for (std::string& warning : choose_network(state, stack, parsed.spec).warnings) {
-    request.warnings.push_back(std::move(warning));
-  }
   TRY_VOID(check_network_changes(state, stack, parsed.spec));
+  for (const std::string& warning : discovery_warnings(state, stack, parsed.spec)) {
+    request.warnings.push_back("warning: " + warning);
+  }
   if (parsed.unset_variables.contains(kProjectVariable)) {
     request.warnings.push_back(unset_project_warning(stack));
   }

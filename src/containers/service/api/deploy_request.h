@@ -17,6 +17,10 @@ namespace drivers {
 //
 //     {"name": "shop", "compose": "services: ...", "variables": {"TAG": "1"},
 //      "files": {"site.conf": {"base64": "...", "executable": false}}}
+//
+// `clouduler restore` adds two optional fields, which replace the cluster's settings for this one
+// deploy: `cluster_network` (a boolean), and `ingress_ports` (such as ["80/tcp"]; all other ports
+// are in host mode).
 
 struct DeployRequest {
   container::DeployStack command;     // Its time is missing.

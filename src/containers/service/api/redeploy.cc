@@ -47,6 +47,17 @@ bool mentions_project_name(const std::string& text) {
   return text.find(kProjectVariable) != std::string::npos;
 }
 
+/// The first port that the service publishes before and after, but in another mode; null: none.
+const container::PublishedPort* find_changed_mode(const ServiceSpec& before,
+                                                  const ServiceSpec& after) {
+  for (const container::PublishedPort& port : after.ports) {
+    for (container::PublishedPort old : before.ports) {
+      if (std::exchange(old.mode, port.mode) != port.mode && old == port) return &port;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 bool was_deployed_without_project_name(const std::string& stack, const StackRow& before,
@@ -95,6 +106,8 @@ std::vector<std::string> deferred_change_warnings(const std::string& stack, cons
   for (const auto& [name, service] : spec.services) {
     const auto stored = stored_service(stack, before, secrets, name);
     if (!stored || !makes_same_containers(*stored, service)) continue;
+    if (is_on_cluster_network(before.spec, *stored) != is_on_cluster_network(spec, service))
+      continue;
     if (docker_memory_reservation(*stored) != docker_memory_reservation(service)) {
       warn(name, "the changed memory reservation");
     }
@@ -104,6 +117,41 @@ std::vector<std::string> deferred_change_warnings(const std::string& stack, cons
       if (volume == volume_name(before.spec, stack, mount.source)) continue;
       warn(name, fmt::format("the new name {} of volume {}", volume, mount.source));
     }
+  }
+  return warnings;
+}
+
+bool has_cluster_service(const StackSpec& spec) {
+  return std::ranges::any_of(
+      spec.services, [&](const auto& one) { return is_on_cluster_network(spec, one.second); });
+}
+
+std::vector<std::string> network_move_warnings(const std::string& stack, const StackSpec& before,
+                                               const StackSpec& spec) {
+  if (const bool is_on = has_cluster_service(spec); is_on != has_cluster_service(before)) {
+    return {fmt::format(
+        "warning: stack {} {} the cluster network, so all containers on its networks are replaced; "
+        "old and new containers cannot reach each other during the update",
+        stack, is_on ? "moves to" : "leaves")};
+  }
+  std::vector<std::string> warnings;
+  for (const auto& [key, network] : spec.networks) {
+    const auto old = before.networks.find(key);
+    if (old == before.networks.end() || old->second.is_cluster == network.is_cluster) continue;
+    warnings.push_back(fmt::format(
+        "warning: network {} is {} a cluster network, so the stack's containers on it are replaced",
+        network_name(spec, stack, key), network.is_cluster ? "now" : "no longer"));
+  }
+  for (const auto& [name, service] : spec.services) {
+    const auto old = before.services.find(name);
+    if (old == before.services.end()) continue;
+    const container::PublishedPort* port = find_changed_mode(old->second, service);
+    if (port == nullptr) continue;
+    warnings.push_back(
+        fmt::format("warning: port {} of service {} changes to {} mode, so the service's "
+                    "containers are replaced",
+                    host_port_text(*port), name,
+                    port->mode == container::PortMode::ingress ? "ingress" : "host"));
   }
   return warnings;
 }

@@ -34,4 +34,13 @@ std::vector<std::string> deferred_change_warnings(const std::string& stack,
                                                   const container::SecretBox& secrets,
                                                   const container::StackSpec& spec);
 
+/// Whether a service of the stack is on the cluster network.
+bool has_cluster_service(const container::StackSpec& spec);
+
+/// Returns a warning for each change of networks or port modes that replaces containers. Such a
+/// change can come from the cluster's settings, with an unchanged file.
+std::vector<std::string> network_move_warnings(const std::string& stack,
+                                               const container::StackSpec& before,
+                                               const container::StackSpec& spec);
+
 }  // namespace drivers

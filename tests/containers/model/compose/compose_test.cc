@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "containers/model/compose/limits.h"
+#include "containers/model/network/name_views.h"
 
 namespace container::compose {
 namespace {
@@ -161,6 +163,49 @@ TEST(ComposeLimitsTest, WhatIsWrongAThousandTimesIsSaidAHundredTimes) {
   std::string text = kService;
   for (int i = 0; i < 1000; ++i) text += "    key_" + std::to_string(i) + ": 1\n";
   EXPECT_EQ(parse(text).messages.size(), kMostMessages);
+}
+
+TEST(ComposeNetworkTest, AnAliasProducesAWarningExactlyIfTheDnsServerLeavesItOut) {
+  const std::string part(63, 'a');
+  const std::string longest = repeated(part + ".", 3) + std::string(55, 'b');
+  int invalid = 0;
+  for (const std::string& alias :
+       Words{"www", "A_b-1.example.com", "a.", part, longest, longest + ".", longest + "b",
+             part + "a", "", ".", ".a", "a..b", "a..", "a b", "*.a", "a/b", "\xc3\xa4"}) {
+    ParsedStack parsed =
+        parse("services: {web: {image: a, networks: {default: {aliases: ['" + alias + "']}}}}");
+    ASSERT_FALSE(parsed.has_errors()) << first_of(parsed);
+    EXPECT_FALSE(std::exchange(parsed.spec.networks.at("default").is_cluster, true));
+    const bool resolves = service_names(parsed.spec, {"shop", "web"}, "shop_default").size() == 3;
+    EXPECT_EQ(parsed.messages.empty(), resolves) << alias;
+    if (!resolves) ++invalid;
+  }
+  EXPECT_EQ(invalid, 11);
+}
+
+TEST(ComposeNetworkTest, NoEndpointModeIsAnError) {
+  for (const std::string value : {"round-robin", "", "1", "[dnsrr]", "{a: b}"}) {
+    const ParsedStack parsed = parse(
+        "services: {web: {image: a, restart: always, deploy: {endpoint_mode: " + value + " }}}");
+    ASSERT_EQ(parsed.messages.size(), 1u) << value;
+    EXPECT_FALSE(parsed.has_errors()) << value;
+    EXPECT_EQ(parsed.messages[0].applies_to, AppliesTo::any_network) << value;
+    EXPECT_TRUE(first_of(parsed).ends_with("must be vip or dnsrr")) << first_of(parsed);
+    EXPECT_FALSE(parsed.spec.services.at("web").is_dns_round_robin) << value;
+  }
+}
+
+TEST(ComposeNetworkTest, TheReplicaWarningIsUnconditionalIfThePortCannotBeAnIngressPort) {
+  const auto applies_to = [](const std::string& keys) {
+    return parse("services: {web: {image: a, scale: 2, " + keys + "}}").messages.at(0).applies_to;
+  };
+  EXPECT_EQ(applies_to("ports: ['80:80', '0.0.0.0:81:81', '127.0.0.1::82']"),
+            AppliesTo::host_ports);
+  for (const char* keys : {"ports: ['80:80', '127.0.0.1:81:81']", "ports: ['80:80/sctp']",
+                           "ports: [{target: 80, published: 80, mode: host}]",
+                           "ports: ['80:80'], network_mode: bridge"}) {
+    EXPECT_EQ(applies_to(keys), AppliesTo::any_network) << keys;
+  }
 }
 
 }  // namespace

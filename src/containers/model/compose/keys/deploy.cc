@@ -130,6 +130,22 @@ void read_deploy_mode(const Place& place, ServiceDraft& service) {
   }
 }
 
+/// An unknown value is only a warning, because earlier releases accepted every value.
+void read_endpoint_mode(const Place& place, ServiceDraft& service) {
+  const std::string mode = place.kind() == Kind::text ? place.node().text : "";
+  service.spec.is_dns_round_robin = core::equal_without_case(mode, "dnsrr");
+  if (service.spec.is_dns_round_robin || core::equal_without_case(mode, "vip")) {
+    place.warn_of_key_for(AppliesTo::single_node_networks,
+                          "without the cluster network, this key is ignored: a service name "
+                          "resolves to the addresses of the instances on the same node");
+    return;
+  }
+  const bool has_value = place.node().is_scalar() && place.kind() != Kind::null;
+  place.say_of_key(Severity::warning,
+                   fmt::format("this key is ignored: {} must be vip or dnsrr",
+                               has_value ? shown(place.node().text) : "its value"));
+}
+
 void read_update_order(const Place& place, ServiceDraft&) {
   if (read_text(place) != "stop-first") {
     place.warn("this key is ignored: an instance always stops before its replacement starts");
@@ -178,8 +194,7 @@ constexpr Key<ServiceDraft> kDeployKeys[] = {
     {"update_config", [](const Place& at, ServiceDraft& to) { read_map(at, kUpdateKeys, to); }},
     {"rollback_config", nullptr, Severity::warning,
      "there is no automatic rollback, so deploy the previous file to roll back"},
-    {"endpoint_mode", nullptr, Severity::warning,
-     "a service name always resolves to the addresses of its instances"},
+    {"endpoint_mode", read_endpoint_mode},
 };
 
 }  // namespace

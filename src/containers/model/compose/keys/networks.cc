@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/service.h"
 
@@ -11,11 +13,12 @@ namespace {
 void read_driver(const Place& place, NetworkSpec&) {
   const std::string driver = read_text(place);
   if (driver == "overlay") {
-    place.warn(
-        "an overlay network is created as a bridge on one node, so services that share it are "
-        "placed on the same node");
+    place.warn_for(AppliesTo::single_node_networks,
+                   "without the cluster network, an overlay network is created as a bridge on one "
+                   "node, so services that share it are placed on the same node");
   } else if (driver != "bridge") {
-    place.refuse(fmt::format("network driver {} is not supported: use bridge", shown(driver)));
+    place.refuse(
+        fmt::format("network driver {} is not supported: use bridge or overlay", shown(driver)));
   }
 }
 
@@ -23,12 +26,17 @@ void read_external_network(const Place& place, NetworkSpec& network) {
   network.is_external = place.kind() == Kind::map || read_truth(place);
   if (const auto name = place.find("name")) network.name = read_text(*name);
   if (network.is_external) {
-    place.warn(
-        "an external network must exist on every node that may run this stack, or the service "
-        "fails there with \"network not found\". Networks do not span nodes: services of other "
+    place.warn_for(
+        AppliesTo::single_node_networks,
+        "without the cluster network, an external network must exist on every node that may run "
+        "this stack, or the service fails there with \"network not found\". Services of other "
         "stacks are reachable only on the same node, so constrain both stacks to one node");
   }
 }
+
+constexpr std::string_view kIpVersions =
+    "the cluster network is IPv4 only, and a single-node network follows the node's Docker "
+    "configuration";
 
 constexpr Key<NetworkSpec> kNetworkKeys[] = {
     {"name", [](const Place& at, NetworkSpec& to) { to.name = read_text(at); }},
@@ -38,18 +46,47 @@ constexpr Key<NetworkSpec> kNetworkKeys[] = {
     {"internal", [](const Place& at, NetworkSpec& to) { to.is_internal = read_truth(at); }},
     {"attachable", [](const Place& at, NetworkSpec&) { read_truth(at); }},
     {"labels", [](const Place& at, NetworkSpec& to) { to.labels = read_labels(at); }},
-    {"ipam", nullptr, Severity::warning, "Docker assigns the IP addresses"},
-    {"enable_ipv4", nullptr, Severity::warning,
-     "the node's Docker configuration decides which IP versions are enabled"},
-    {"enable_ipv6", nullptr, Severity::warning,
-     "the node's Docker configuration decides which IP versions are enabled"},
+    {"ipam", nullptr, Severity::warning,
+     "IP addresses are assigned automatically, on the cluster network from network.range"},
+    {"enable_ipv4", nullptr, Severity::warning, kIpVersions},
+    {"enable_ipv6", nullptr, Severity::warning, kIpVersions},
 };
 
+/// Whether the cluster network's DNS server accepts the name. A test compares this with
+/// service_names().
+bool is_dns_alias(std::string_view name) {
+  constexpr std::size_t kMaxLength = 247;  // Leaves room for "tasks.".
+  constexpr std::size_t kMaxPartLength = 63;
+  constexpr std::string_view kAllowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+  if (name.ends_with('.')) name.remove_suffix(1);
+  if (name.size() > kMaxLength || name.find_first_not_of(kAllowed) != name.npos) return false;
+  for (std::size_t begin = 0; begin <= name.size();) {
+    const std::size_t end = std::min(name.find('.', begin), name.size());
+    if (end == begin || end - begin > kMaxPartLength) return false;
+    begin = end + 1;
+  }
+  return true;
+}
+
+void read_aliases(const Place& place, NetworkUse& use) {
+  use.aliases = read_words(place);
+  for (const Place& item : place.items()) {
+    if (item.kind() != Kind::text || is_dns_alias(item.node().text)) continue;
+    item.warn_for(
+        AppliesTo::cluster_network,
+        fmt::format(
+            "{} is not a valid DNS name, so it does not resolve on the cluster network: use at "
+            "most 247 letters, digits, dashes, underscores and dots, with 1 to 63 between two dots",
+            shown(item.node().text)));
+  }
+}
+
 constexpr std::string_view kNoAddresses =
-    "Docker assigns the IP addresses, so connect by service name instead";
+    "IP addresses are assigned automatically, so connect by service name instead";
 
 constexpr Key<NetworkUse> kNetworkUseKeys[] = {
-    {"aliases", [](const Place& at, NetworkUse& to) { to.aliases = read_words(at); }},
+    {"aliases", read_aliases},
     {"ipv4_address", nullptr, Severity::error, kNoAddresses},
     {"ipv6_address", nullptr, Severity::error, kNoAddresses},
     {"link_local_ips", nullptr, Severity::error, kNoAddresses},

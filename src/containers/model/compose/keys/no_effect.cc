@@ -32,20 +32,49 @@ void check_memory_reservation(const Place& place, const ServiceSpec& spec) {
       shown(key->node().text), kMinMemoryReservation >> 20));
 }
 
+/// Whether the file alone rules out ingress mode for the port.
+bool is_always_host_port(const ServiceSpec& spec, const PublishedPort& port) {
+  const bool has_address = !port.host_ip.empty() && port.host_ip != "0.0.0.0";
+  return port.mode == PortMode::host || has_address || port.protocol == "sctp" ||
+         !spec.network_mode.empty();
+}
+
 void check_ports(const Place& place, const ServiceSpec& spec) {
   if (spec.ports.empty()) return;
   if (spec.network_mode == "host" || spec.network_mode == "none") {
     warn_ignored(place.find("ports"),
                  fmt::format("Docker publishes no ports with network_mode: {}", spec.network_mode));
   }
-  const auto fixed = std::find_if(spec.ports.begin(), spec.ports.end(),
-                                  [](const PublishedPort& port) { return port.host_port != 0; });
-  if (fixed == spec.ports.end() || spec.is_global || spec.replicas <= 1) return;
-  place.find("ports")->say_of_key(
-      Severity::warning,
-      fmt::format("each of the {0} replicas publishes port {1} on its own node, so they need {0} "
-                  "nodes; with fewer nodes the remaining replicas do not start",
-                  spec.replicas, fixed->host_port));
+  if (spec.is_global || spec.replicas <= 1) return;
+  std::uint16_t fixed = 0;
+  for (const PublishedPort& port : spec.ports) {
+    if (port.host_port == 0) continue;
+    if (is_always_host_port(spec, port)) {
+      place.find("ports")->say_of_key(Severity::warning,
+                                      host_port_warning(spec.replicas, port.host_port));
+      return;
+    }
+    if (fixed == 0) fixed = port.host_port;
+  }
+  if (fixed == 0) return;
+  place.find("ports")->warn_of_key_for(AppliesTo::host_ports,
+                                       host_port_warning(spec.replicas, fixed), spec.name);
+}
+
+void check_name_resolution(const Place& place, const ServiceSpec& spec) {
+  if (!spec.network_mode.empty()) {
+    warn_ignored(find_path(place, {"deploy", "endpoint_mode"}),
+                 fmt::format("a service with network_mode: {} has no DNS name", spec.network_mode));
+    return;
+  }
+  for (const std::string& server : spec.engine.dns) {
+    if (!server.starts_with("127.") && server != "::1") continue;
+    place.find("dns")->warn_of_key_for(
+        AppliesTo::cluster_network,
+        fmt::format("the loopback address {} is ignored on the cluster network, whose DNS server "
+                    "runs outside the container",
+                    shown(server)));
+  }
 }
 
 void check_global(const Place& place, const ServiceSpec& spec) {
@@ -68,6 +97,7 @@ void check_long_mount(const Place& mount) {
 void check_service(const Place& place, const ServiceSpec& spec) {
   check_memory_reservation(place, spec);
   check_ports(place, spec);
+  check_name_resolution(place, spec);
   check_global(place, spec);
   for (const Place& mount : items_at(place, "volumes")) check_long_mount(mount);
   warn_ignored(find_path(place, {"deploy", "x-clouduler"}),
@@ -107,6 +137,13 @@ void check_volume(const Place& place) {
 }
 
 }  // namespace
+
+std::string host_port_warning(std::uint32_t replicas, std::uint16_t port) {
+  return fmt::format(
+      "in host mode, each of the {0} replicas publishes port {1} on its own node, so they need {0} "
+      "nodes; with fewer nodes the remaining replicas do not start",
+      replicas, port);
+}
 
 void warn_of_keys_without_effect(const Place& root,
                                  const std::map<std::string, ReadService>& services) {

@@ -12,4 +12,7 @@ namespace container::compose {
 void warn_of_keys_without_effect(const Place& root,
                                  const std::map<std::string, ReadService>& services);
 
+/// The text of the warning about replicas that publish a fixed port in host mode.
+std::string host_port_warning(std::uint32_t replicas, std::uint16_t port);
+
 }  // namespace container::compose

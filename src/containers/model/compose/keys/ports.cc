@@ -26,6 +26,7 @@ struct PortDraft {
   std::string published;  // Empty: any that is free.
   std::string target;
   std::string protocol = "tcp";
+  PortMode mode = PortMode::unspecified;
 };
 
 std::optional<std::uint32_t> parse_port(std::string_view text) {
@@ -73,6 +74,7 @@ void add_ports(const Place& place, PortDraft draft, ServiceDraft& service) {
         port.host_port = static_cast<std::uint16_t>(published->first + i);
       port.container_port = static_cast<std::uint16_t>(target->first + i);
       port.protocol = draft.protocol;
+      port.mode = draft.mode;
       service.spec.ports.push_back(std::move(port));
     }
   }
@@ -114,13 +116,17 @@ void read_short(const Place& place, ServiceDraft& service) {
   add_ports(place, std::move(draft), service);
 }
 
-void read_port_mode(const Place& place, PortDraft&) {
+void read_port_mode(const Place& place, PortDraft& draft) {
   const std::string mode = read_text(place);
-  if (mode != "host" && mode != "ingress") {
-    place.refuse(fmt::format("{} must be host or ingress", shown(mode)));
+  if (mode == "host") {
+    draft.mode = PortMode::host;
   } else if (mode == "ingress") {
-    place.warn(
-        "ingress mode is ignored: a port is published only on the nodes that run an instance");
+    draft.mode = PortMode::ingress;
+    place.warn_for(AppliesTo::single_node_networks,
+                   "without the cluster network, ingress mode is ignored: a port is published only "
+                   "on the nodes that run an instance");
+  } else {
+    place.refuse(fmt::format("{} must be host or ingress", shown(mode)));
   }
 }
 

@@ -101,14 +101,7 @@ void check_templates(const Place& place, const ServiceDraft& draft) {
 
 void warn_of_swarm_differences(const Place& root, const Services& services) {
   if (is_for_swarm(root, services)) check_restart_default(services);
-  for (const auto& [name, service] : services) {
-    check_templates(service.place, service.draft);
-    if (service.draft.spec.service_labels.empty()) continue;
-    find_path(service.place, {"deploy", "labels"})
-        ->say_of_key(Severity::warning,
-                     "this key is ignored: Docker has no Swarm service object to label. Use the "
-                     "service's `labels`, which a proxy such as Traefik can read on its own node");
-  }
+  for (const auto& [name, service] : services) check_templates(service.place, service.draft);
   for (const auto& [key, volume] : root.reading().stack.volumes) {
     const auto name = find_path(root, {"volumes", key, "name"});
     if (name) check_template(*name, "the name", volume.name);

@@ -8,7 +8,7 @@
 namespace container::compose {
 
 /// Warns where a file written for Docker Swarm relies on behaviour that only Swarm has: its restart
-/// default, service labels and templates.
+/// default and templates.
 void warn_of_swarm_differences(const Place& root,
                                const std::map<std::string, ReadService>& services);
 

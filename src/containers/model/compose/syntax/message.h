@@ -11,6 +11,14 @@ enum class Severity : std::uint8_t {
   warning,  // It runs as the file says, but for what the text names.
 };
 
+/// When a warning applies. The parser does not know the cluster, so the deploy selects.
+enum class AppliesTo : std::uint8_t {
+  any_network,
+  cluster_network,
+  single_node_networks,
+  host_ports,  // The service publishes a fixed port in host mode, on either kind of network.
+};
+
 /// Where something stands in the file, from 1. Line 0: nowhere in particular.
 struct Spot {
   int line = 0;
@@ -25,6 +33,8 @@ struct Message {
   int column = 0;
   std::string path;  // services.web.ports[0]; empty: the file as a whole.
   std::string text;  // One line: the value and the rule.
+  AppliesTo applies_to = AppliesTo::any_network;
+  std::string service = {};  // Set only with AppliesTo::host_ports.
   bool operator==(const Message&) const = default;
 };
 

@@ -120,6 +120,17 @@ void Place::say(Severity severity, Spot at, std::string text) const {
   reading_->say({severity, at.line, at.column, path(), std::move(text)});
 }
 
+void Place::warn_for(AppliesTo applies_to, std::string text) const {
+  const Spot at = node_->at;
+  reading_->say({Severity::warning, at.line, at.column, path(), std::move(text), applies_to});
+}
+
+void Place::warn_of_key_for(AppliesTo applies_to, std::string text, std::string service) const {
+  const Spot at = node_->key_at;
+  reading_->say({Severity::warning, at.line, at.column, path(), std::move(text), applies_to,
+                 std::move(service)});
+}
+
 std::string shown(std::string_view text) {
   std::string quoted = "\"";
   for (const char c : text.substr(0, kMostShown)) quoted += c == '\n' || c == '\t' ? ' ' : c;

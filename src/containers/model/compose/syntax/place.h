@@ -79,6 +79,9 @@ class Place {
   void say_of_key(Severity severity, std::string text) const {
     say(severity, node_->key_at, std::move(text));
   }
+  /// Warnings that apply to one kind of network only, about the value and about its key.
+  void warn_for(AppliesTo applies_to, std::string text) const;
+  void warn_of_key_for(AppliesTo applies_to, std::string text, std::string service = "") const;
 
  private:
   void say(Severity severity, Spot at, std::string text) const;
