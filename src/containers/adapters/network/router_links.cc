@@ -23,18 +23,23 @@ constexpr std::uint32_t kPortMtu = 9000;
 struct Cable {
   std::string on_host;
   std::string in_router;
-  std::string router_address;
+  container::Ipv4 router_address = 0;
+  std::uint32_t prefix = 0;
 };
+
+/// Derived from the IP address, so that the containers' ARP caches stay valid after a repair.
+std::string hardware_address(container::Ipv4 address) {
+  return fmt::format("02:cd:{:02x}:{:02x}:{:02x}:{:02x}", address >> 24, address >> 16 & 255,
+                     address >> 8 & 255, address & 255);
+}
 
 std::vector<Cable> cables_of(const NetworkPlan& plan) {
   std::vector<Cable> cables{
-      {kUplinkOnHost, kUplinkInRouter,
-       fmt::format("{}/{}", ipv4_text(container::kUplinkRouter), container::kUplink.prefix)}};
+      {kUplinkOnHost, kUplinkInRouter, container::kUplinkRouter, container::kUplink.prefix}};
   for (const container::LocalNetwork& network : plan.networks) {
-    cables.push_back(
-        {interface_name(container::kPortPrefix, network.subnet),
-         interface_name(container::kRouterPrefix, network.subnet),
-         fmt::format("{}/{}", ipv4_text(router_address(network.subnet)), container::kLocalPrefix)});
+    cables.push_back({interface_name(container::kPortPrefix, network.subnet),
+                      interface_name(container::kRouterPrefix, network.subnet),
+                      router_address(network.subnet), container::kLocalPrefix});
   }
   return cables;
 }
@@ -74,8 +79,12 @@ core::Result<void> sync_cables(const std::vector<Cable>& cables, const Links& ho
       keep.insert(cable.on_host);
       continue;
     }
-    additions += fmt::format("link add {0} mtu {3} type veth peer name {1} mtu {3} netns {2}\n",
-                             cable.on_host, cable.in_router, kRouterNamespace, kPortMtu);
+    // With an explicit address at the host's end, udev does not replace that address later.
+    additions += fmt::format(
+        "link add {0} address {5} mtu {3} type veth peer name {1} address {4} mtu {3} netns {2}\n",
+        cable.on_host, cable.in_router, kRouterNamespace, kPortMtu,
+        hardware_address(cable.router_address),
+        "fe" + hardware_address(cable.router_address).substr(2));
   }
   std::string removals;
   for (const auto& [name, link] : host) {
@@ -91,7 +100,9 @@ core::Result<void> configure_router_links(const NetworkPlan& plan,
   TRY(const Links links, list_links());
   std::string lines = configure(links, "lo", "127.0.0.1/8");
   for (const Cable& cable : cables) {
-    const std::string commands = configure(links, cable.in_router, cable.router_address);
+    const std::string commands =
+        configure(links, cable.in_router,
+                  fmt::format("{}/{}", ipv4_text(cable.router_address), cable.prefix));
     lines += commands;
     if (commands.empty() || cable.on_host == kUplinkOnHost) continue;
     TRY_VOID(set_sysctl("ipv4/conf/" + cable.in_router + "/proxy_arp", "1"));

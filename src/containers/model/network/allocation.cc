@@ -32,6 +32,18 @@ std::uint64_t leases_in(const Leases& leases, const Subnet& subnet) {
       std::distance(leases.lower_bound(subnet.first), leases.upper_bound(subnet.last())));
 }
 
+bool has_leases_in(const Leases& leases, const Subnet& subnet) {
+  const auto lowest = leases.lower_bound(subnet.first);
+  return lowest != leases.end() && subnet.contains(lowest->first);
+}
+
+/// Counting a network's leases takes linear time, which is too slow for every placement in a large
+/// network. The number of all leases usually settles the question.
+bool is_full(const State& state, const NetworkRow& network) {
+  return state.leases.size() + network.virtual_ips.size() >= capacity_of(network.subnet) &&
+         free_addresses(state, network) == 0;
+}
+
 std::optional<Ipv4> take_address(NetworkRow& network, const Leases& leases) {
   std::set<Ipv4> virtual_ips;
   for (const auto& [service, address] : network.virtual_ips) virtual_ips.insert(address);
@@ -196,7 +208,7 @@ std::string find_full_network(const State& state, const InstanceKey& instance) {
   const StackSpec& stack = state.stacks.at(instance.stack).spec;
   for (const std::string& name :
        cluster_networks_of(stack, instance.stack, stack.services.at(instance.service))) {
-    if (free_addresses(state, state.network.networks.at(name)) == 0) return name;
+    if (is_full(state, state.network.networks.at(name))) return name;
   }
   return "";
 }
@@ -224,7 +236,7 @@ void release_addresses(State& state, const Addresses& addresses) {
 void remove_if_unused(State& state, const std::string& network) {
   const NetworkRow& row = state.network.networks.at(network);
   const bool is_kept = row.is_standalone || !row.virtual_ips.empty() ||
-                       leases_in(state.leases, row.subnet) > 0 ||
+                       has_leases_in(state.leases, row.subnet) ||
                        !stacks_on(state, network).empty();
   if (!is_kept) state.network.networks.erase(network);
 }
@@ -244,7 +256,7 @@ core::Result<NetworkState> networks_after_deploy(const State& state, const std::
   std::erase_if(next.networks, [&](const auto& entry) {
     const auto& [name, row] = entry;
     return !demands.contains(name) && !row.is_standalone && row.virtual_ips.empty() &&
-           leases_in(state.leases, row.subnet) == 0 && !is_used_by_others(state, name, stack);
+           !has_leases_in(state.leases, row.subnet) && !is_used_by_others(state, name, stack);
   });
   for (const auto& [name, demand] : demands) {
     TRY_VOID(provide_network(state, next, stack, name, demand));

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "containers/model/network/allocation.h"
+#include "containers/model/network/network_settings.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/spec/parts.h"
@@ -101,6 +102,36 @@ void keep_on_single_nodes(StackSpec& spec) {
   for (auto& [name, service] : spec.services) {
     service.is_dns_round_robin = false;
     for (PublishedPort& port : service.ports) port.mode = PortMode::unspecified;
+  }
+}
+
+/// Docker's names of the networks that the stack's services use, with NetworkSpec::is_cluster.
+std::map<std::string, bool> used_networks(const std::string& stack, const StackSpec& spec) {
+  std::map<std::string, bool> used;
+  for (const auto& [name, service] : spec.services) {
+    for (const NetworkUse& use : service.networks) {
+      used.emplace(network_name(spec, stack, use.network), is_cluster_network(spec, use));
+    }
+  }
+  return used;
+}
+
+/// A cluster network and a single-node network of the same name are not connected.
+void warn_of_split_networks(const State& state, const std::string& stack, const StackSpec& spec,
+                            Words& warnings) {
+  if (!is_network_in_use(state)) return;
+  std::map<std::string, bool> own = used_networks(stack, spec);
+  for (const auto& [other, row] : state.stacks) {
+    if (other == stack) continue;
+    for (const auto& [network, is_cluster] : used_networks(other, row.spec)) {
+      const auto found = own.find(network);
+      if (found == own.end() || found->second == is_cluster) continue;
+      warnings.push_back(fmt::format(
+          "warning: stacks {} and {} cannot reach each other on network {}, because only {} uses "
+          "it as a cluster network; deploy all stacks on that network again",
+          stack, other, network, is_cluster ? other : stack));
+      own.erase(found);  // One warning for each network.
+    }
   }
 }
 
@@ -238,10 +269,9 @@ NetworkChoice choose_network(const State& state, const std::string& stack, Stack
       port.mode = is_ingress ? PortMode::ingress : PortMode::unspecified;
     }
   }
-  if (!choice.is_on_cluster_network) {
-    keep_on_single_nodes(spec);
-    return choice;
-  }
+  if (!choice.is_on_cluster_network) keep_on_single_nodes(spec);
+  warn_of_split_networks(state, stack, spec, choice.warnings);
+  if (!choice.is_on_cluster_network) return choice;
   for (const auto& [key, network] : spec.networks) {
     if (network.is_cluster) continue;
     choice.warnings.push_back(

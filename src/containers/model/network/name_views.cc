@@ -51,6 +51,13 @@ bool is_upstream(const std::string& server) {
   return is_address && !server.starts_with("127.") && server != "::1";
 }
 
+struct NetworkNames {
+  std::vector<NameRecord> records;
+  /// Also has the names of services without a record, which must not resolve to a service of the
+  /// same name on another network.
+  std::set<std::string> names;
+};
+
 class ViewPlanner {
  public:
   ViewPlanner(const State& state, const NetworkHealth& health) : state_(state), health_(health) {}
@@ -101,21 +108,23 @@ class ViewPlanner {
 
   std::vector<NameRecord> merged_records(const Words& networks) {
     std::vector<NameRecord> merged;
-    std::map<std::string, const std::string*> owners;
+    std::vector<const NetworkNames*> earlier;
     for (const std::string& network : networks) {
       const auto [records, is_new] = records_.try_emplace(network);
       if (is_new) records->second = records_of(network);
-      for (const NameRecord& record : records->second) {
-        if (owners.try_emplace(record.name, &network).first->second == &network)
-          merged.push_back(record);
+      merged.reserve(merged.size() + records->second.records.size());
+      for (const NameRecord& record : records->second.records) {
+        const auto hides_it = [&](const auto* one) { return one->names.contains(record.name); };
+        if (std::ranges::none_of(earlier, hides_it)) merged.push_back(record);
       }
+      earlier.push_back(&records->second);
     }
     return merged;
   }
 
   /// Instance names come first, because a reverse lookup returns an address's first name. A service
   /// name hides an equal container name or host name.
-  std::vector<NameRecord> records_of(const std::string& network) const {
+  NetworkNames records_of(const std::string& network) const {
     std::vector<NameRecord> instances;
     std::vector<NameRecord> services;
     std::set<std::string> reserved;
@@ -123,7 +132,7 @@ class ViewPlanner {
       for (const auto& [name, service] : row.spec.services) {
         const Words names = service_names(row.spec, {stack, name}, network);
         if (names.empty()) continue;
-        reserved.insert(names.begin(), names.end());
+        for (const std::string& one : names) reserved.insert({one, "tasks." + one});
         const std::vector<Backend> backends = backends_of(state_, health_, {stack, name});
         add_service({stack, name}, network, names, backends, services);
         for (const Backend& backend : backends) {
@@ -136,8 +145,9 @@ class ViewPlanner {
       }
     }
     std::erase_if(instances, [&](const NameRecord& one) { return reserved.contains(one.name); });
+    for (const NameRecord& one : instances) reserved.insert(one.name);
     instances.insert(instances.end(), services.begin(), services.end());
-    return instances;
+    return {std::move(instances), std::move(reserved)};
   }
 
   void add_service(const ServiceKey& key, const std::string& network, const Words& names,
@@ -156,7 +166,7 @@ class ViewPlanner {
 
   const State& state_;
   const NetworkHealth& health_;
-  std::map<std::string, std::vector<NameRecord>> records_;  // By network.
+  std::map<std::string, NetworkNames> records_;  // By network.
   std::map<std::string, NameView> views_;
 };
 

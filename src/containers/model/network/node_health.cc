@@ -11,6 +11,7 @@ namespace container {
 namespace {
 
 constexpr const char* kNotChecked = "the node has not yet checked its host for the cluster network";
+constexpr std::uint64_t kMinFenceTimeoutMs = 2000;  // For the floating IP.
 
 std::string find_route_conflict(const State& state, const NodeNetwork& facts) {
   for (const auto& [name, network] : state.network.networks) {
@@ -55,29 +56,31 @@ NetworkHealth::NetworkHealth(const State& state) : state_(state) {
 /// A broken tunnel has two ends. Blames the node that most others cannot reach, until the remaining
 /// nodes all reach each other.
 void NetworkHealth::find_broken_tunnels() {
-  std::set<core::NodeId> remaining;
+  const auto is_candidate = [this](core::NodeId id) {
+    const auto node = state_.nodes.find(id);
+    return node != state_.nodes.end() && node->second.is_reachable && !problems_.contains(id);
+  };
+  std::map<core::NodeId, std::set<core::NodeId>> reporters;  // By the node that they cannot reach.
   for (const auto& [id, node] : state_.nodes) {
-    if (node.is_reachable && !problems_.contains(id)) remaining.insert(id);
-  }
-  for (;;) {
-    std::map<core::NodeId, Words> reporters;
-    for (const core::NodeId id : remaining) {
-      const NodeRow& node = state_.nodes.at(id);
-      for (const core::NodeId other : node.facts.network.unreached) {
-        if (remaining.contains(other)) reporters[other].push_back(node.name);
-      }
+    for (const core::NodeId other : node.facts.network.unreached) {
+      if (is_candidate(id) && is_candidate(other)) reporters[other].insert(id);
     }
-    if (reporters.empty()) return;
+  }
+  while (!reporters.empty()) {
     const auto worst = std::max_element(reporters.rbegin(), reporters.rend(),
                                         [](const auto& left, const auto& right) {
                                           return left.second.size() < right.second.size();
                                         });
-    problems_.emplace(
-        worst->first,
-        fmt::format("the tunnel to the node is down, as seen from {}; check that UDP "
-                    "port {} is open between the nodes",
-                    fmt::join(worst->second, ", "), state_.network.settings.tunnel_port));
-    remaining.erase(worst->first);
+    if (worst->second.empty()) return;
+    const core::NodeId blamed = worst->first;
+    Words names;
+    for (const core::NodeId id : worst->second) names.push_back(state_.nodes.at(id).name);
+    problems_.emplace(blamed,
+                      fmt::format("the tunnel to the node is down, as seen from {}; check that UDP "
+                                  "port {} is open between the nodes",
+                                  fmt::join(names, ", "), state_.network.settings.tunnel_port));
+    reporters.erase(blamed);
+    for (auto& [id, others] : reporters) others.erase(blamed);
   }
 }
 
@@ -119,6 +122,17 @@ std::vector<std::string> network_warnings(const State& state) {
   bool has_link = false;
   for (const auto& [id, node] : state.nodes) {
     has_link = has_link || is_on_link(node, floating) || node.facts.network.routes.empty();
+    for (const HostRoute& route : node.facts.network.routes) {
+      const Subnet& range = state.network.settings.range;
+      const bool covers =
+          route.destination.overlaps(range) && route.destination.prefix <= range.prefix;
+      if (!covers || !state.network.settings.is_enabled) continue;
+      warnings.push_back(
+          fmt::format("no cluster network can be created, because the route to {} on node {} "
+                      "covers network.range "
+                      "({}); choose another range with `clouduler settings set network.range`",
+                      text_of(route.destination), node.name, text_of(range)));
+    }
     if (!node.is_reachable || state.network.networks.empty()) continue;
     if (const std::string& problem = health.problem(id);
         !problem.empty() && problem != kNotChecked) {
@@ -131,6 +145,13 @@ std::vector<std::string> network_warnings(const State& state) {
           "port; stop that program or publish another port",
           port, node.name));
     }
+  }
+  if (floating != 0 && state.settings.fence_timeout_ms < kMinFenceTimeoutMs) {
+    warnings.push_back(
+        fmt::format("the floating IP {} may be unavailable, because the kernel counts its lifetime "
+                    "in whole seconds; "
+                    "set failover.fence_timeout to 2s or more",
+                    ipv4_text(floating)));
   }
   if (floating != 0 && !has_link) {
     warnings.push_back(fmt::format(

@@ -109,6 +109,9 @@ class ContainerNode:
         self.host.start()
         return self.start()
 
+    def has_address(self, address):
+        return self.host.boot is not None and f" {address}/" in self.host.run("ip", "-o", "address")
+
     def output(self):
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
@@ -153,9 +156,9 @@ class ContainerNode:
 class ContainerCluster:
     """`nodes` by name: a, b, c ... The first one founds the cluster, the others join it."""
 
-    def __init__(self, network, shared, names="abc", learners="", settings=FAST, binary=BINARY, cgroups=""):
+    def __init__(self, network, shared, names="abc", learners="", settings=FAST, binary=BINARY, cgroups="", **host_options):
         self.network, self.shared, self.nodes = network, shared, {}
-        self.binary, self.cgroups = binary, cgroups
+        self.binary, self.cgroups, self.host_options = binary, cgroups, host_options
         shared.mkdir(parents=True, exist_ok=True)
         for name in names:
             self.add(name, "learner" if name in learners else "voter")
@@ -165,7 +168,7 @@ class ContainerCluster:
 
     def add(self, name, role="voter"):
         """A further machine, whose daemon has started."""
-        node = ContainerNode(name, self.network.host(name, cgroups=self.cgroups), self.shared, binary=self.binary)
+        node = ContainerNode(name, self.network.host(name, cgroups=self.cgroups, **self.host_options), self.shared, binary=self.binary)
         if self.nodes:
             token = node.dir / "token"
             token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))

@@ -104,8 +104,9 @@ class HostProcess:
 class DockerHost:
     """Keeps `dir` over power cuts: dockerd's images and containers, and whatever a test puts there."""
 
-    def __init__(self, name, network, address, docker_flags=(), cgroups="", root=None):
-        """`root`: a system to run instead of the machine's, with systemd. CLOUDULER_TEST_ROOT sets it for all hosts."""
+    def __init__(self, name, network, address, docker_flags=(), cgroups="", root=None, on_boot=None):
+        """`root`: a system to run instead of the machine's, with systemd. CLOUDULER_TEST_ROOT sets it for all hosts.
+        `on_boot(host)` is called at every start, before dockerd."""
         root = root or os.environ.get("CLOUDULER_TEST_ROOT", "")
         cgroups = cgroups or ("systemd" if root else "")
         self.name, self.network, self.address = name, network, address
@@ -113,6 +114,7 @@ class DockerHost:
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix=f"clouduler-{name}-"))  # Short: sockets lie in it.
         self.socket = self.dir / "docker.sock"
         self.docker_flags = list(docker_flags)
+        self.on_boot = on_boot
         self.cgroups = cgroups  # "v1" or "v2": only that kind; "systemd": made by one; empty: as the machine has them.
         self.env = os.environ | {"CLOUDULER_TEST_CGROUPS": cgroups, "CLOUDULER_TEST_ROOT": str(root)}
         self.device = f"host{int(address.split('.')[-1])}"
@@ -146,6 +148,8 @@ class DockerHost:
         self.run("ip", "address", "add", f"{self.address}/24", "dev", "eth0")
         self.run("ip", "link", "set", "eth0", "up")
         self.run("ip", "route", "add", "default", "via", f"{self.network.prefix}.1")
+        if self.on_boot:
+            self.on_boot(self)
         return self.start_docker()
 
     def power_off(self):
