@@ -7,6 +7,7 @@ import { InstancePage } from "./instances/instance_page.tsx"
 import { InstancesPage } from "./instances/instances_page.tsx"
 import type { Ready } from "./net/container.ts"
 import { useRoute } from "./net/route.ts"
+import { NetworkPage } from "./network/network_page.tsx"
 import { NodePage } from "./nodes/node_page.tsx"
 import { NodesPage } from "./nodes/nodes_page.tsx"
 import { Badge } from "./parts/badge.tsx"
@@ -20,6 +21,7 @@ const PLACES = [
   { path: "nodes", title: "Nodes" },
   { path: "stacks", title: "Stacks" },
   { path: "instances", title: "Instances" },
+  { path: "network", title: "Network" },
   { path: "files", title: "Configs and secrets" },
   { path: "events", title: "Events" },
   { path: "backup", title: "Backup" },
@@ -31,6 +33,7 @@ function pageOf(ready: Ready, place: string, name: string | undefined) {
     case "stacks": return name === undefined ? <StacksPage /> : <StackPage key={name} name={name} />
     case "new-stack": return <NewStackPage />
     case "instances": return name === undefined ? <InstancesPage /> : <InstancePage key={name} id={name} />
+    case "network": return <NetworkPage />
     case "files": return name === undefined ? <FilesPage /> : <ConfigPage key={name} name={name} />
     case "events": return <EventsPage />
     case "backup": return <BackupPage />

@@ -118,3 +118,8 @@ def test_the_page_says_what_the_removal_of_a_node_asks_for(docker_network, tmp_p
     wait_for("b to vote", lambda: cluster.first.node("b")["role"] == "voter", PATIENCE_SEC)
     leader = cluster.leader()
     run("test/removes_leader.mjs", leader.url, leader.name)
+
+
+def test_the_page_shows_the_cluster_network(docker_network, tmp_path):  # noqa: F811
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", names="a")
+    run("test/network_page.mjs", cluster.first.url, IMAGE, f"{docker_network.prefix}.50")

@@ -1,13 +1,27 @@
 import { useState } from "preact/hooks"
 import type { Instance, NodeRow } from "../net/container.ts"
 import { useLive } from "../net/live.ts"
+import type { Service } from "../net/network.ts"
 import { linkTo } from "../net/route.ts"
+import { Addresses, BackendState, HealthyBackends, VirtualIps } from "../network/service_parts.tsx"
 import { Facts } from "../parts/facts.tsx"
 import { Empty } from "../parts/notice.tsx"
 import { agoText } from "../text/time.ts"
 import { InstanceState } from "./instance_state.tsx"
 import { Logs } from "./logs.tsx"
 import { MoveDialog } from "./move_dialog.tsx"
+
+function NetworkFacts({ instance }: { instance: Instance }) {
+  const { data: service } = useLive<Service>(`/v1/services/${encodeURIComponent(`${instance.stack}.${instance.service}`)}`)
+  if (!service?.cluster_network) return null
+  const backend = service.backends.find(one => one.instance === instance.id)
+  return <Facts facts={[
+    ["addresses", backend && <Addresses addresses={backend.addresses} />],
+    ["backend state", backend && <BackendState backend={backend} />],
+    ["service's virtual IPs", <VirtualIps service={service} />],
+    ["service's healthy backends", <HealthyBackends service={service} />],
+  ]} />
+}
 
 export function InstancePage({ id }: { id: string }) {
   const [isMoving, setMoving] = useState(false)
@@ -28,6 +42,7 @@ export function InstancePage({ id }: { id: string }) {
       ["container", instance.container && <code>{instance.container.slice(0, 12)}</code>],
       ["last change", instance.seen_at && agoText(instance.seen_at)],
     ]} /> : <Empty error={error} />}
+    {instance && <NetworkFacts instance={instance} />}
     {instance?.container && <Logs id={id} />}
     {isMoving && instance && nodes.data &&
       <MoveDialog instance={instance} nodes={nodes.data.nodes} onClose={() => setMoving(false)} />}

@@ -37,7 +37,7 @@ export function MoveDialog({ instance: listed, nodes, to, onClose }: {
       {instance.node !== null && <li>{[instance.id, ...together].join(", ")} {together.length > 0 ? "stop" : "stops"} on {instance.node}.</li>}
       <li>Once {together.length > 0 ? "they have" : "it has"} stopped, {together.length > 0 ? "they start" : "it starts"} on {target || "the new node"}.</li>
     </ol>
-    {together.length > 0 && <p class="hint">These instances share a network or a volume, so they must run on the same node.</p>}
+    {together.length > 0 && <p class="hint">These instances share a local volume or a single-node network, so they must run on the same node.</p>}
     <label class="check">
       <input type="checkbox" checked={leavesVolumes} onChange={event => setLeavesVolumes(event.currentTarget.checked)} />
       Leave local volumes on the old node and start with empty volumes

@@ -1,17 +1,30 @@
 import { useState } from "preact/hooks"
 import { InstanceTable } from "../instances/instance_table.tsx"
 import { change } from "../net/ask.ts"
-import type { Port, Stack } from "../net/container.ts"
+import type { Stack } from "../net/container.ts"
 import { useLive } from "../net/live.ts"
+import type { Service } from "../net/network.ts"
 import { go, linkTo } from "../net/route.ts"
+import { HealthyBackends, PublishedPorts, VirtualIps } from "../network/service_parts.tsx"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import { Empty } from "../parts/notice.tsx"
 import { Table } from "../parts/table.tsx"
 import { DeployForm } from "./deploy_form.tsx"
 
-function portText({ address, published, container, protocol }: Port): string {
-  return `${address ? `${address}:` : ""}${published}→${container}${protocol === "tcp" ? "" : `/${protocol}`}`
+function Services({ stack }: { stack: Stack }) {
+  const { data } = useLive<{ services: Service[] }>("/v1/services")
+  const byName = new Map(data?.services.filter(one => one.stack === stack.name).map(one => [one.name, one]))
+  const rows = stack.services.map(service => ({ ...service, network: byName.get(service.name) }))
+  return <Table caption="Services" rows={rows} keyOf={service => service.name} empty="This stack has no services."
+    columns={[
+      { title: "service", kind: "name", show: service => service.name },
+      { title: "image", kind: "wide", show: service => <code>{service.image}</code> },
+      { title: "replicas", kind: "number", show: service => service.replicas },
+      { title: "healthy backends", kind: "number", show: ({ network }) => network && <HealthyBackends service={network} /> },
+      { title: "virtual IPs", kind: "wide", show: ({ network }) => network && <VirtualIps service={network} /> },
+      { title: "ports", show: ({ network }) => network && <PublishedPorts ports={network.ports} /> },
+    ]} />
 }
 
 function RemoveDialog({ name, onClose }: { name: string, onClose: () => void }) {
@@ -36,13 +49,7 @@ export function StackPage({ name }: { name: string }) {
     {stack ? <>
       <InstanceTable instances={stack.instances} empty="This stack has no instances." />
       <h2>Services</h2>
-      <Table caption="Services" rows={stack.services} keyOf={service => service.name} empty="This stack has no services."
-        columns={[
-          { title: "service", kind: "name", show: service => service.name },
-          { title: "image", kind: "wide", show: service => <code>{service.image}</code> },
-          { title: "replicas", kind: "number", show: service => service.replicas },
-          { title: "ports", show: service => service.ports.map(portText).join(", ") },
-        ]} />
+      <Services stack={stack} />
       <h2>Compose file</h2>
       <DeployForm name={name} compose={stack.compose} variables={stack.variables} onDeployed={refresh} />
     </> : <Empty error={error} />}
