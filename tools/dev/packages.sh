@@ -21,17 +21,26 @@ else
 fi
 BUILD_PACKAGES=(g++ cmake ninja-build ccache mold pkgconf "${LIBRARY_PACKAGES[@]}")
 GTEST_PACKAGES=(libgtest-dev libgmock-dev libbenchmark-dev)
-# Tests start their own servers from these packages; the services that Debian starts are not used.
-SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" iproute2 iptables busybox-static git python3)
+# The host programs of the cluster network. wireguard-go is for kernels without WireGuard.
+NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go dnsmasq-base conntrack)
+# Tests start their own servers from these packages.
+SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGES[@]}" iptables procps
+  busybox-static git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
-  openssh-client)
+  openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
 CLANG_PACKAGES=(clang-14 libclang-rt-14-dev llvm-14)
 KAFKA_PACKAGES=(maven default-jdk-headless)
 COMPARE_PACKAGES=(wrk nginx-light)
 
+# The links that make systemd start a service or a socket at boot.
+boot_links() {
+  printf '%s\n' /etc/systemd/system/{multi-user,sockets}.target.wants/*.{service,socket} | grep -vF '*' | sort || true
+}
+
+# need PACKAGE...: installs the missing packages, without starting or enabling their services.
 need() {
-  local have missing as_root=()
+  local have missing links code=0 as_root=()
   if [ -n "${CLOUDULER_NO_INSTALL:-}" ]; then return; fi
   have=$(dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^ii *//p' || true)
   mapfile -t missing < <(comm -23 <(printf '%s\n' "$@" | sort -u) <(sort -u <<<"$have"))
@@ -50,8 +59,12 @@ The build needs g++ 12, CMake 3.25 and Boost 1.81 or newer, and libraft 0.22 (co
     as_root=(sudo)
   fi
   "${as_root[@]}" apt-get update -qq || say "apt-get update had errors; going on with the lists that are here"
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  links=$(boot_links)
+  # With SYSTEMD_OFFLINE, systemctl ignores the start commands of the packages' scripts.
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 \
+    apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null || code=$?
+  comm -13 <(echo "$links") <(boot_links) | "${as_root[@]}" xargs -r rm --
+  return $code
 }
 
 # Python packages and Node.js (from PyPI: Debian's is too old for the suite) live only in .venv.
@@ -87,6 +100,23 @@ need_versitygw() {
   mkdir -p build/tools
   mv "$bin"/versitygw $program
   rmdir "$bin"
+}
+
+# Debian has no Traefik. rattler is the conda project's client library, so no conda program is needed.
+TRAEFIK=3.7.1
+need_traefik() {
+  local root=build/tools/traefik
+  if [ -x $root/bin/traefik ] && compgen -G "$root/conda-meta/traefik-$TRAEFIK-*.json" >/dev/null; then return; fi
+  say "installing Traefik $TRAEFIK from conda-forge"
+  need_venv
+  .venv/bin/pip install --quiet --disable-pip-version-check py-rattler==0.28.0
+  .venv/bin/python - "traefik ==$TRAEFIK" $root <<'PYTHON'
+import asyncio, sys, rattler
+async def install(package, root):
+    records = await rattler.solve(["conda-forge"], [package], virtual_packages=rattler.VirtualPackage.detect())
+    await rattler.install(records, root, show_progress=False)
+asyncio.run(install(*sys.argv[1:]))
+PYTHON
 }
 
 # The Durable Streams server in Rust, the main peer of `./dev bench compare`.

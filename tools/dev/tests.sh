@@ -57,6 +57,7 @@ scenarios() {
   need_linters  # tooling_test.py tries them.
   need_go
   need_versitygw
+  need_traefik
   need_kafka_java
   need_sshd
   need_npm tests/streams/conformance
@@ -122,7 +123,7 @@ fuzzers() {
 
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes kafka go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
+  network install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -174,6 +175,7 @@ long_part() {
         parallel_scenarios release tests/streams/scenario/{node,cluster} -m "long or crashes" ;;
     kafka) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/streams/scenario/kafka -m "long and not suite" ;;
     go-suites | librdkafka) scenario_group release "$1" ;;
+    network) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
     docker-*) test_docker "${1#docker-}" ;;
