@@ -1,6 +1,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "base/cli/client/client_flags.h"
 #include "containers/adapters/network/linux_network.h"
 #include "containers/cli/commands.h"
@@ -9,8 +11,13 @@
 namespace app {
 namespace {
 
-std::string network_target(const Invocation& invocation) {
-  return "/v1/networks/" + escaped(invocation.arguments.at(0));
+/// Sends a request about the member of the collection `request.target` that the argument names.
+int request_named(const Invocation& invocation, const std::string& command, ApiQuestion request,
+                  std::function<std::string(const ApiJson&)> to_text) {
+  const std::string& name = invocation.arguments.at(0);
+  if (name.empty()) return complain(command, "the name must not be empty", kUsage);
+  request.target += "/" + escaped(name);
+  return ask_api(invocation, command, std::move(request), std::move(to_text));
 }
 
 CommandSpec network_status_command() {
@@ -49,22 +56,22 @@ CommandSpec network_inspect_command() {
               "  # Show the default network of stack shop\n"
               "  clouduler network inspect shop_default\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "network inspect", {.target = network_target(invocation)},
-                           network_text);
+            return request_named(invocation, "network inspect", {.target = "/v1/networks"},
+                                 network_text);
           }};
 }
 
 int create_network(const Invocation& invocation) {
   const auto is_internal = invocation.flags.on("internal");
   if (!is_internal) return complain("network create", is_internal.error());
-  return ask_api(invocation, "network create",
-                 {.method = core::HttpMethod::put,
-                  .target = network_target(invocation),
-                  .body = {{"internal", *is_internal}}},
-                 [](const ApiJson& network) {
-                   return fmt::format("network {} has the subnet {}\n", network.value("name", ""),
-                                      network.value("subnet", ""));
-                 });
+  return request_named(invocation, "network create",
+                       {.method = core::HttpMethod::put,
+                        .target = "/v1/networks",
+                        .body = {{"internal", *is_internal}}},
+                       [](const ApiJson& network) {
+                         return fmt::format("network {} has the subnet {}\n",
+                                            network.value("name", ""), network.value("subnet", ""));
+                       });
 }
 
 CommandSpec network_create_command() {
@@ -91,12 +98,12 @@ CommandSpec network_rm_command() {
               "  # Remove the network named edge\n"
               "  clouduler network rm edge\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(
-                invocation, "network rm",
-                {.method = core::HttpMethod::remove, .target = network_target(invocation)},
-                [](const ApiJson& response) {
-                  return fmt::format("network {} was removed\n", response.value("removed", ""));
-                });
+            return request_named(invocation, "network rm",
+                                 {.method = core::HttpMethod::remove, .target = "/v1/networks"},
+                                 [](const ApiJson& response) {
+                                   return fmt::format("network {} was removed\n",
+                                                      response.value("removed", ""));
+                                 });
           }};
 }
 
@@ -164,8 +171,8 @@ std::vector<CommandSpec> service_commands() {
                        "  clouduler service inspect shop.web\n",
            .run =
                [](const Invocation& invocation) {
-                 const std::string target = "/v1/services/" + escaped(invocation.arguments.at(0));
-                 return ask_api(invocation, "service inspect", {.target = target}, service_text);
+                 return request_named(invocation, "service inspect", {.target = "/v1/services"},
+                                      service_text);
                },
            .details = "ID has the form STACK.SERVICE."}};
 }

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/cli/client/admin_table.h"
@@ -62,6 +63,10 @@ core::Result<Change> change_of(std::vector<std::string> words) {
                         fmt::format("{}: {} and {} settings cannot be changed together; use one "
                                     "command for each group",
                                     word, change.group, group));
+    }
+    if (std::ranges::any_of(word, [](unsigned char c) { return c >= 0x80; })) {
+      return core::fail(core::Errc::invalid,
+                        word + ": a setting may contain only ASCII characters");
     }
     change.group = group;
     const std::string name = word.substr(dot + 1, equals - dot - 1);
