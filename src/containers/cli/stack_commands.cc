@@ -108,6 +108,8 @@ core::Result<ApiJson> read_stack(const std::string& file, const std::string& nam
   TRY(const std::string text, folder.text());
   const auto parsed = folder.parse(text, name);
   for (const auto& message : parsed.messages) {
+    // The node decides which network the stack uses, and returns the warnings that apply to it.
+    if (message.applies_to != container::compose::AppliesTo::any_network) continue;
     say(fmt::format("{}:{}\n", file, text_of(message)));
     told.insert(text_of(message));
   }
