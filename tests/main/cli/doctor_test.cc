@@ -63,6 +63,16 @@ TEST(DoctorTest, EveryProblemIsPrintedWithARemedy) {
   EXPECT_THAT(as_text(findings), HasSubstr("\n      remedy: set synchronous_standby_names"));
 }
 
+TEST(DoctorTest, MissingNetworkSupportIsAWarningWithARemedy) {
+  EXPECT_EQ(judge_cluster_network("").status, Status::ok);
+  EXPECT_EQ(as_text({judge_cluster_network("wg is missing; install wireguard-tools")}),
+            "warn  cluster network: unavailable on this host: wg is missing\n"
+            "      remedy: install wireguard-tools\n");
+  const Finding old = judge_cluster_network("nft lacks a feature (unexpected '; ')");
+  EXPECT_THAT(old.text, HasSubstr("(unexpected '; ')"));
+  EXPECT_THAT(old.remedy, HasSubstr("upgrade"));
+}
+
 TEST(DoctorTest, AnEnvironmentFileIsReadAsSystemdDoes) {
   const std::map<std::string, std::string> expected{
       {"A", "plain # text"}, {"B", " it's \"x\"\\n"}, {"C", "a\\b"}, {"D", "onetwo"}, {"E", ""},

@@ -83,6 +83,7 @@ def test_doctor_checks_docker_and_the_drives_of_the_example_configuration(docker
     found = check()
     assert found["docker"] == ("ok", "version " + host.docker("version", "--format", "{{.Server.Version}}"))
     assert (found["peer port"][0], found["drive fast"][0], found["drive shared"][0]) == ("ok", "warn", "fail")
+    assert found["cluster network"][0] == "ok"
     (host.dir / "shared").mkdir()
     host.run(BINARY, "init", "--config", config)
     host.terminate_docker()

@@ -27,12 +27,13 @@ TEST(ApiNeedsTest, SupervisorsNeedNoToken) {
 
 TEST(ApiNeedsTest, WhoLooksIsAViewerAndWhoChangesAnOperator) {
   for (const char* target : {"/v1/nodes", "/v1/configs/a", "/v1/instances/a.b.1/logs?lines=1",
-                             "/v1/tokens", "/nothing", "/v1/%zz"}) {
+                             "/v1/tokens", "/v1/discovery/traefik", "/nothing", "/v1/%zz"}) {
     EXPECT_EQ(need_of(HttpMethod::get, target), "viewer") << target;
   }
   EXPECT_EQ(need_of(HttpMethod::put, "/v1/stacks/shop"), "operator");
   EXPECT_EQ(need_of(HttpMethod::remove, "/v1/secrets/db"), "operator");
   EXPECT_EQ(need_of(HttpMethod::put, "/v1/nodes/a"), "operator");
+  EXPECT_EQ(need_of(HttpMethod::remove, "/v1/networks/edge"), "operator");
   EXPECT_EQ(need_of(HttpMethod::post, "/v1/instances/a.b.1/move"), "operator");
 }
 

@@ -34,7 +34,8 @@ TEST_F(ContainerApiTest, NodesAreListedWithTheirLastProbe) {
       R"({"name":"b","id":2,"role":"voter","reachable":true,"availability":"active","fenced":false,)"
       R"("leader":false,"last_probe":"2025-12-31T23:59:58.500Z","problem":"its Docker hangs",)"
       R"("address":"b:1","labels":{},"drives":{"shared":{"replicated":true}},)"
-      R"("instance_count":0})");
+      R"("instance_count":0,"network":{"state":"unknown",)"
+      R"("problem":"the node has not yet checked its host for the cluster network"}})");
   EXPECT_EQ(nodes[0]["leader"], true);
   EXPECT_EQ(nodes[0]["last_probe"], "2026-01-01T00:00:00.000Z");
 }
@@ -77,7 +78,7 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
       R"({"id":"shop.web.1","stack":"shop","service":"web","slot":1,"node":"b",)"
       R"("desired":"running","state":"running","ports":[],"outdated":false,"container":"c0ffee",)"
       R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z",)"
-      R"("stable":true,"start_failures":0,"unschedulable":false})");
+      R"("stable":true,"start_failures":0,"unschedulable":false,"addresses":{}})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);

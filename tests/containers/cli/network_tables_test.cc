@@ -1,0 +1,62 @@
+#include "containers/cli/network_tables.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace app {
+namespace {
+namespace network_tables_test {
+
+constexpr const char* kService = R"({
+  "id": "shop.web", "cluster_network": true, "endpoint_mode": "vip", "replicas": 2, "healthy": 1,
+  "networks": [{"name": "edge", "virtual_ip": "10.84.0.16", "names": ["web", "shop_web"]}],
+  "ports": [{"published": 80, "target": 81, "protocol": "tcp", "mode": "ingress", "host_ip": ""},
+            {"published": 0, "target": 53, "protocol": "udp", "mode": "host",
+             "host_ip": "1.2.3.4"}],
+  "backends": [{"instance": "shop.web.1", "node": "a", "state": "serving",
+                "addresses": {"edge": "10.84.0.17"}}]})";
+
+TEST(NetworkTablesTest, TheServiceListHasOneLineForEachService) {
+  const ApiJson response{{"services", ApiJson::array({ApiJson::parse(kService)})}};
+  EXPECT_EQ(services_text(response),
+            "id        healthy  cluster_network  virtual_ips  ports\n"
+            "shop.web  1/2      yes              10.84.0.16   "
+            "80:81/tcp (ingress),1.2.3.4::53/udp (host)\n");
+}
+
+TEST(NetworkTablesTest, AServiceHasATableForEachListThatIsNotEmpty) {
+  ApiJson service = ApiJson::parse(kService);
+  service["networks"].clear();
+  EXPECT_EQ(service_text(service),
+            "id               shop.web\n"
+            "healthy          1/2\n"
+            "cluster_network  yes\n"
+            "endpoint_mode    vip\n"
+            "\nports:\n"
+            "published  target  protocol  mode     host_ip\n"
+            "80         81      tcp       ingress  -\n"
+            "any        53      udp       host     1.2.3.4\n"
+            "\nbackends:\n"
+            "instance    node  state    addresses\n"
+            "shop.web.1  a     serving  10.84.0.17\n");
+}
+
+TEST(NetworkTablesTest, TheStatusDescribesEachPhaseOfTheFloatingIp) {
+  const auto text = [](const char* floating) {
+    ApiJson status = ApiJson::parse(R"({"enabled": true, "mtu": 1420, "nodes": []})");
+    status["floating_ip"] = ApiJson::parse(floating);
+    return network_status_text(status);
+  };
+  using testing::EndsWith;
+  EXPECT_THAT(text("null"), EndsWith("floating_ip  -\n"));
+  EXPECT_THAT(text(R"({"address": "1.2.3.4", "holder": null, "withdrawn": false})"),
+              EndsWith("1.2.3.4, not held by any node\n"));
+  EXPECT_THAT(text(R"({"address": "1.2.3.4", "holder": "a", "withdrawn": false})"),
+              EndsWith("1.2.3.4, held by node a\n"));
+  EXPECT_THAT(text(R"({"address": "1.2.3.4", "holder": "a", "withdrawn": true})"),
+              EndsWith("1.2.3.4, being withdrawn from node a\n"));
+}
+
+}  // namespace network_tables_test
+}  // namespace
+}  // namespace app
