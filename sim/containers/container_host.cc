@@ -15,6 +15,7 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       options_(std::move(options)),
       timers_(shared.world),
       machine_(shared.world),
+      network_(shared.world, shared.lan, options_.node, machine_),
       guard_(shared.world, machine_),
       files_(shared.world, shared.marks, machine_.missing_paths),
       memory_(shared.world),
@@ -39,6 +40,7 @@ void ContainerHost::enter(std::uint64_t generation, std::map<core::NodeId, std::
   options_.founding.reset();
   options_.first_peers = std::move(members);
   files_.generation = generation;
+  machine_.generation = generation;
   shared_.net.set_generation(id(), generation);
 }
 
@@ -54,6 +56,9 @@ void ContainerHost::start_daemon() {
   engine_ = std::make_unique<SimEngine>(shared_.world, machine_, executor);
   engine_->faults() = engine_faults_;
   if (has_guard_) guard_link_ = std::make_unique<SimGuard>(shared_.world, guard_);
+  if (shared_.lan != nullptr) {
+    network_link_ = std::make_unique<SimHostNetwork>(shared_.world, network_);
+  }
   drivers::ContainerNodePorts ports{.executor = executor,
                                     .log = *log_,
                                     .consensus = *log_,
@@ -66,7 +71,8 @@ void ContainerHost::start_daemon() {
                                     .random = shared_.world.random(),
                                     .secrets = container::SecretBox(kSealingKey),
                                     .backups = shared_.backups,
-                                    .storage = shared_.storage};
+                                    .storage = shared_.storage,
+                                    .network = network_link_.get()};
   daemon_ = std::make_unique<drivers::ContainerNode>(std::move(ports), options_);
   daemon_->log_line = [this](const std::string& line) { log_line(line); };
   daemon_->on_fatal = [this](const core::Error& error) { fail(error); };
@@ -98,6 +104,7 @@ void ContainerHost::kill_daemon() {
   shared_.world.kill(id());
   daemon_.reset();
   guard_link_.reset();
+  network_link_.reset();
   engine_.reset();
   log_.reset();
   peers_.reset();
@@ -122,6 +129,7 @@ void ContainerHost::suspend() {
   suspended_ = shared_.world.now();
   pause_daemon();
   machine_.hang();
+  network_.suspend();
   guard_.kill();
 }
 
@@ -134,6 +142,7 @@ void ContainerHost::wake_up() {
   suspended_.reset();
   guard_.start();
   machine_.resume();
+  network_.wake_up();
   resume_daemon();
 }
 
@@ -153,6 +162,7 @@ void ContainerHost::cut_power() {
   has_power_ = false;
   kill_daemon();
   machine_.power_off();
+  network_.power_off();
   memory_.files.clear();
   guard_.kill();
   guard_.power_off();

@@ -16,6 +16,7 @@
 #include "sim/containers/engine.h"
 #include "sim/containers/guard.h"
 #include "sim/containers/host_files.h"
+#include "sim/containers/host_network.h"
 #include "sim/containers/machine.h"
 #include "sim/containers/memory_files.h"
 #include "sim/containers/peers.h"
@@ -35,6 +36,7 @@ struct ContainerWorld {
   DriveMarks* marks = nullptr;
   SimBackupRemote* backups = nullptr;
   SimStorageFence* storage = nullptr;
+  SimLan* lan = nullptr;  // Null: the daemons take no part in the cluster network.
 };
 
 /// One machine: its containers, the guard's process and the daemon. Each of them dies, stands still
@@ -80,6 +82,7 @@ class ContainerHost {
   /// How it stands in its group, for people.
   std::string describe_log() const;
   SimMachine& machine() { return machine_; }
+  MachineNetwork& network() { return network_; }
   SimGuardProcess& guard() { return guard_; }
   SimHostFiles& files() { return files_; }
   SimMemoryFiles& memory() { return memory_; }
@@ -112,6 +115,7 @@ class ContainerHost {
   drivers::ContainerNodeOptions options_;
   SimTimers timers_;
   SimMachine machine_;
+  MachineNetwork network_;
   SimGuardProcess guard_;
   SimHostFiles files_;
   SimMemoryFiles memory_;
@@ -128,6 +132,7 @@ class ContainerHost {
   std::unique_ptr<SimPeers> peers_;
   std::unique_ptr<adapters::RaftLog> log_;
   std::unique_ptr<SimEngine> engine_;
+  std::unique_ptr<SimHostNetwork> network_link_;
   std::unique_ptr<SimGuard> guard_link_;
   std::unique_ptr<drivers::ContainerNode> daemon_;
 };

@@ -31,6 +31,13 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
   if (random.chance(30)) run.format_level = container::kNewestFormat - 1;
+  run.has_network = random.chance(85);
+  run.starts_with_network = run.has_network && random.chance(85) &&
+                            run.format_level >= container::kFormatOfClusterNetwork;
+  // The kernel counts an address's lifetime in whole seconds, which a shorter timeout cannot cover.
+  run.has_floating_ip = run.has_network && run.settings.fence_timeout_ms >= 2000;
+  run.has_unsupported_host = run.nodes > 2 && random.chance(15);
+  if (run.has_network && random.chance(10)) run.settings.handover = container::Handover::prompt;
   return run;
 }
 
@@ -231,6 +238,9 @@ void ContainerRun::heal() {
     host->machine().start_engine();
     host->machine().resume();
     host->set_engine_faults({});
+    host->network().faults = {};
+    host->network().is_tunnel_blocked = false;
+    host->network().missing.clear();
     host->guard().start();
     host->resume_daemon();
     host->start_daemon();

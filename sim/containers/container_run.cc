@@ -36,6 +36,8 @@ ports::Task<bool> propose_on(drivers::ContainerNode& node, container::Command co
 ContainerRun::ContainerRun(std::uint64_t seed, const ContainerRunOptions& options)
     : world_(seed), options_(options), chance_(seed + 1), net_(timers_, world_.random()) {
   for (std::size_t i = 0; i < options_.nodes; ++i) make_host(i);
+  if (options_.has_unsupported_host) hosts_.back()->network().missing = "nft is not installed";
+  network_judge_.emplace(world_, hosts_);
 }
 
 std::string ContainerRun::name_of(const ContainerHost& host) const {
@@ -75,10 +77,12 @@ void ContainerRun::make_host(std::size_t index) {
                                             .key = "key-1",
                                             .at_ms = timers_.wall_now(),
                                             .format_level = options_.format_level};
+    if (options_.starts_with_network) node.founding->network = first_network_settings();
   }
   const bool has_guard = index + options_.without_guard < options_.nodes || index == 0;
-  auto host = std::make_unique<ContainerHost>(ContainerWorld{world_, net_, raft_judge_, &marks_},
-                                              std::move(node), has_guard);
+  ContainerWorld shared{world_, net_, raft_judge_, &marks_};
+  shared.lan = &lan_;
+  auto host = std::make_unique<ContainerHost>(shared, std::move(node), has_guard);
   auto& drives = drives_[id];
   if (index < 4) drives["shared"] = {.path = "/replicated", .is_replicated = true, .id = "s1"};
   if (index % 2 == 0) drives["fast"] = {.path = "/fast", .is_replicated = false, .id = ""};
@@ -148,6 +152,9 @@ void ContainerRun::found_cluster() {
   }
   CHECK(propose_now(
       container::SetFailoverSettings{.settings = options_.settings, .at_ms = timers_.wall_now()}));
+  if (options_.starts_with_network) {
+    for (container::Command& command : edge_commands()) CHECK(propose_now(std::move(command)));
+  }
   CHECK(propose_now(container::DeployStack{.name = "stack0",
                                            .spec = draw_stack("stack0"),
                                            .source = {},
@@ -167,6 +174,8 @@ std::string ContainerRun::run() {
   }
   schedule_mishap();
   schedule_wish();
+  if (options_.has_network) schedule_network_event();
+  watch_network();
   look_for_later_generations();
   const core::Time end = world_.now() + options_.length;
   while (world_.now() < end && broken_.empty()) {
@@ -175,7 +184,10 @@ std::string ContainerRun::run() {
     judge();
   }
   if (broken_.empty()) broken_ = settle();
+  count_events();
+  network_judge_->look();
   judge();
+  for (const auto& [what, times] : network_judge_->reached()) reached_[what] += times;
   reached_["election"] += raft_judge_.elections() - 1;
   reached_["snapshot installed"] += raft_judge_.installations();
   return broken_;
@@ -183,6 +195,9 @@ std::string ContainerRun::run() {
 
 void ContainerRun::judge() {
   if (broken_.empty()) broken_ = raft_judge_.breach();
+  if (broken_.empty()) broken_ = network_judge_->breach();
+  // Prompt handover allows two writers by definition.
+  if (options_.settings.handover == container::Handover::prompt) return;
   if (broken_.empty()) broken_ = find_two_writers(hosts_, world_.now());
 }
 
@@ -250,7 +265,8 @@ std::string ContainerRun::unrest() {
   if (!view->leaving.empty()) {
     return text_of(view->leaving.begin()->first.instance) + " is still leaving";
   }
-  return find_unplaced(*view);
+  const std::string unplaced = find_unplaced(*view);
+  return unplaced.empty() ? find_network_unrest(hosts_, *view, "crash") : unplaced;
 }
 
 /// Each member has to know the log's group as the roster has it.

@@ -4,8 +4,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/core/random.h"
 #include "containers/model/spec/service_spec.h"
@@ -13,6 +15,7 @@
 #include "containers/model/state/settings.h"
 #include "sim/containers/container_host.h"
 #include "sim/containers/container_judge.h"
+#include "sim/containers/network/network_judge.h"
 
 namespace sim {
 
@@ -35,7 +38,11 @@ struct ContainerRunOptions {
   std::uint64_t lost_engine_answers = 0;
   std::uint32_t format_level = container::kNewestFormat;  // At first; an operator raises it.
   bool has_emergencies = false;  // Operators who have a node that is cut off take the cluster over.
-  bool prints = false;           // Every line, to stderr.
+  bool has_network = false;      // Stacks have networks, and operators use the cluster network.
+  bool starts_with_network = false;  // Otherwise an operator turns it on during the run.
+  bool has_floating_ip = false;
+  bool has_unsupported_host = false;  // The last host lacks a program until the faults end.
+  bool prints = false;                // Every line, to stderr.
 
   static ContainerRunOptions draw(std::uint64_t seed);
 };
@@ -84,6 +91,7 @@ class ContainerRun {
   // What operators want, container_wishes.cc.
   void schedule_wish();
   void wish();
+  bool may_change_members() const;
   void wish_role(core::NodeId node);
   void wish_removal(ContainerHost& host);
   void vouch_for_removed(const container::State& view);
@@ -91,6 +99,17 @@ class ContainerRun {
   void propose(container::Command command);
   /// Through any daemon that runs; false: none took it.
   bool propose_now(container::Command command);
+
+  // The cluster network, container_network.cc.
+  container::NetworkSettings first_network_settings() const;
+  void add_networks(const std::string& name, container::StackSpec& stack);
+  std::vector<container::Command> edge_commands();
+  void schedule_network_event();
+  void change_network();
+  void change_network_setting(const container::State& view);
+  void set_network(const container::State& view, const container::NetworkSettings& settings);
+  void network_mishap(ContainerHost& host, core::Time duration);
+  void watch_network();
 
   // What must hold in the end.
   std::string settle();
@@ -109,6 +128,7 @@ class ContainerRun {
   core::Random chance_;
   SimTimers timers_{world_};
   PeerNet net_;
+  SimLan lan_{net_};
   RaftJudge raft_judge_;
   std::set<std::uint64_t> generations_;  // That emergencies began.
   std::set<core::NodeId> unwanted_;      // That an operator has tried to remove.
@@ -116,6 +136,7 @@ class ContainerRun {
   DriveMarks marks_;
   const core::ClusterIdentity identity_{1, 2};
   ContainerHosts hosts_;
+  std::optional<NetworkJudge> network_judge_;
   std::map<core::NodeId, std::map<std::string, ports::HostDrive>> drives_;  // All that each has.
   std::deque<std::string> lines_;
   std::map<std::string, std::uint64_t> reached_;

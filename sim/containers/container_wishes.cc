@@ -75,6 +75,7 @@ StackSpec ContainerRun::draw_stack(const std::string& name) {
     local.mounts.push_back(on_drive("fast", "x"));
     stack.services["local"] = local;
   }
+  add_networks(name, stack);
   return stack;
 }
 
@@ -118,6 +119,11 @@ void ContainerRun::vouch_for_removed(const container::State& view) {
   }
 }
 
+/// A leader that is removed or demoted assumes that all nodes have its own election timeout.
+bool ContainerRun::may_change_members() const {
+  return options_.first_election_timeout == adapters::RaftOptions().election_timeout;
+}
+
 void ContainerRun::wish() {
   const container::StatePtr view = newest_view();
   const core::WallMs at_ms = timers_.wall_now();
@@ -127,10 +133,7 @@ void ContainerRun::wish() {
     count("upgrade");
     return propose(container::SetFormatLevel{.level = container::kNewestFormat, .at_ms = at_ms});
   }
-  // A leader that has to go waits for a successor as if all had its own election timeout.
-  const bool may_change_members =
-      options_.first_election_timeout == adapters::RaftOptions().election_timeout;
-  if (may_change_members && chance_.chance(30)) {
+  if (may_change_members() && chance_.chance(30)) {
     return chance_.chance(70) ? wish_role(node) : wish_removal(any());
   }
   const std::uint64_t kind = chance_.below(100);

@@ -178,7 +178,7 @@ Task<Result<std::string>> SimEngine::digest(std::string image) {
 
 Task<Result<ports::NetworkConfig>> SimEngine::ensure_network(ports::NetworkConfig config) {
   std::function<Result<ports::NetworkConfig>()> work = [&machine = machine_, config] {
-    return machine.networks_.emplace(config.name, config).first->second;
+    return machine.ensure_network(config);
   };
   co_return co_await ask(std::move(work), ports::kChangeLimit);
 }

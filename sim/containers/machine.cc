@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/containers/engine.h"
@@ -103,6 +104,7 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   const std::string id = fmt::format("{:064x}", ++last_id_);
   Container& made = containers_[id];
   made.config = config;
+  made.generation = generation;
   if (ignores_parents) made.config.cgroup_parent.clear();
   made.seen.id = id;
   made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
@@ -152,6 +154,7 @@ core::Result<void> SimMachine::start(const std::string& id) {
     if (!networks_.contains(network))
       return fail(Errc::not_found, "network " + network + " not found");
   }
+  TRY(std::vector<Endpoint> endpoints, connect(container));
   const SimProgram program = program_of(container);
   if (program.cannot_start) return fail(Errc::invalid, "executable file not found in $PATH");
   if (dead_groups_.contains(container.config.cgroup_parent)) {
@@ -159,6 +162,7 @@ core::Result<void> SimMachine::start(const std::string& id) {
   }
   container.span = spans_.size();
   spans_.push_back({.id = id, .config = container.config, .began = world_.now(), .ended = {}});
+  spans_.back().endpoints = std::move(endpoints);
   container.seen.state = State::running;
   container.seen.exit_code = 0;
   if (program.ends_after) {
@@ -226,6 +230,58 @@ std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
     }
   }
   return found;
+}
+
+bool SimMachine::is_healthy(const std::string& id) const {
+  if (!is_running(id)) return false;
+  const Health health = containers_.at(id).seen.health;
+  return health == Health::none || health == Health::healthy;
+}
+
+// ---- networks ----------------------------------------------------------------------------------
+
+core::Result<ports::NetworkConfig> SimMachine::ensure_network(const ports::NetworkConfig& config) {
+  const auto subnet = container::parse_subnet(config.addressing.subnet);
+  if (subnet && !networks_.contains(config.name)) {
+    for (const auto& [name, other] : networks_) {
+      const auto taken = container::parse_subnet(other.addressing.subnet);
+      if (!taken || !taken->overlaps(*subnet)) continue;
+      return fail(Errc::conflict, "Pool overlaps with other one on this address space");
+    }
+  }
+  ports::NetworkConfig existing = networks_.emplace(config.name, config).first->second;
+  existing.addressing = {};
+  return existing;
+}
+
+bool SimMachine::has_bridge(const container::Subnet& subnet) const {
+  return std::ranges::any_of(networks_, [text = text_of(subnet)](const auto& network) {
+    return network.second.addressing.subnet == text;
+  });
+}
+
+/// As in Docker, a container has its fixed addresses only while it runs.
+core::Result<std::vector<SimMachine::Endpoint>> SimMachine::connect(
+    const Container& container) const {
+  std::vector<Endpoint> endpoints;
+  for (const auto& [name, text] : container.config.addresses) {
+    const ports::NetworkConfig& network = networks_.at(name);
+    const auto subnet = container::parse_subnet(network.addressing.subnet);
+    const auto address = container::parse_ipv4(text);
+    if (!subnet || !address || !subnet->contains(*address)) {
+      return fail(Errc::invalid, "no configured subnet contains the IP address " + text);
+    }
+    bool is_taken = text == network.addressing.gateway || text == network.addressing.reserved;
+    for (const auto& [id, other] : containers_) {
+      const auto held = other.config.addresses.find(name);
+      if (other.span && held != other.config.addresses.end() && held->second == text) {
+        is_taken = true;
+      }
+    }
+    if (is_taken) return fail(Errc::invalid, "Address already in use");
+    endpoints.push_back({name, *subnet, *address, network.is_internal, container.generation});
+  }
+  return endpoints;
 }
 
 // ---- groups ------------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "containers/model/network/ipv4.h"
 #include "containers/ports/container_engine.h"
 #include "sim/base/world.h"
 
@@ -47,6 +48,7 @@ class SimMachine {
 
   bool ignores_parents = false;  // Its containers do not lie where a guard looks.
   bool is_stuck = false;         // No container ends, as one that waits for its storage does not.
+  std::uint64_t generation = 1;  // Of the cluster that the machine's daemon belongs to.
 
   /// The engine's process hangs: what it is asked waits, and happens once it goes on. Containers
   /// run.
@@ -59,12 +61,22 @@ class SimMachine {
   /// Power is cut: nothing runs any more, and the engine starts with the machine.
   void power_off();
 
+  /// A fixed address of a container.
+  struct Endpoint {
+    std::string network;  // Docker's name.
+    container::Subnet subnet;
+    container::Ipv4 address = 0;
+    bool is_internal = false;
+    std::uint64_t generation = 1;  // The machine's, when the container was created.
+  };
+
   /// One stretch of a container's running. For checkers: who wrote when.
   struct Span {
     std::string id;
     ports::ContainerConfig config;
     core::Time began;
     std::optional<core::Time> ended;
+    std::vector<Endpoint> endpoints = {};
   };
   const std::vector<Span>& spans() const { return spans_; }
 
@@ -78,6 +90,9 @@ class SimMachine {
   }
 
   const std::map<std::string, ports::NetworkConfig>& networks() const { return networks_; }
+  bool has_bridge(const container::Subnet& subnet) const;
+  /// Whether the container runs and has passed its health check, if it has one.
+  bool is_healthy(const std::string& id) const;
 
  private:
   friend class SimEngine;
@@ -86,6 +101,7 @@ class SimMachine {
     ports::ContainerConfig config;
     ports::ContainerSeen seen;
     std::optional<std::size_t> span;  // While it runs.
+    std::uint64_t generation = 1;
   };
 
   void end(const std::string& id, std::int64_t exit_code, ports::EndedBy by);
@@ -95,6 +111,8 @@ class SimMachine {
   core::Result<std::string> create(const ports::ContainerConfig& config);
   void mount_volumes(Container& container);
   core::Result<void> remove_view(const std::string& name);
+  core::Result<ports::NetworkConfig> ensure_network(const ports::NetworkConfig& config);
+  core::Result<std::vector<Endpoint>> connect(const Container& container) const;
   core::Result<void> start(const std::string& id);
   core::Result<void> signal(const std::string& id);
   core::Result<void> remove(const std::string& id);

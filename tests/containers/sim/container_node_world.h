@@ -47,6 +47,7 @@ class ContainerNodeWorld : public testing::Test {
     ContainerWorld shared{world_, net_, judge_};
     shared.backups = &remote_;
     shared.marks = &marks_;
+    if (lan_) shared.lan = &*lan_;
     if (!is_blind) shared.storage = &storage_;
     hosts_.resize(std::max<std::size_t>(hosts_.size(), number));
     hosts_[number - 1] = std::make_unique<ContainerHost>(shared, std::move(node), true);
@@ -166,6 +167,7 @@ class ContainerNodeWorld : public testing::Test {
   SimWorld world_{1};
   SimTimers timers_{world_};
   PeerNet net_{timers_, world_.random()};
+  std::optional<SimLan> lan_;  // Set it before make_host() to give the host a cluster network.
   RaftJudge judge_;
   DriveMarks marks_;
   SimBackupRemote remote_{world_};

@@ -81,7 +81,20 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
                            "demote",
                            "node-removed",
                            "slow engine",
-                           "upgrade"}) {
+                           "upgrade",
+                           "network turned on",
+                           "network turned off",
+                           "network full",
+                           "network fenced",
+                           "network tools fail",
+                           "network tools slow",
+                           "tunnel blocked",
+                           "tunnel key changed",
+                           "packet through a tunnel",
+                           "address reused",
+                           "suspect",
+                           "floating IP changed",
+                           "floating-ip-moved"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
 }
