@@ -260,6 +260,47 @@ TEST_P(ContainerEngineContract, AnExistingNetworkIsReturnedWithItsOwnSettings) {
   EXPECT_TRUE(run(engine().remove_network(open.name)));
 }
 
+TEST_P(ContainerEngineContract, AFixedAddressMustBeFreeAndInsideItsSubnet) {
+  ports::NetworkConfig network;
+  network.name = "contract-fixed";
+  network.addressing = {"10.84.0.0/27", "10.84.0.0/28", "10.84.0.1", "10.84.0.2"};
+  ASSERT_TRUE(run(engine().ensure_network(network)));
+  // Docker's version decides whether the creation or the start is refused.
+  const auto start_at = [&](const char* address) -> core::Result<std::string> {
+    ContainerConfig inside = config(Does::sleep);
+    inside.network_mode = "";
+    inside.networks[network.name] = {};
+    inside.addresses[network.name] = address;
+    TRY(const std::string id, run(engine().create(inside)));
+    TRY_VOID(run(engine().start(id)));
+    return id;
+  };
+  const auto first = start_at("10.84.0.16");
+  ASSERT_TRUE(first) << first.error().context;
+  for (const char* address : {"10.84.0.16", "10.84.0.2", "10.84.0.40"}) {
+    const auto refused = start_at(address);
+    EXPECT_TRUE(!refused && refused.error().code == Errc::invalid) << address;
+  }
+  ASSERT_TRUE(run(engine().stop(*first, "SIGKILL", 60s)));
+  EXPECT_TRUE(start_at("10.84.0.16"));
+  for (const ContainerSeen& seen : list()) EXPECT_TRUE(run(engine().remove(seen.id)));
+  EXPECT_TRUE(run(engine().remove_network(network.name)));
+}
+
+TEST_P(ContainerEngineContract, TheSubnetsOfTwoNetworksCannotOverlap) {
+  ports::NetworkConfig narrow{"contract-narrow", false, {}, {}};
+  narrow.addressing = {"10.84.1.32/27", "10.84.1.32/28", "10.84.1.33", "10.84.1.34"};
+  ports::NetworkConfig wide{"contract-wide", false, {}, {}};
+  wide.addressing = {"10.84.1.0/26", "10.84.1.0/28", "10.84.1.1", "10.84.1.2"};
+  ASSERT_TRUE(run(engine().ensure_network(narrow)));
+  const auto refused = run(engine().ensure_network(wide));
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().context, testing::HasSubstr("overlap"));
+  ASSERT_TRUE(run(engine().remove_network(narrow.name)));
+  EXPECT_TRUE(run(engine().ensure_network(wide)));
+  EXPECT_TRUE(run(engine().remove_network(wide.name)));
+}
+
 TEST_P(ContainerEngineContract, AnAnonymousVolumeOutlivesItsContainer) {
   ContainerConfig user = config(Does::sleep);
   user.labels["contract-anonymous"] = "yes";
