@@ -17,8 +17,9 @@ RUN mv /unpacked/clouduler-* /clouduler
 
 FROM debian AS node
 COPY --from=unpacked /clouduler/share/doc/clouduler /usr/local/share/doc/clouduler
+# curl is for health checks.
 RUN apt-get update \
-    && xargs apt-get install -y --no-install-recommends </usr/local/share/doc/clouduler/system-packages.txt \
+    && xargs apt-get install -y --no-install-recommends curl </usr/local/share/doc/clouduler/system-packages.txt \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --create-home --home-dir /var/lib/clouduler clouduler
 COPY --from=unpacked /clouduler/lib/clouduler /usr/local/lib/clouduler

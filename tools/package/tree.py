@@ -17,6 +17,7 @@ COPIED = {
     "packaging/clouduler-daemon.service": "lib/systemd/system/clouduler-daemon.service",
     "packaging/add-user.sh": "lib/clouduler/add-user.sh",
     "packaging/install.sh": "install.sh",
+    "packaging/streams-stack.yaml": f"{DOC}/examples/streams-stack.yaml",
     "packaging/licenses/preact.txt": f"{DOC}/licenses/preact.txt",
     **{page: f"{DOC}/{page}" for page in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md")},
 }
