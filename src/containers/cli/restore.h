@@ -15,14 +15,18 @@ struct RestoreStep {
   std::string what;  // `stack shop`
   std::string target;
   ApiJson body;
-  std::string text;          // That people can compare: of a compose file or config; else empty.
-  std::string change{};      // `new`, `changed` or `none`: compare() finds out.
-  std::string difference{};  // Some lines.
+  std::string text;             // That people can compare: of a compose file or config; else empty.
+  std::string change{};         // `new`, `changed` or `none`: compare() finds out.
+  std::string difference{};     // Some lines.
+  container::Words networks{};  // Of a stack: the cluster networks that it joins.
+  bool is_network_off = false;  // Of a network: an earlier step turns the cluster network off.
+  std::string floating_ip{};    // Of the network settings. It is reported and never set.
+  std::string note{};           // A line about what the operator must do by hand.
 };
 
 /// All of an opened backup, in an order in which each finds what it needs; or, if `stacks` are
-/// named, only these, with the configs and secrets that they use. not_found: the backup has no such
-/// stack.
+/// named, only these, with the configs, secrets and networks that they use. not_found: the backup
+/// has no such stack.
 core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& backup,
                                                      const std::set<std::string>& stacks);
 

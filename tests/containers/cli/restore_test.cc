@@ -69,6 +69,59 @@ TEST(RestoreTest, AStackThatWasNotKeptWholeIsNotRestoredInPart) {
   EXPECT_EQ(names_of(restore_steps(backup, {"web"})).size(), 3u);
 }
 
+/// Stack `app` joins the network of stack `proxy`, and no stack uses the standalone network.
+container::Backup backup_with_shared_network() {
+  container::Backup backup;
+  backup.network = {.is_enabled = true, .floating_ip = container::make_ipv4(192, 0, 2, 9)};
+  backup.networks = {{"edge", {.is_internal = true}}, {"spare", {.is_standalone = true}}};
+  for (const char* name : {"app", "local", "proxy"}) {
+    backup.stacks[name] = {.source = "services: {a: {image: busybox}}\n", .inputs = StackInputs()};
+  }
+  backup.stacks["app"].network =
+      container::StackNetworkBackup{{"app_default"}, {"edge"}, {"80/tcp"}};
+  backup.stacks["proxy"].network = container::StackNetworkBackup{{"edge"}, {}, {}};
+  return backup;
+}
+
+TEST(RestoreTest, NetworksAndIngressPortsComeBeforeTheStacksThatDependOnThem) {
+  EXPECT_THAT(names_of(restore_steps(backup_with_shared_network(), {})),
+              ElementsAre("settings of the network", "settings", "network spare", "stack proxy",
+                          "stack app", "stack local"));
+}
+
+TEST(RestoreTest, ANetworkThatNoRestoredStackCreatesBecomesStandalone) {
+  const auto steps = restore_steps(backup_with_shared_network(), {"app"});
+  ASSERT_THAT(names_of(steps), ElementsAre("network edge", "stack app"));
+  EXPECT_EQ(steps->front().target, "/v1/networks/edge");
+  EXPECT_EQ(steps->front().body.dump(), R"({"internal":true})");
+}
+
+TEST(RestoreTest, StacksThatJoinEachOthersNetworksAreRestored) {
+  container::Backup backup = backup_with_shared_network();
+  backup.networks["app_default"] = {};
+  backup.stacks["proxy"].network->joins = {"app_default"};
+  EXPECT_THAT(names_of(restore_steps(backup, {"app", "proxy"})),
+              ElementsAre("network edge", "stack app", "stack proxy"));
+}
+
+TEST(RestoreTest, AStackKeepsItsKindOfNetworkAndItsPortModes) {
+  const auto body = [](const container::Backup& backup, const std::string& stack) {
+    return restore_steps(backup, {stack})->back().body;
+  };
+  EXPECT_EQ(body(some_backup(), "job")["cluster_network"], false);
+  EXPECT_EQ(body(backup_with_shared_network(), "local")["cluster_network"], false);
+  EXPECT_EQ(body(backup_with_shared_network(), "app")["cluster_network"], true);
+  EXPECT_EQ(body(backup_with_shared_network(), "app")["ingress_ports"].dump(), R"(["80/tcp"])");
+  EXPECT_EQ(body(backup_with_shared_network(), "proxy")["ingress_ports"].dump(), "[]");
+}
+
+TEST(RestoreTest, TheFloatingIpIsNotSent) {
+  const RestoreStep step = restore_steps(backup_with_shared_network(), {})->front();
+  EXPECT_EQ(step.body.at("enabled"), true);
+  EXPECT_FALSE(step.body.contains("floating_ip"));
+  EXPECT_EQ(step.floating_ip, "192.0.2.9");
+}
+
 TEST(RestoreTest, OnlyWhatChangesIsTold) {
   std::vector<RestoreStep> steps(3);
   steps[0].what = "config motd";

@@ -1,4 +1,5 @@
 """A cluster's git backup: everything is lost but the repository and the recovery key, and all comes back."""
+import json
 import os
 import shutil
 import socket
@@ -91,7 +92,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         wait_for("the backup to have it all", lambda: state(node) == "saved", PATIENCE_SEC)
         history = git(remote, "log", "-p", "--all").decode()
         assert "stack shop was deployed" in history and "+    env_file: app.env" in history
-        assert "items that already match the backup: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
+        assert "items that already match the backup: 6" in cli(node, "restore", remote, "--recovery-key-file", key, "--dry-run")
 
         # The machine's disk is gone, but for what Docker has.
         node.terminate()
@@ -115,7 +116,7 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         assert output_of(node) == had
         assert node.get("/v1/settings/volumes") == {"default_drive": "shared"}
         assert "CLOUDULER_VOLUMES" not in node.get("/v1/stacks/shop")["variables"], "it is older than the setting"
-        assert "items that already match the backup: 5" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
+        assert "items that already match the backup: 6" in cli(node, "restore", remote, "--recovery-key-file", key, "--yes")
 
         # The new cluster goes on with the history of the old one only if it is told to.
         cli(node, "backup", "set", remote)
@@ -124,6 +125,69 @@ def test_all_comes_back_from_the_repository_and_the_recovery_key(tmp_path, reque
         cli(node, "backup", "set", remote, "--after", problem.split()[-1].strip("`"))
         wait_for("the backup to go on", lambda: state(node) == "saved", PATIENCE_SEC)
         assert git(remote, "diff", "--stat", "main~1", "main", "--", "stacks/shop/compose.yaml", "settings.json", "configs") == b""
+    finally:
+        network.close()
+
+
+def test_networks_and_port_modes_are_restored_as_they_were(tmp_path, request):
+    """The services have no instances, because the test compares only what the cluster stores."""
+    def deploy(name, keys, networks="{}"):
+        file = tmp_path / f"{name}.yaml"
+        file.write_text(f"services: {{web: {{image: '{IMAGE}', pull_policy: never, {keys}}}}}\nnetworks: {networks}\n")
+        return cli(node, "stack", "deploy", "--detach", "-c", file, name)
+
+    def stored():
+        services = {one["id"]: (one["cluster_network"], [port["mode"] for port in one["ports"]])
+                    for one in node.get("/v1/services")["services"]}
+        return services, {one["name"]: (one["internal"], one["standalone"], one["stacks"]) for one in node.get("/v1/networks")["networks"]}
+
+    network = Network()
+    try:
+        node = ContainerCluster(network, tmp_path / "shared", names="a").first
+        request.node.nodes = [node]
+        remote, key, floating = tmp_path / "backup.git", tmp_path / "recovery-key", f"{network.prefix}.200"
+        subprocess.run(["git", "init", "-q", "--bare", str(remote)], check=True)
+        key.write_text(node.run("recovery-key", "create", "--api", node.url))
+        cli(node, "backup", "set", remote)
+        cli(node, "network", "create", "spare", "--internal")
+        deploy("proxy", "scale: 0, ports: ['8080:80'], networks: [edge]", "{edge: {name: edge}}")
+        cli(node, "settings", "set", "network.port_mode=host", "network.mtu=1300", f"network.floating_ip={floating}")
+        printed = deploy("app", "scale: 0, ports: ['8081:80'], networks: [edge]", "{edge: {external: true}}")
+        assert "without the cluster network" not in printed
+        cli(node, "settings", "set", "network.enabled=false")
+        assert deploy("local", "scale: 0, ports: ['8082:80']", "{default: {driver: overlay}}").count("without the cluster network") == 1
+        had, settings = stored(), node.get("/v1/settings/network")
+        assert had == ({"app.web": (True, ["host"]), "local.web": (False, ["host"]), "proxy.web": (True, ["ingress"])},
+                       {"edge": (False, False, ["app", "proxy"]), "spare": (True, True, [])})
+        wait_for("the backup to be saved", lambda: state(node) == "saved", PATIENCE_SEC)
+
+        node.terminate()
+        shutil.rmtree(node.dir / "data")
+        node.run("init", "--config", node.config)
+        node.start().wait_ready()
+        restore = ("restore", remote, "--recovery-key-file", key, "--yes")
+        cli(node, "network", "create", "spare")
+        assert "network spare: the network is internal only in the backup" in cli(node, *restore, status=1)
+        cli(node, "network", "rm", "spare")
+        cli(node, *restore, "--stack", "local")
+        assert stored() == ({"local.web": (False, ["host"])}, {}), "the new cluster has the network on"
+
+        assert f"`clouduler settings set network.floating_ip={floating}`" in cli(node, *restore)
+        assert stored() == had
+        assert node.get("/v1/settings/network") == settings | {"floating_ip": ""}
+        cli(node, "settings", "set", f"network.floating_ip={floating}")
+        assert cli(node, *restore) == "items that already match the backup: 6\n"
+
+        # A saved range that overlaps the new hosts' routes does not stop the restore.
+        clone = tmp_path / "clone"
+        git(tmp_path, "clone", "-q", "-b", "main", remote, clone)
+        saved = json.loads((clone / "settings.json").read_text())
+        saved["network"] |= {"range": f"{network.prefix}.0/24", "subnet_prefix": 27, "mtu": 1200, "floating_ip": ""}
+        (clone / "settings.json").write_text(json.dumps(saved))
+        git(clone, "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qam", "Change the range")
+        cli(node, "settings", "set", "network.floating_ip=none")
+        assert "keeps its own address range" in cli(node, "restore", clone, "--recovery-key-file", key, "--yes")
+        assert node.get("/v1/settings/network") == settings | {"floating_ip": "", "mtu": 1200}
     finally:
         network.close()
 

@@ -70,7 +70,7 @@ def test_keys_change_under_running_containers_and_the_former_ones_open_no_door(c
     assert output_of(a) == sorted(line.replace("correct-horse", "changed") for line in had)
     wait_for("the backup to have it all", lambda: state(a) == "saved", PATIENCE_SEC)
     # `kept` would be sealed anew.
-    assert "items that already match the backup: 3" in cli(a, "restore", remote, "--recovery-key-file", key, "--dry-run")
+    assert "items that already match the backup: 4" in cli(a, "restore", remote, "--recovery-key-file", key, "--dry-run")
 
 
 def test_a_rotation_waits_for_a_node_that_is_off_and_outlives_joins_and_crashes(cluster):

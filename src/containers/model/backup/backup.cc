@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "containers/model/backup/layout.h"
+#include "containers/model/backup/network_backup.h"
 
 namespace container {
 namespace {
@@ -55,6 +56,7 @@ Backup backup_of(const State& state) {
   for (const auto& [name, row] : state.stacks) {
     backup.stacks[name] = {.source = row.source, .inputs = row.inputs};
   }
+  add_networks_to_backup(state, backup);
   return backup;
 }
 

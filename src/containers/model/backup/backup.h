@@ -27,10 +27,25 @@ struct BackupStamp {
   bool operator==(const BackupStamp&) const = default;
 };
 
+/// How a stack uses the cluster network. The compose file alone does not determine that.
+struct StackNetworkBackup {
+  Words creates;        // The cluster networks that deploying the stack creates.
+  Words joins;          // The cluster networks that must exist before the deploy.
+  Words ingress_ports;  // Such as `80/tcp`.
+  bool operator==(const StackNetworkBackup&) const = default;
+};
+
+struct NetworkBackup {
+  bool is_internal = false;
+  bool is_standalone = false;
+  bool operator==(const NetworkBackup&) const = default;
+};
+
 struct StackBackup {
   std::string source;
   std::optional<StackInputs>
       inputs;  // None: an earlier version deployed it, and did not keep them.
+  std::optional<StackNetworkBackup> network = {};  // None: it has single-node networks.
   bool operator==(const StackBackup&) const = default;
 };
 
@@ -39,6 +54,9 @@ struct Backup {
   std::string sealing_key;  // Sealed to the recovery key: what opens all else that is sealed.
   Texts failover;           // Settings by name.
   std::string default_drive;
+  std::optional<NetworkSettings> network;  // None: the cluster's format level has no network.
+  std::map<std::string, NetworkBackup>
+      networks;  // Those that are standalone or that a stack joins.
   Texts configs;
   Texts secrets;  // Sealed.
   std::map<std::string, StackBackup> stacks;

@@ -6,6 +6,7 @@
 #include "base/core/encoding/base64.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
+#include "containers/model/backup/network_backup.h"
 
 namespace container {
 namespace {
@@ -21,6 +22,7 @@ constexpr const char* kReadMe =
     "- `stacks/NAME/compose.yaml` is a stack's compose file as it was deployed.\n"
     "- `stacks/NAME/files/` holds the files that were deployed with the compose file.\n"
     "- `configs/` and `settings.json` hold the cluster's configs and settings.\n"
+    "- `networks.json` and each stack's `network.json` describe the cluster networks, if any.\n"
     "- `secrets/` and each stack's `sealed/` and `variables.json` are encrypted. The recovery key\n"
     "  decrypts them.\n"
     "\n"
@@ -70,6 +72,7 @@ core::FileTree files_of(const Backup& backup) {
   files[kStampFile] = {.content = stamp_text(backup.stamp)};
   Json settings{{"failover", backup.failover}};
   if (!backup.default_drive.empty()) settings["volumes"]["default_drive"] = backup.default_drive;
+  if (backup.network) settings["network"] = network_settings_object(*backup.network);
   files[kSettingsFile] = {.content = text_of(settings)};
   files[kSealingKeyFile] = {.content = line_of(backup.sealing_key)};
   for (const auto& [name, text] : backup.configs) files[kConfigsFolder + name] = {.content = text};
@@ -81,6 +84,7 @@ core::FileTree files_of(const Backup& backup) {
     files[folder.compose()] = {.content = stack.source};
     if (stack.inputs) add_inputs(files, folder, *stack.inputs);
   }
+  write_network_files(backup, files);
   return files;
 }
 

@@ -8,11 +8,12 @@
 namespace container {
 
 // Where the files of a backup lie in its repository: docs/internals/git-backup.md. Stored: a change
-// needs another version.
+// needs another version, unless it only adds files or keys that earlier releases skip.
 
 constexpr std::uint64_t kBackupLayout = 1;
 
 constexpr const char* kSettingsFile = "settings.json";
+constexpr const char* kNetworksFile = "networks.json";
 constexpr const char* kSealingKeyFile = "sealing-key";
 
 inline const std::string kConfigsFolder = "configs/";
@@ -26,6 +27,7 @@ class StackFolder {
 
   std::string compose() const { return path_ + "compose.yaml"; }
   std::string variables() const { return path_ + "variables.json"; }
+  std::string network() const { return path_ + "network.json"; }
   /// Of a file that lay at `path` beside the compose file.
   std::string open_file(std::string_view path) const;
   std::string sealed_file(std::string_view path) const;

@@ -9,6 +9,7 @@
 #include "base/core/encoding/base64.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
+#include "containers/model/backup/network_backup.h"
 #include "containers/model/state/names.h"
 
 namespace container {
@@ -100,6 +101,7 @@ class BackupReader {
       const std::string compose = StackFolder(name).compose();
       if (!files.contains(compose)) return refuse_file(compose, "the file is missing");
     }
+    TRY_VOID(read_network_files(files, settings, backup_));
     return std::move(backup_);
   }
 

@@ -140,6 +140,70 @@ TEST(BackupTest, WhatIsDamagedIsNamed) {
               HasSubstr("stacks/new/compose.yaml: the file is missing"));
 }
 
+Backup backup_with_networks() {
+  Backup backup = some_backup();
+  backup.network = {.is_enabled = true,
+                    .is_ingress_default = true,
+                    .range = {make_ipv4(10, 96, 0, 0), 16},
+                    .subnet_prefix = 24,
+                    .tunnel_port = 9000,
+                    .mtu = 1300,
+                    .floating_ip = make_ipv4(192, 0, 2, 9)};
+  backup.networks = {{"edge", {.is_internal = true, .is_standalone = false}}};
+  backup.stacks["web"].network = StackNetworkBackup{{"web_default"}, {"edge"}, {"80/tcp"}};
+  return backup;
+}
+
+TEST(BackupTest, NetworksAreReadBack) {
+  Backup backup = backup_with_networks();
+  EXPECT_EQ(read_backup(files_of(backup)), backup);
+  backup.network = NetworkSettings();
+  EXPECT_EQ(read_backup(files_of(backup)), backup);
+}
+
+// Earlier releases skip unknown files, and unknown keys at the top of settings.json.
+TEST(BackupTest, NetworksOnlyAddToTheLayoutOfEarlierReleases) {
+  core::FileTree files = files_of(backup_with_networks());
+  const auto take = [&files](const char* path) {
+    std::string text = files.extract(path).mapped().content;
+    std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
+    return text;
+  };
+  EXPECT_EQ(take("networks.json"), R"({"edge":{"internal":true,"standalone":false}})");
+  EXPECT_EQ(take("stacks/web/network.json"),
+            R"({"creates":["web_default"],"joins":["edge"],"ingress_ports":["80/tcp"]})");
+  EXPECT_EQ(take("settings.json"),
+            R"({"failover":{"handover":"safe","node_timeout":"30s"},"network":{"enabled":true,)"
+            R"("port_mode":"ingress","range":"10.96.0.0/16","subnet_prefix":24,)"
+            R"("tunnel_port":9000,"mtu":1300,"floating_ip":"192.0.2.9"}})");
+  core::FileTree earlier = files_of(some_backup());
+  earlier.erase("settings.json");
+  EXPECT_EQ(files, earlier);
+}
+
+TEST(BackupTest, ACorruptNetworkValueIsNamed) {
+  const auto error = [](const std::string& path, const std::string& from, const std::string& to) {
+    core::FileTree files = files_of(backup_with_networks());
+    std::string& text = files.at(path).content;
+    text.replace(text.find(from), from.size(), to);
+    const auto read = read_backup(files);
+    return read ? "" : read.error().context;
+  };
+  EXPECT_EQ(error("settings.json", "true", "1"),
+            "settings.json, network: 'enabled' must be true or false");
+  EXPECT_THAT(error("settings.json", "ingress", "mesh"), HasSubstr("'port_mode' must be"));
+  EXPECT_THAT(error("settings.json", "/16", ""), HasSubstr("'range' must be"));
+  EXPECT_THAT(error("settings.json", "/16", "/4"), HasSubstr("network.range (10.96.0.0/4)"));
+  EXPECT_THAT(error("settings.json", "9000", "74536"), HasSubstr("'tunnel_port' must be"));
+  EXPECT_THAT(error("settings.json", "192.0.2.9", "a; b"), HasSubstr("'floating_ip' must be"));
+  EXPECT_THAT(error("networks.json", "{", "["), HasSubstr("networks.json: "));
+  EXPECT_THAT(error("networks.json", "true", "null"), HasSubstr("edge: 'internal' must be"));
+  EXPECT_THAT(error("stacks/web/network.json", "\"80/tcp\"", "80"),
+              HasSubstr("'ingress_ports' must be a list of strings"));
+  EXPECT_EQ(error("stacks/web/network.json", "edge", "gone"),
+            "stacks/web/network.json: network 'gone' is missing from networks.json");
+}
+
 TEST(BackupTest, ARepositoryOfSomethingElseIsNoBackup) {
   const auto read = read_backup({{"README.md", {.content = "my photos"}}});
   EXPECT_EQ(read.error().code, core::Errc::not_found);

@@ -1,0 +1,203 @@
+#include "containers/model/backup/network_backup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <set>
+
+#include "containers/model/backup/layout.h"
+#include "containers/model/network/network_settings.h"
+#include "containers/model/spec/parts.h"
+#include "containers/model/state/format.h"
+
+namespace container {
+namespace {
+
+using NetworkJson = nlohmann::ordered_json;
+
+std::optional<StackNetworkBackup> network_use_of(const State& state, const std::string& stack,
+                                                 const StackSpec& spec) {
+  std::set<std::string> creates;
+  std::set<std::string> joins;
+  for (const auto& [key, network] : spec.networks) {
+    const auto row = state.network.networks.find(network_name(spec, stack, key));
+    if (!network.is_cluster || row == state.network.networks.end()) continue;
+    // A stack that declares a shared network as less isolated than it is must not create it.
+    const bool can_create = !network.is_external && !row->second.is_standalone &&
+                            network.is_internal == row->second.is_internal;
+    (can_create ? creates : joins).insert(row->first);
+  }
+  if (creates.empty() && joins.empty()) return std::nullopt;
+  for (const std::string& name : creates) joins.erase(name);
+  StackNetworkBackup use{{creates.begin(), creates.end()}, {joins.begin(), joins.end()}, {}};
+  for (const auto& [name, service] : spec.services) {
+    for (const PublishedPort& port : service.ports) {
+      if (port.mode == PortMode::ingress) use.ingress_ports.push_back(host_port_text(port));
+    }
+  }
+  return use;
+}
+
+core::TreeFile network_file(const NetworkJson& json) {
+  return {.content = json.dump(2, ' ', false, NetworkJson::error_handler_t::replace) + "\n"};
+}
+
+/// Reads the fields of one JSON object and keeps the first error.
+class FieldReader {
+ public:
+  FieldReader(NetworkJson object, std::string place)
+      : object_(std::move(object)), place_(std::move(place)) {
+    if (!object_.is_object()) error_ = place_ + ": the value must be a JSON object";
+  }
+
+  NetworkJson field(const char* key) const {
+    return object_.contains(key) ? object_.at(key) : NetworkJson();
+  }
+
+  bool expect(bool holds, const char* key, const char* wanted) {
+    if (!holds && error_.empty()) error_ = fmt::format("{}: '{}' must be {}", place_, key, wanted);
+    return holds;
+  }
+
+  bool flag(const char* key) {
+    return expect(field(key).is_boolean(), key, "true or false") && field(key).get<bool>();
+  }
+
+  std::uint16_t number(const char* key) {
+    const NetworkJson value = field(key);
+    const bool fits = value.is_number_unsigned() &&
+                      value.get<std::uint64_t>() <= std::numeric_limits<std::uint16_t>::max();
+    return expect(fits, key, "a number up to 65535") ? value.get<std::uint16_t>() : 0;
+  }
+
+  std::string text(const char* key) {
+    return expect(field(key).is_string(), key, "a string") ? field(key).get<std::string>() : "";
+  }
+
+  Words words(const char* key) {
+    const NetworkJson list = field(key);
+    const auto is_text = [](const NetworkJson& item) { return item.is_string(); };
+    const bool is_list = list.is_array() && std::all_of(list.begin(), list.end(), is_text);
+    return expect(is_list, key, "a list of strings") ? list.get<Words>() : Words();
+  }
+
+  core::Result<void> finish() const {
+    if (error_.empty()) return {};
+    return core::fail(core::Errc::corrupt, error_);
+  }
+
+ private:
+  NetworkJson object_;
+  std::string place_;
+  std::string error_;
+};
+
+core::Result<NetworkSettings> read_saved_settings(const NetworkJson& object) {
+  FieldReader in(object, fmt::format("{}, network", kSettingsFile));
+  NetworkSettings settings;
+  settings.is_enabled = in.flag("enabled");
+  const std::string mode = in.text("port_mode");
+  in.expect(mode == "ingress" || mode == "host", "port_mode", "ingress or host");
+  settings.is_ingress_default = mode == "ingress";
+  const auto range = parse_subnet(in.text("range"));
+  if (in.expect(range.has_value(), "range", "a range such as 10.84.0.0/14"))
+    settings.range = *range;
+  settings.subnet_prefix = in.number("subnet_prefix");
+  settings.tunnel_port = in.number("tunnel_port");
+  if (in.field("mtu") != "auto") settings.mtu = in.number("mtu");
+  if (const std::string floating = in.text("floating_ip"); !floating.empty()) {
+    settings.floating_ip = parse_ipv4(floating).value_or(0);
+    in.expect(settings.floating_ip != 0, "floating_ip", "an IPv4 address, or empty");
+  }
+  TRY_VOID(in.finish());
+  if (const auto valid = check(settings); !valid) {
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("{}: {}", kSettingsFile, valid.error().context));
+  }
+  return settings;
+}
+
+core::Result<void> read_saved_networks(const std::string& text, Backup& backup) {
+  const NetworkJson networks = NetworkJson::parse(text, nullptr, false);
+  TRY_VOID(FieldReader(networks, kNetworksFile).finish());
+  for (const auto& [name, value] : networks.items()) {
+    FieldReader in(value, fmt::format("{}, {}", kNetworksFile, name));
+    backup.networks[name] = {in.flag("internal"), in.flag("standalone")};
+    TRY_VOID(in.finish());
+  }
+  return {};
+}
+
+core::Result<StackNetworkBackup> read_saved_use(const std::string& path, const std::string& text,
+                                                const Backup& backup) {
+  FieldReader in(NetworkJson::parse(text, nullptr, false), path);
+  StackNetworkBackup use{in.words("creates"), in.words("joins"), in.words("ingress_ports")};
+  TRY_VOID(in.finish());
+  for (const std::string& name : use.joins) {
+    if (backup.networks.contains(name)) continue;
+    return core::fail(core::Errc::corrupt, fmt::format("{}: network '{}' is missing from {}", path,
+                                                       name, kNetworksFile));
+  }
+  return use;
+}
+
+}  // namespace
+
+void add_networks_to_backup(const State& state, Backup& backup) {
+  if (state.cluster.format_level < kFormatOfClusterNetwork) return;
+  backup.network = state.network.settings;
+  std::set<std::string> joined;
+  for (const auto& [name, row] : state.stacks) {
+    const auto& use = backup.stacks.at(name).network = network_use_of(state, name, row.spec);
+    if (use) joined.insert(use->joins.begin(), use->joins.end());
+  }
+  for (const auto& [name, row] : state.network.networks) {
+    if (!row.is_standalone && !joined.contains(name)) continue;
+    backup.networks[name] = {.is_internal = row.is_internal, .is_standalone = row.is_standalone};
+  }
+}
+
+NetworkJson network_settings_object(const NetworkSettings& settings) {
+  return {{"enabled", settings.is_enabled},
+          {"port_mode", settings.is_ingress_default ? "ingress" : "host"},
+          {"range", text_of(settings.range)},
+          {"subnet_prefix", settings.subnet_prefix},
+          {"tunnel_port", settings.tunnel_port},
+          {"mtu", settings.mtu == 0 ? NetworkJson("auto") : NetworkJson(settings.mtu)},
+          {"floating_ip", settings.floating_ip == 0 ? "" : ipv4_text(settings.floating_ip)}};
+}
+
+void write_network_files(const Backup& backup, core::FileTree& files) {
+  NetworkJson networks = NetworkJson::object();
+  for (const auto& [name, network] : backup.networks) {
+    networks[name] = {{"internal", network.is_internal}, {"standalone", network.is_standalone}};
+  }
+  if (!networks.empty()) files[kNetworksFile] = network_file(networks);
+  for (const auto& [name, stack] : backup.stacks) {
+    if (!stack.network) continue;
+    NetworkJson use;
+    use["creates"] = stack.network->creates;
+    use["joins"] = stack.network->joins;
+    use["ingress_ports"] = stack.network->ingress_ports;
+    files[StackFolder(name).network()] = network_file(use);
+  }
+}
+
+core::Result<void> read_network_files(const core::FileTree& files, const NetworkJson& settings,
+                                      Backup& backup) {
+  if (settings.contains("network")) {
+    TRY(backup.network, read_saved_settings(settings.at("network")));
+  }
+  if (const auto file = files.find(kNetworksFile); file != files.end()) {
+    TRY_VOID(read_saved_networks(file->second.content, backup));
+  }
+  for (auto& [name, stack] : backup.stacks) {
+    const auto file = files.find(StackFolder(name).network());
+    if (file == files.end()) continue;
+    TRY(stack.network, read_saved_use(file->first, file->second.content, backup));
+  }
+  return {};
+}
+
+}  // namespace container
