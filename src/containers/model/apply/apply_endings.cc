@@ -50,6 +50,12 @@ Outcome apply_one(State& state, const GiveUpRun& command) {
     return {.verdict = Verdict::changed_since};
   }
 
+  // A run that may still be running keeps its addresses until its node confirms the stop.
+  const bool keeps_addresses = command.why == GivenUp::prompt &&
+                               !leaving->second.addresses.empty() &&
+                               state.nodes.contains(leaving->second.node);
+  if (keeps_addresses && leaving->second.claims.empty()) return {.verdict = Verdict::redundant};
+
   const std::string run = text_of(command.run.instance);
   note(state, command.at_ms, "run-given-up",
        command.why == GivenUp::prompt
@@ -58,10 +64,6 @@ Outcome apply_one(State& state, const GiveUpRun& command) {
                          run, node->name)
            : fmt::format("{} is considered stopped on node {}, which has been unresponsive for {}",
                          run, node->name, core::rounded_duration_text(command.waited_ms)));
-  // A run that may still be running keeps its addresses until its node confirms the stop.
-  const bool keeps_addresses = command.why == GivenUp::prompt &&
-                               !leaving->second.addresses.empty() &&
-                               state.nodes.contains(leaving->second.node);
   if (keeps_addresses) {
     drop_claims(state, leaving);
   } else {
