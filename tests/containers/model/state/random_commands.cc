@@ -11,6 +11,7 @@ namespace {
 using container::Command;
 using container::InstanceKey;
 using container::InstanceRow;
+using container::make_ipv4;
 using container::State;
 using core::Index;
 using core::NodeId;
@@ -22,7 +23,7 @@ class Proposer {
 
   Command draw() {
     if (!state_.cluster.identity.is_known()) return found();
-    switch (random_.below(29)) {
+    switch (random_.below(33)) {
       case 0:
       case 1: return deploy();
       case 2: return node_command();
@@ -51,6 +52,10 @@ class Proposer {
           return container::SetFormatLevel{.level = static_cast<std::uint32_t>(2 + below(2)),
                                            .at_ms = time()};
         return container::StopNode{.life = life(node()), .at_ms = time()};
+      case 22:
+      case 23: return network_command();
+      case 24:
+      case 25: return floating_ip();
       default: return place();
     }
   }
@@ -103,6 +108,9 @@ class Proposer {
     facts.has_guard = random_.chance(95);
     facts.newest_format = random_.chance(95) ? 3 : 2;
     facts.labels["zone"] = random_.chance(50) ? "x" : "y";
+    if (random_.chance(90)) facts.network.public_key = "key";
+    if (random_.chance(10)) facts.network.unreached = {node()};
+    if (random_.chance(10)) facts.network.routes = {{{make_ipv4(10, 84, 0, 0), 26}, true}};
     return facts;
   }
 
@@ -166,6 +174,64 @@ class Proposer {
     return spec;
   }
 
+  /// Puts services on a network of the stack's own, and on one that stacks can share.
+  void add_cluster_networks(container::StackSpec& spec) {
+    container::NetworkSpec own;
+    own.is_cluster = true;
+    container::NetworkSpec shared = own;
+    shared.name = network_name();
+    shared.is_external = random_.chance(30);
+    shared.is_internal = random_.chance(10);
+    spec.networks = {{"own", own}, {"shared", shared}};
+    for (auto& [name, service] : spec.services) {
+      if (random_.chance(80)) service.networks.push_back({.network = "own", .aliases = {"alias"}});
+      if (random_.chance(50)) service.networks.push_back({.network = "shared", .aliases = {}});
+      if (service.may_share_writers && random_.chance(30)) service.replicas = 8;
+      service.is_dns_round_robin = random_.chance(30);
+      if (!random_.chance(20)) continue;
+      service.ports.push_back({.host_ip = "",
+                               .host_port = static_cast<std::uint16_t>(80 + below(4)),
+                               .container_port = 80,
+                               .mode = container::PortMode::ingress});
+    }
+  }
+
+  std::string network_name() { return "net" + std::to_string(below(3)); }
+
+  /// The ranges and subnets are small, so that both run out.
+  Command network_settings() {
+    container::NetworkSettings settings;
+    settings.is_enabled = random_.chance(80);
+    settings.range = {make_ipv4(10, 84, random_.chance(80) ? 0 : 1, 0), 24};
+    settings.subnet_prefix = random_.chance(95) ? 27 : 28;
+    if (random_.chance(80)) settings.floating_ip = make_ipv4(192, 0, 2, random_.chance(50) ? 8 : 9);
+    return container::SetNetworkSettings{
+        .settings = settings,
+        .seen = random_.chance(5) ? Index{below(50)} : state_.network.settings_version,
+        .at_ms = time()};
+  }
+
+  Command network_command() {
+    switch (below(4)) {
+      case 0: return network_settings();
+      case 1: return container::CreateNetwork{network_name(), random_.chance(20), time()};
+      case 2: return container::RemoveNetwork{network_name(), time()};
+      default: return container::SetSuspect{lead(), node(), random_.chance(50)};
+    }
+  }
+
+  Command floating_ip() {
+    const container::FloatingIpRow& row = state_.network.floating;
+    const Index seen = random_.chance(5) ? Index{below(50)} : row.version;
+    switch (below(3)) {
+      case 0: return container::WithdrawFloatingIp{.lead = lead(), .seen = seen};
+      case 1:
+        return container::ReleaseFloatingIp{.life = life(random_.chance(80) ? row.holder : node()),
+                                            .seen = seen};
+      default: return container::GrantFloatingIp{lead(), seen, node(), time()};
+    }
+  }
+
   Command deploy() {
     const std::string name = "s" + std::to_string(below(4));
     if (random_.chance(15)) return container::RemoveStack{.name = name, .at_ms = time()};
@@ -174,6 +240,7 @@ class Proposer {
       if (random_.chance(80)) services.push_back(drawn_service(service));
     }
     container::StackSpec spec = stack(services);
+    if (random_.chance(40)) add_cluster_networks(spec);
     if (random_.chance(30)) {
       spec.configs["text"].external = "f" + std::to_string(below(2));
       for (auto& [service, one] : spec.services) one.files = {{.source = "text", .target = "/a"}};

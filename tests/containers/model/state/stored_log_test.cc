@@ -368,7 +368,7 @@ void expect_kept(const std::string& file, const std::vector<Command>& commands) 
 
 TEST(ContainerLogTest, CommandsAreReadAndWrittenAsTheyWereWhenTheyCameToBe) {
   std::vector<Command> commands = one_of_each();
-  ASSERT_EQ(commands.size(), std::variant_size_v<Command>);
+  ASSERT_EQ(commands.size(), 35u);  // stored_network_test.cc has the later kinds.
   for (std::size_t kind = 0; kind < commands.size(); ++kind) {
     ASSERT_EQ(commands[kind].index(), kind);
   }
