@@ -157,6 +157,30 @@ TEST(DockerJsonTest, APullErrorIsReadFromEitherField) {
   EXPECT_EQ(error_in_progress(R"({"status":"Downloading"})"), "");
 }
 
+TEST(DockerJsonTest, AFixedAddressIsRequestedOnlyInItsOwnNetwork) {
+  ContainerConfig config;
+  config.networks = {{"a", {}}, {"b", {}}, {"local", {"web"}}};
+  config.addresses = {{"a", "10.84.0.17"}, {"b", "10.84.4.17"}};
+  EXPECT_EQ(Json::parse(create_body(config))["NetworkingConfig"]["EndpointsConfig"],
+            Json::parse(R"({"a": {"Aliases": [], "IPAMConfig": {"IPv4Address": "10.84.0.17"}}})"));
+  EXPECT_EQ(Json::parse(connect_body("1f", config, "b"))["EndpointConfig"],
+            Json::parse(R"({"Aliases": [], "IPAMConfig": {"IPv4Address": "10.84.4.17"}})"));
+  EXPECT_EQ(Json::parse(connect_body("1f", config, "local")),
+            Json::parse(R"({"Container": "1f", "EndpointConfig": {"Aliases": ["web"]}})"));
+}
+
+TEST(DockerJsonTest, OnlyANetworkWithASubnetConfiguresDockersAddressing) {
+  ports::NetworkConfig config;
+  EXPECT_FALSE(Json::parse(network_body(config)).contains("IPAM"));
+  EXPECT_FALSE(Json::parse(network_body(config)).contains("EnableIPv6"));
+  config.addressing = {"10.84.0.0/22", "10.84.0.0/28", "10.84.0.1", "10.84.0.2"};
+  Json body = Json::parse(network_body(config));
+  EXPECT_EQ(body["EnableIPv6"], false);
+  EXPECT_EQ(body["IPAM"]["Config"], Json::parse(R"([{"Subnet": "10.84.0.0/22",
+      "IPRange": "10.84.0.0/28", "Gateway": "10.84.0.1",
+      "AuxiliaryAddresses": {"router": "10.84.0.2"}}])"));
+}
+
 TEST(RegistryLoginTest, TheRegistryIsTheFirstPartThatLooksLikeAHost) {
   EXPECT_EQ(registry_of("nginx"), "docker.io");
   EXPECT_EQ(registry_of("ann/web:1"), "docker.io");
