@@ -23,8 +23,8 @@ struct LabelNode {
   bool is_index() const { return name.starts_with('['); }
 };
 
-/// Traefik's YAML parser rejects these characters or takes them for line breaks. Its decoder uses
-/// U+2551 to separate the items of lists. JSON escapes the control characters below U+0020.
+/// YAML, as which Traefik reads the document, forbids these characters or gives them a meaning.
+/// Traefik separates the items of lists with U+2551. JSON escapes the characters below U+0020.
 bool breaks_traefik(char32_t c) {
   return (c >= 0x7f && c <= 0x9f) || c == 0x2028 || c == 0x2029 || c == 0x2551 || c == 0xfeff ||
          c == 0xfffe || c == 0xffff;
