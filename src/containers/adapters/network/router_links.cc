@@ -64,6 +64,9 @@ core::Result<void> create_tunnel(const Links& host, std::uint32_t mtu) {
   if (!host.contains(kTunnelInterface) &&
       !run_ip(fmt::format("link add {} type wireguard\n", kTunnelInterface))) {
     TRY_VOID(run_tool({"wireguard-go", kTunnelInterface}));
+    // Its background process exits if the interface moves while that process starts. This request
+    // blocks until the start is complete.
+    TRY_VOID(run_tool({"wg", "show", kTunnelInterface, "listen-port"}));
   }
   return run_ip(fmt::format("link set {0} mtu {1}\nlink set {0} netns {2}\n", kTunnelInterface, mtu,
                             kRouterNamespace));
