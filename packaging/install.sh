@@ -39,6 +39,15 @@ find lib share bin -type f | while read -r file; do
 done
 echo "installed $("$prefix/bin/clouduler" --version) as $prefix/bin/clouduler"
 
+missing=
+for pair in ip:iproute2 nft:nftables wg:wireguard-tools dnsmasq:dnsmasq-base conntrack:conntrack; do
+  (PATH=$PATH:/usr/sbin:/sbin && command -v "${pair%:*}" >/dev/null) || missing="$missing ${pair#*:}"
+done
+if [ -n "$missing" ]; then
+  echo "a container node needs these Debian packages for the cluster network:$missing"
+  echo "if the kernel has no WireGuard, it also needs wireguard-go"
+fi
+
 # The services need root, and a system with systemd.
 if [ "$(id -u)" != 0 ] || [ ! -d /run/systemd/system ]; then exit; fi
 lib/clouduler/add-user.sh

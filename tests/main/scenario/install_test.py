@@ -13,6 +13,7 @@ pytestmark = pytest.mark.long
 SYSTEMS = ["debian-12", "debian-13", "debian-unstable"]
 DIST = ROOT / "build/dist"
 DAEMON_IS_READY = "until curl -fs http://127.0.0.1:8420/ready; do sleep 0.2; done"
+PORT_RESPONDS = "until curl -fs -m 2 http://127.0.0.1:8080/hostname; do sleep 0.2; done"
 HELLO = "curl -fsS 'http://127.0.0.1:4437/v1/stream/hello?offset=-1'"
 
 
@@ -37,17 +38,33 @@ def follow_both_tutorials(system):
     system.follow_container_tutorial()
 
 
-def check_upgrade_restarts_no_container(system):
+def network_parts(system):
+    """The parts of the cluster network that exist on the host. wireguard-go runs only on a kernel without WireGuard."""
+    commands = {"router": "stat -c %i /run/netns/clouduler", "dnsmasq": "pgrep -x dnsmasq", "wireguard-go": "pgrep -x wireguard-go",
+                "rules": "nft list tables | grep clouduler"}
+    return {part: found for part, command in commands.items() if (found := system.sh(f"{command} || true"))}
+
+
+def move_the_stack_to_the_cluster_network(system, packages):
+    assert network_parts(system) == {}
+    system.apt_install(f"{packages} wireguard-go")
+    wait_for("the daemon to find the programs", lambda: json.loads(system.sh("clouduler network status --json"))["nodes"][0]["public_key"])
+    system.sh(f"cd demo; clouduler stack deploy hello; {PORT_RESPONDS}")
+    assert network_parts(system).keys() >= {"router", "dnsmasq", "rules"}
+
+
+def check_upgrade_restarts_only_the_daemon(system):
     def state():
         return (system.sh("systemctl show --value -p MainPID clouduler-daemon"),
-                system.sh("docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps -q)"))
-    daemon, containers = state()
+                system.sh("docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps -q)"), network_parts(system))
+    daemon, containers, network = state()
     system.apt_install("--reinstall ./clouduler_*.deb")
-    system.sh(DAEMON_IS_READY, timeout=90)
+    system.sh(f"{DAEMON_IS_READY}; {PORT_RESPONDS}", timeout=90)
     assert "running" in system.sh("clouduler stack ps hello")
-    new_daemon, new_containers = state()
+    new_daemon, new_containers, new_network = state()
     assert new_daemon != daemon
     assert new_containers == containers
+    assert new_network == network
 
 
 @pytest.mark.parametrize("system", SYSTEMS, indirect=True)
@@ -57,6 +74,7 @@ def test_the_deb_gives_both_services_without_editing_a_file(system):
     assert system.sh("systemctl is-enabled clouduler clouduler-daemon || true").split() == ["disabled"] * 2
     assert system.sh("pgrep clouduler || true") == ""
     assert "not found" not in system.sh("ldd /usr/bin/clouduler")
+    system.sh("test -s /usr/share/doc/clouduler/examples/streams-stack.yaml")
     assert "--meta-url" in system.sh("zcat /usr/share/man/man1/clouduler.1.gz").replace("\\-", "-")
     assert system.sh("source /usr/share/bash-completion/completions/clouduler; COMP_WORDS=(clouduler doc) COMP_CWORD=1; "
                      "_clouduler; echo $COMPREPLY") == "doctor\n"
@@ -73,14 +91,17 @@ def test_the_deb_gives_both_services_without_editing_a_file(system):
     assert checks["peer port"]["finding"].startswith(f"{system.host.address}:8421 is in use by clouduler")
     assert checks["write-ahead log"]["finding"].startswith("/var/lib/clouduler/data/wal is writable")
 
-    check_upgrade_restarts_no_container(system)
+    move_the_stack_to_the_cluster_network(system, system.sh("dpkg-query -W -f '${Recommends}' clouduler").replace(",", ""))
+    check_upgrade_restarts_only_the_daemon(system)
 
     system.sh("apt-get purge -y -qq clouduler")
     assert system.sh("systemctl is-active clouduler clouduler-daemon || true").split() == ["inactive"] * 2
+    wait_for("the purge to remove the cluster network", lambda: network_parts(system) == {})
     system.apt_install("./clouduler_*.deb")
     system.sh(f"systemctl start clouduler clouduler-daemon; {DAEMON_IS_READY}", timeout=90)
     assert system.sh(f"until {HELLO}; do sleep 0.2; done", timeout=90) == "good morning, world"
     assert "hello" in system.sh("clouduler stack ls")
+    system.sh(PORT_RESPONDS, timeout=90)
 
     # The unit lets the node write outside its state directory.
     system.sh("install -d -o clouduler /srv/streams; echo CLOUDULER_DATA_DIR=/srv/streams >>/etc/clouduler/clouduler.env; "
@@ -94,9 +115,25 @@ def test_the_tarball_names_what_it_needs_and_installs(system):
     system.sh("tar -xf clouduler-*.tar.gz")
     refusal = system.sh("! clouduler-*/install.sh 2>&1")
     system.apt_install("curl " + refusal.partition("install these packages: ")[2])
-    system.sh("clouduler-*/install.sh; clouduler-*/install.sh --prefix 'my programs'; rm -r clouduler-*/")
+    hint = "needs these Debian packages for the cluster network: "
+    system.apt_install("wireguard-go " + system.sh("clouduler-*/install.sh").partition(hint)[2].splitlines()[0])
+    assert hint not in system.sh("clouduler-*/install.sh --prefix 'my programs'; rm -r clouduler-*/")
     assert system.sh("'my programs'/bin/clouduler --version") == system.sh("clouduler --version")
     follow_both_tutorials(system)
+    assert "router" in network_parts(system)
+
+
+@pytest.mark.parametrize("system", SYSTEMS[:2], indirect=True)
+def test_dev_neither_starts_nor_enables_the_services_that_it_installs(system):
+    def states():
+        return system.sh("systemctl is-active nginx iperf3 || true; systemctl is-enabled nginx iperf3 || true").split()
+    shutil.copy(ROOT / "tools/dev/packages.sh", system.host.dir)
+    system.sh(f"say() {{ :; }}; source {system.host.dir}/packages.sh; need nginx-light iperf3")
+    assert states() == ["inactive"] * 2 + ["disabled"] * 2
+    # Without ./dev, the same package does start its service on this system.
+    system.sh("apt-get purge -y -qq nginx-common")
+    system.apt_install("nginx-light")
+    assert states() == ["active", "inactive", "enabled", "disabled"]
 
 
 @pytest.mark.timeout(2400)
