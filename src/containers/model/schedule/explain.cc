@@ -87,6 +87,19 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
   return fmt::format("waiting for confirmation that {} has stopped on node {}", name, node->name);
 }
 
+std::string explain_full_network(const State& state, const std::string& network) {
+  for (const auto& [run, row] : state.leaving) {
+    if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
+    return fmt::format("network {} has no free address until {} has stopped", network,
+                       text_of(run.instance));
+  }
+  return fmt::format(
+      "{}: network {} has no free address; remove instances or unreachable nodes, or move the "
+      "service "
+      "to a new network",
+      kNoNodeFits, network);
+}
+
 }  // namespace
 
 bool means_no_node_fits(const std::string& explanation) {
@@ -101,11 +114,7 @@ std::string explain(const Board& board, const InstanceKey& instance) {
   if (is_completed(row->second)) return "the instance has completed";
 
   if (const std::string full = find_full_network(state, instance); !full.empty()) {
-    return fmt::format(
-        "network {} has no free address; remove instances or unreachable nodes, or move the "
-        "service "
-        "to a new network",
-        full);
+    return explain_full_network(state, full);
   }
 
   const std::size_t index = board.service_at(instance.stack, instance.service);

@@ -82,7 +82,7 @@ def test_the_shop_serves_through_power_offs_a_partition_and_restarts():
                 steady = counts.wait_steady()
                 node.power_on()
                 settle()
-                assert all(body for _, body in counts.since(steady)), f"the return of {node.name} made requests fail"
+                assert counts.failures(steady) == [], f"the return of {node.name} made requests fail"
 
             node, begun = cluster.container("shop.db.1").node, time.monotonic()
             with node.absent("cut"):
@@ -93,7 +93,7 @@ def test_the_shop_serves_through_power_offs_a_partition_and_restarts():
                 assert node.terminate() == 0
                 node.start()
                 settle()
-            assert all(body for _, body in counts.since(steady) + pages.since(steady)), "a daemon restart made requests fail"
+            assert counts.failures(steady) + pages.failures(steady) == [], "a daemon restart made requests fail"
 
             node, begun = cluster.container("shop.proxy.1").node, time.monotonic()
             proxy = cluster.container("shop.proxy.1")

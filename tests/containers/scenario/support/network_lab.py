@@ -1,6 +1,7 @@
 """Test clusters that use the cluster network, with services and clients that show which container responded."""
 import contextlib
 import dataclasses
+import datetime
 import http.client
 import json
 import pathlib
@@ -151,6 +152,10 @@ def network_cluster(names="abc", **options):
             cluster = NetworkCluster(network, pathlib.Path(folder) / "shared", names, **options)
             try:
                 yield cluster
+            except BaseException:
+                for node in cluster.nodes.values():
+                    print(f"---- the daemon of {node.name}\n{node.output()[-6000:]}")
+                raise
             finally:
                 network.close()
     finally:
@@ -193,6 +198,12 @@ class Load:
             if request.ident:
                 request.join()
         return sorted((one for one in self.results if moment <= one[0] <= now), key=lambda one: one[0])
+
+    def failures(self, moment):
+        """The times of day, as the daemons log them, of the failed requests that started after `moment`."""
+        offset = time.time() - time.monotonic()
+        return [datetime.datetime.fromtimestamp(start + offset, datetime.UTC).time().isoformat("milliseconds")
+                for start, body in self.since(moment) if not body]
 
     def wait_steady(self, count=20):
         """Waits for `count` consecutive successes from now on, and returns the start time of the first."""
