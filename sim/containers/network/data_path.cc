@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/reconcile/labels.h"
+#include "sim/containers/network/name_lookup.h"
 
 namespace sim {
 
@@ -137,7 +138,7 @@ std::vector<Ipv4> DataPath::resolve(const Interface& client, const std::string& 
   std::vector<Ipv4> addresses;
   const container::NameView* view = name_view(client);
   if (view == nullptr) return addresses;
-  for (const container::NameRecord& record : view->records) {
+  for (const container::NameRecord& record : visible_records(client.host->rules().views, *view)) {
     if (record.name == name) addresses.push_back(record.address);
   }
   return addresses;

@@ -8,6 +8,7 @@
 #include "containers/model/network/allocation.h"
 #include "containers/model/reconcile/labels.h"
 #include "sim/containers/network/data_path.h"
+#include "sim/containers/network/name_lookup.h"
 
 namespace sim {
 
@@ -90,7 +91,7 @@ std::string find_foreign_name(const DataPath& path, const Interface& client) {
     is_internal = is_internal && one.endpoint.is_internal;
   }
   if (is_internal && view->forwards) return text_of(client) + " can resolve external names";
-  for (const container::NameRecord& record : view->records) {
+  for (const container::NameRecord& record : visible_records(client.host->rules().views, *view)) {
     const auto has_it = [&record](const auto& subnet) { return subnet.contains(record.address); };
     if (std::ranges::any_of(subnets, has_it)) continue;
     return fmt::format("{} resolves {} to {}, which is in none of its networks", text_of(client),

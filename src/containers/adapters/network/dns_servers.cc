@@ -44,12 +44,6 @@ void stop_server(pid_t process, std::uint16_t port) {
   std::filesystem::remove_all(folder_of(port), ignored);
 }
 
-core::Result<void> write_records(const NameView& view, std::uint16_t port) {
-  (void)!::truncate((folder_of(port) + "/log").c_str(), 0);  // Every reload adds to the log.
-  TRY_VOID(replace_text_file(folder_of(port) + "/hosts", hosts_file(view)));
-  return replace_text_file(folder_of(port) + "/servers", servers_file(view));
-}
-
 Words dnsmasq_command(const NameView& view, std::uint16_t port) {
   const std::string folder = folder_of(port);
   Words command{"dnsmasq",
@@ -65,6 +59,11 @@ Words dnsmasq_command(const NameView& view, std::uint16_t port) {
                 "--servers-file=" + folder + "/servers",
                 "--local-ttl=1",
                 "--dns-forward-max=1024"};
+  if (!view.next.empty()) {
+    // A cache here would delay the next view's changes.
+    command.insert(command.end(), {"--no-resolv", "--cache-size=0"});
+    return command;
+  }
   if (!view.forwards || !view.upstream.empty()) command.emplace_back("--no-resolv");
   if (!view.forwards) command.emplace_back("--local=/#/");
   for (const std::string& server : view.upstream) command.push_back("--server=" + server);
@@ -72,6 +71,15 @@ Words dnsmasq_command(const NameView& view, std::uint16_t port) {
 }
 
 }  // namespace
+
+core::Result<void> DnsServers::write(const Files& files, Server& server) {
+  const std::string folder = folder_of(server.port);
+  (void)!::truncate((folder + "/log").c_str(), 0);  // Every reload adds to the log.
+  TRY_VOID(replace_text_file(folder + "/hosts", files.hosts));
+  TRY_VOID(replace_text_file(folder + "/servers", files.servers));
+  server.files = files;
+  return {};
+}
 
 void DnsServers::adopt() {
   if (std::exchange(has_adopted_, true)) return;
@@ -85,7 +93,7 @@ void DnsServers::adopt() {
   }
 }
 
-core::Result<void> DnsServers::start(const NameView& view, Server& server) {
+core::Result<void> DnsServers::start(const NameView& view, const Files& files, Server& server) {
   if (server.port != 0) stop_server(server.process, server.port);
   server = {};
   const auto is_free = [this](std::uint16_t port) {
@@ -102,10 +110,9 @@ core::Result<void> DnsServers::start(const NameView& view, Server& server) {
   // dnsmasq rereads its files as an unprivileged user.
   for (const std::string& path : {std::string(kRunDirectory), folder}) ::chmod(path.c_str(), 0755);
   TRY_VOID(replace_text_file(folder + "/view", view.key));
-  TRY_VOID(write_records(view, port));
+  TRY_VOID(write(files, server));
   TRY_VOID(run_tool(dnsmasq_command(view, port)));
   server.process = process_of(port);
-  server.records = view.records;
   return {};
 }
 
@@ -114,11 +121,12 @@ core::Result<DnsServers::Ports> DnsServers::provide(const std::vector<NameView>&
   Ports ports;
   for (const NameView& view : views) {
     Server& server = servers_[view.key];
-    if (!is_server(server.process, server.port)) TRY_VOID(start(view, server));
-    if (server.records != view.records) {
-      TRY_VOID(write_records(view, server.port));
+    const Files files{hosts_file(view),
+                      servers_file(view, view.next.empty() ? 0 : ports.at(view.next))};
+    if (!is_server(server.process, server.port)) TRY_VOID(start(view, files, server));
+    if (server.files != files) {
+      TRY_VOID(write(files, server));
       ::kill(server.process, SIGHUP);
-      server.records = view.records;
     }
     ports.emplace(view.key, server.port);
   }

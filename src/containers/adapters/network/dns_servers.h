@@ -29,14 +29,20 @@ class DnsServers {
   bool has_lost_one() const;
 
  private:
+  struct Files {
+    std::string hosts;
+    std::string servers;
+    bool operator==(const Files&) const = default;
+  };
   struct Server {
     std::uint16_t port = 0;
     pid_t process = 0;
-    std::optional<std::vector<container::NameRecord>> records = {};  // None: not known.
+    std::optional<Files> files = {};  // None: not known.
   };
 
   void adopt();
-  core::Result<void> start(const container::NameView& view, Server& server);
+  core::Result<void> start(const container::NameView& view, const Files& files, Server& server);
+  static core::Result<void> write(const Files& files, Server& server);
 
   bool has_adopted_ = false;
   std::map<std::string, Server> servers_;  // By NameView::key.

@@ -79,6 +79,10 @@ core::Result<Subnet> take_subnet(const State& state, NetworkState& network, cons
   for (const auto& [other, row] : network.networks) taken.push_back(row.subnet);
   for (const auto& [id, node] : state.nodes) {
     for (const HostRoute& route : node.facts.network.routes) taken.push_back(route.destination);
+    // Some clouds give a machine a single address without a route to its subnet.
+    const std::string& address = node.facts.address;
+    if (const auto host = parse_ipv4(address.substr(0, address.rfind(':'))))
+      taken.push_back({*host, 32});
   }
   const Subnet& range = network.settings.range;
   const auto bits = static_cast<std::uint32_t>(std::bit_width(addresses + kLocalAddresses));

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "containers/model/network/allocation.h"
 #include "containers/model/network/backends.h"
 #include "containers/model/spec/parts.h"
 
@@ -53,94 +54,92 @@ bool is_upstream(const std::string& server) {
 
 struct NetworkNames {
   std::vector<NameRecord> records;
-  /// Also has the names of services without a record, which must not resolve to a service of the
-  /// same name on another network.
   std::set<std::string> names;
 };
 
 class ViewPlanner {
  public:
-  ViewPlanner(const State& state, const NetworkHealth& health) : state_(state), health_(health) {}
+  ViewPlanner(const State& state, const NetworkHealth& health) : state_(state), health_(health) {
+    for (const auto& [stack, row] : state.stacks) {
+      for (const auto& [name, service] : row.spec.services) {
+        for (const std::string& network : cluster_networks_of(row.spec, stack, service)) {
+          services_[network].push_back({stack, name});
+        }
+      }
+    }
+  }
 
   void add_client(const InstanceKey& instance, const Addresses& addresses) {
     if (addresses.empty()) return;
-    NameView wanted;
-    const Words networks = describe(instance, addresses, wanted);
-    const auto [view, is_new] = views_.try_emplace(wanted.key, wanted);
-    for (const auto& [network, address] : addresses) view->second.clients.push_back(address);
-    if (is_new) view->second.records = merged_records(networks);
+    NameView chain;
+    const Words networks = describe(instance, addresses, chain);
+    chain.key =
+        chain.forwards ? fmt::format("forward {}", fmt::join(chain.upstream, " ")) : "internal";
+    std::size_t first = 0;
+    for (auto network = networks.rbegin(); network != networks.rend(); ++network) {
+      chain.key = text_of(state_.network.networks.at(*network).subnet) + " " + chain.key;
+      first = provide(chain, *network);
+      chain.next = chain.key;
+    }
+    for (const auto& [network, address] : addresses) views_[first].clients.push_back(address);
   }
 
-  std::vector<NameView> take() {
-    std::vector<NameView> views;
-    for (auto& [key, view] : views_) views.push_back(std::move(view));
-    return views;
-  }
+  std::vector<NameView> take() { return std::move(views_); }
 
  private:
-  /// Fills in the view's key and forwarding. Returns its networks in order of precedence.
+  /// Fills in the view's forwarding. Returns the run's networks in order of precedence.
   Words describe(const InstanceKey& instance, const Addresses& addresses, NameView& view) const {
     Words networks;
     for (const auto& [name, address] : addresses) {
       networks.push_back(name);
       view.forwards = view.forwards || !state_.network.networks.at(name).is_internal;
     }
-    if (const ServiceSpec* service = find_spec(state_, instance)) {
-      const StackSpec& stack = state_.stacks.at(instance.stack).spec;
-      std::set<std::string> external;
-      for (const NetworkUse& use : service->networks) {
-        const NetworkSpec& network = stack.networks.at(use.network);
-        if (network.is_external) external.insert(network_name(stack, instance.stack, use.network));
-        view.forwards = view.forwards || (network.is_external && !network.is_cluster);
-      }
-      std::ranges::stable_partition(networks,
-                                    [&](const auto& one) { return !external.contains(one); });
-      if (view.forwards)
-        std::ranges::copy_if(service->engine.dns, std::back_inserter(view.upstream), is_upstream);
+    const ServiceSpec* service = find_spec(state_, instance);
+    if (service == nullptr) return networks;
+    const StackSpec& stack = state_.stacks.at(instance.stack).spec;
+    std::set<std::string> external;
+    for (const NetworkUse& use : service->networks) {
+      const NetworkSpec& network = stack.networks.at(use.network);
+      if (network.is_external) external.insert(network_name(stack, instance.stack, use.network));
+      view.forwards = view.forwards || (network.is_external && !network.is_cluster);
     }
-    for (const std::string& name : networks) {
-      view.key += text_of(state_.network.networks.at(name).subnet) + " ";
+    std::ranges::stable_partition(networks,
+                                  [&](const auto& one) { return !external.contains(one); });
+    if (view.forwards) {
+      std::ranges::copy_if(service->engine.dns, std::back_inserter(view.upstream), is_upstream);
     }
-    view.key +=
-        view.forwards ? fmt::format("forward {}", fmt::join(view.upstream, " ")) : "internal";
     return networks;
   }
 
-  std::vector<NameRecord> merged_records(const Words& networks) {
-    std::vector<NameRecord> merged;
-    std::vector<const NetworkNames*> earlier;
-    for (const std::string& network : networks) {
-      const auto [records, is_new] = records_.try_emplace(network);
-      if (is_new) records->second = records_of(network);
-      merged.reserve(merged.size() + records->second.records.size());
-      for (const NameRecord& record : records->second.records) {
-        const auto hides_it = [&](const auto* one) { return one->names.contains(record.name); };
-        if (std::ranges::none_of(earlier, hides_it)) merged.push_back(record);
-      }
-      earlier.push_back(&records->second);
-    }
-    return merged;
+  /// Adds the view with the network's names unless its key exists. Returns its position.
+  std::size_t provide(const NameView& wanted, const std::string& network) {
+    const auto [position, is_new] = positions_.try_emplace(wanted.key, views_.size());
+    if (!is_new) return position->second;
+    NetworkNames found = records_of(network);
+    NameView& view = views_.emplace_back(wanted);
+    view.records = std::move(found.records);
+    view.names.assign(found.names.begin(), found.names.end());
+    return position->second;
   }
 
   /// Instance names come first, because a reverse lookup returns an address's first name. A service
   /// name hides an equal container name or host name.
-  NetworkNames records_of(const std::string& network) const {
+  NetworkNames records_of(const std::string& network) {
     std::vector<NameRecord> instances;
     std::vector<NameRecord> services;
     std::set<std::string> reserved;
-    for (const auto& [stack, row] : state_.stacks) {
-      for (const auto& [name, service] : row.spec.services) {
-        const Words names = service_names(row.spec, {stack, name}, network);
-        if (names.empty()) continue;
-        for (const std::string& one : names) reserved.insert({one, "tasks." + one});
-        const std::vector<Backend> backends = backends_of(state_, health_, {stack, name});
-        add_service({stack, name}, network, names, backends, services);
-        for (const Backend& backend : backends) {
-          const auto address = backend.row->addresses.find(network);
-          if (address == backend.row->addresses.end()) continue;
-          for (std::string& one : instance_names(*backend.key, *backend.row, service)) {
-            instances.push_back({std::move(one), address->second});
-          }
+    for (const ServiceKey& key : services_[network]) {
+      const StackSpec& stack = state_.stacks.at(key.stack).spec;
+      const Words names = service_names(stack, key, network);
+      for (const std::string& one : names) reserved.insert({one, "tasks." + one});
+      const std::vector<Backend> backends = backends_of(state_, health_, key);
+      add_service(key, network, names, backends, services);
+      for (const Backend& backend : backends) {
+        const auto address = backend.row->addresses.find(network);
+        if (address == backend.row->addresses.end()) continue;
+        for (std::string& one :
+             instance_names(*backend.key, *backend.row, stack.services.at(key.service))) {
+          instances.push_back({std::move(one), address->second});
         }
       }
     }
@@ -166,8 +165,9 @@ class ViewPlanner {
 
   const State& state_;
   const NetworkHealth& health_;
-  std::map<std::string, NetworkNames> records_;  // By network.
-  std::map<std::string, NameView> views_;
+  std::map<std::string, std::vector<ServiceKey>> services_;  // By network.
+  std::vector<NameView> views_;
+  std::map<std::string, std::size_t> positions_;  // In views_, by key.
 };
 
 std::string resolver_line(const char* keyword, Words words) {

@@ -13,8 +13,8 @@ namespace container {
 /// aliases, in lower case. Aliases that are not valid DNS names are left out.
 Words service_names(const StackSpec& stack, const ServiceKey& service, const std::string& network);
 
-/// The DNS views of the runs on node `self`. A view has the names of its networks. If several of
-/// them have the same name, the stack's own networks take precedence over external ones.
+/// The DNS views of the runs on node `self`. In a run's chain, the stack's own networks come before
+/// external ones, so their names take precedence.
 std::vector<NameView> plan_name_views(const State& state, const NetworkHealth& health,
                                       core::NodeId self);
 

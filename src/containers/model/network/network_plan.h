@@ -48,13 +48,18 @@ struct NameRecord {
   bool operator==(const NameRecord&) const = default;
 };
 
-/// The names that containers with the same networks and the same upstream servers can resolve.
+/// One DNS server, which has the names of one network. A container with several networks queries a
+/// chain of views, so the names of a network that many stacks share are stored only once.
 struct NameView {
   std::string key;                    // Identifies the view across plans and daemon restarts.
-  bool forwards = false;              // Other names are forwarded to the upstream servers.
+  bool forwards = false;              // The end of the chain forwards to the upstream servers.
   std::vector<std::string> upstream;  // IP addresses. Empty: the host's servers.
-  std::vector<Ipv4> clients;
+  std::vector<Ipv4> clients;          // Those that query this view first.
   std::vector<NameRecord> records;
+  /// The names that are never passed on, in ascending order. Includes those of services that have
+  /// no record at the moment, which must not resolve to a service on another network.
+  std::vector<std::string> names = {};
+  std::string next = {};  // The view that gets all other queries; empty: the chain ends here.
   bool operator==(const NameView&) const = default;
 };
 
@@ -70,7 +75,7 @@ struct NetworkPlan {
   std::vector<LocalNetwork> networks;
   std::vector<VirtualIp> virtual_ips;  // Of `networks`.
   std::vector<IngressPort> ingress;
-  std::vector<NameView> views;
+  std::vector<NameView> views;  // Each comes after its `next`.
   bool operator==(const NetworkPlan&) const = default;
 };
 

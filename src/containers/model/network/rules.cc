@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "containers/model/network/address_layout.h"
 
@@ -219,13 +218,13 @@ std::string hosts_file(const NameView& view) {
   return text;
 }
 
-std::string servers_file(const NameView& view) {
-  std::set<std::string> names;
-  for (const NameRecord& record : view.records) names.insert(record.name);
+std::string servers_file(const NameView& view, std::uint16_t next_port) {
   std::string text;
+  if (!view.next.empty()) text = fmt::format("server={}#{}\n", ipv4_text(kUplinkHost), next_port);
   // The second line forwards subdomains again, so that a service named "app" does not hide ".app".
-  for (const std::string& name : names)
+  for (const std::string& name : view.names) {
     text += fmt::format("server=/{0}/\nserver=/*.{0}/#\n", name);
+  }
   return text;
 }
 

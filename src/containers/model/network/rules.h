@@ -31,6 +31,7 @@ std::string text_of(const IngressPort& port);
 std::string hosts_file(const NameView& view);
 
 /// A dnsmasq servers file that keeps all queries for the view's names from being forwarded.
-std::string servers_file(const NameView& view);
+/// `next_port` is the port of the view's `next`, if it has one.
+std::string servers_file(const NameView& view, std::uint16_t next_port);
 
 }  // namespace container

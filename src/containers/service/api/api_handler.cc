@@ -197,6 +197,11 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
     co_return text_answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(samples));
   }
   if (path.size() < 2 || path.size() > 4 || path[0] != "v1") co_return nothing_here(path);
+  if (path[1] == "discovery" && now.status.is_fenced) {
+    // After an error, Traefik and Prometheus keep what they have.
+    co_return error_answer(503, "unavailable",
+                           "this node may have outdated addresses: " + now.status.fenced_because);
+  }
   if (auto json = read_network_route(*now.view, path, query)) co_return answered(std::move(*json));
   const std::string& kind = path[1];
   if (path.size() == 2) {

@@ -213,6 +213,12 @@ TEST_F(AllocationTest, ASubnetAvoidsTheRoutesOfAllNodes) {
               HasSubstr("no free /22 subnet outside the route to 10.0.0.0/8 on node b"));
 }
 
+TEST_F(AllocationTest, ASubnetAvoidsTheAddressesOfAllNodes) {
+  world_.change_facts(2, [](NodeFacts& facts) { facts.address = "10.84.1.7:8421"; });
+  world_.deploy("shop", cluster_stack({networked("web")}));
+  EXPECT_EQ(world_.network("shop_default").subnet, subnet("10.84.4.0/22"));
+}
+
 TEST_F(AllocationTest, AFullRangeRefusesNetworksUntilOneIsRemoved) {
   world_.use_small_subnets();
   for (int i = 0; i < 8; ++i) world_.apply(CreateNetwork{.name = "net" + std::to_string(i)});

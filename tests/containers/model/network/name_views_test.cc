@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "containers/model/network/rules.h"
+#include "sim/containers/network/name_lookup.h"
 #include "tests/containers/model/network/network_world.h"
 
 namespace container {
@@ -32,7 +33,7 @@ class NameViewsTest : public testing::Test {
 
   std::vector<Ipv4> resolve(const std::string& client, const std::string& name) const {
     std::vector<Ipv4> addresses;
-    for (const NameRecord& record : view_of(client).records) {
+    for (const NameRecord& record : sim::visible_records(views(), view_of(client))) {
       if (record.name == name) addresses.push_back(record.address);
     }
     return addresses;
@@ -115,6 +116,21 @@ TEST_F(NameViewsTest, AServiceWithoutHealthyInstancesDoesNotResolveToAnotherStac
   EXPECT_THAT(resolve("shop.app.1", "tasks.db"), IsEmpty());
 }
 
+TEST_F(NameViewsTest, TheNamesOfASharedNetworkAreStoredOnce) {
+  deploy_two_databases(networked("db"));
+  StackSpec blog = world_.state().stacks.at("shop").spec;
+  world_.deploy("blog", blog);
+  world_.start("blog.app.1", 1);
+  const std::vector<NameView> all = views();
+  ASSERT_EQ(all.size(), 3U);
+  EXPECT_THAT(all[0].names, testing::Contains("other_db"));
+  for (const NameView& own : {all[1], all[2]}) {
+    EXPECT_EQ(own.next, all[0].key);
+    EXPECT_THAT(own.names, testing::Not(testing::Contains("other_db")));
+    EXPECT_THAT(servers_file(own, 28053), testing::StartsWith("server=169.254.84.21#28053\n"));
+  }
+}
+
 TEST_F(NameViewsTest, AHostNameDoesNotAddToAServiceName) {
   ServiceSpec impostor = networked("app");
   impostor.hostname = "db";
@@ -146,9 +162,11 @@ TEST_F(NameViewsTest, InvalidNamesNeverReachTheConfigurationFiles) {
   world_.place("s.web.1", 1);
   EXPECT_EQ(hosts_file(view_of("s.web.1")),
             "10.84.0.17 s-web-1\n10.84.0.16 web\n10.84.0.16 s_web\n");
-  EXPECT_EQ(servers_file(view_of("s.web.1")),
-            "server=/s-web-1/\nserver=/*.s-web-1/#\nserver=/s_web/\nserver=/*.s_web/#\n"
-            "server=/web/\nserver=/*.web/#\n");
+  EXPECT_EQ(
+      servers_file(view_of("s.web.1"), 0),
+      "server=/s-web-1/\nserver=/*.s-web-1/#\nserver=/s_web/\nserver=/*.s_web/#\n"
+      "server=/tasks.s_web/\nserver=/*.tasks.s_web/#\nserver=/tasks.web/\nserver=/*.tasks.web/#\n"
+      "server=/web/\nserver=/*.web/#\n");
 }
 
 TEST_F(NameViewsTest, OnlyContainersWithAnOpenNetworkHaveQueriesForwarded) {

@@ -7,6 +7,7 @@
 #include "containers/model/apply/apply.h"
 #include "containers/model/network/network_plan.h"
 #include "containers/model/schedule/schedule.h"
+#include "sim/containers/network/name_lookup.h"
 #include "tests/containers/model/network/network_world.h"
 #include "tests/containers/model/state/random_commands.h"
 
@@ -65,9 +66,10 @@ void expect_isolation(const NetworkPlan& plan) {
     for (const Ipv4 backend : one.backends) EXPECT_EQ(subnet_of(backend), subnet_of(one.address));
   }
   for (const NameView& view : plan.views) {
+    if (view.clients.empty()) continue;  // Checked as part of the chains that lead to it.
     std::set<Ipv4> subnets;
     for (const Ipv4 client : view.clients) subnets.insert(subnet_of(client));
-    for (const NameRecord& record : view.records) {
+    for (const NameRecord& record : sim::visible_records(plan.views, view)) {
       EXPECT_TRUE(subnets.contains(subnet_of(record.address))) << record.name;
     }
   }

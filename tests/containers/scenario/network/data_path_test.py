@@ -104,6 +104,12 @@ def test_other_names_are_forwarded_unless_all_networks_are_internal(cluster, cli
     assert db.get(outside, timeout_sec=1) is None
 
 
+def test_a_query_for_the_ipv6_address_of_a_service_does_not_deny_the_name(cluster, client):
+    for name in ("db", "web", "app", "tasks.web"):
+        assert "NXDOMAIN" not in client.exec(f"nslookup -type=aaaa {name} 2>&1; true"), name
+    assert "NXDOMAIN" in client.exec("nslookup -type=aaaa unknown 2>&1; true")
+
+
 def test_an_unhealthy_instance_gets_no_new_connections(cluster, client):
     sick, *others = cluster.containers("one.web")
     sick.exec("mv /www/index.html /www/away")

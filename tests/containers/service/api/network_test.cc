@@ -290,6 +290,13 @@ TEST_F(NetworkApiTest, MetricsCoverNodesNetworksAndServices) {
   EXPECT_EQ(text.find(family), text.rfind(family));
 }
 
+TEST_F(NetworkApiTest, AFencedNodeServesNoDiscovery) {
+  service.now.is_fenced = true;
+  for (const char* path : {"/v1/discovery/traefik", "/v1/discovery/prometheus"}) {
+    EXPECT_THAT(refusal(HttpMethod::get, path), StartsWith("503 "));
+  }
+}
+
 TEST_F(NetworkApiTest, DiscoveryRoutesPassOnTheNetworkParameter) {
   run_shop();
   EXPECT_TRUE(get("/v1/discovery/traefik").is_object());
