@@ -58,8 +58,10 @@ def cluster(tmp_path):
         network.close()
 
 
-def test_what_a_service_asks_of_docker_reaches_its_container(cluster):
+@pytest.mark.parametrize("has_cluster_network, dns", [(False, "192.0.2.1"), (True, "10.84.0.2")])
+def test_what_a_service_asks_of_docker_reaches_its_container(cluster, has_cluster_network, dns):
     docker = cluster.first.host.docker
+    cluster.first.put("/v1/settings/network", {"enabled": has_cluster_network})
     cluster.deploy("options", ALL)
     for service in ("all", "bridged"):
         cluster.wait_running(f"options.{service}.1")
@@ -67,7 +69,7 @@ def test_what_a_service_asks_of_docker_reaches_its_container(cluster):
     host, config = seen["HostConfig"], seen["Config"]
     assert {limit["Name"]: (limit["Soft"], limit["Hard"]) for limit in host["Ulimits"]} == {"nofile": (1000, 2000), "nproc": (65535, 65535)}
     assert host["Devices"] == [{"PathOnHost": "/dev/null", "PathInContainer": "/dev/nothing", "CgroupPermissions": "r"}]
-    wanted = {"Dns": ["192.0.2.1"], "DnsSearch": ["a.example.com"], "DnsOptions": ["ndots:3"], "DeviceCgroupRules": ["c 1:5 r"],
+    wanted = {"Dns": [dns], "DnsSearch": ["a.example.com"], "DnsOptions": ["ndots:3"], "DeviceCgroupRules": ["c 1:5 r"],
               "ShmSize": 8 << 20, "GroupAdd": ["109", "110"], "IpcMode": "shareable", "PidMode": "host", "CgroupnsMode": "private",
               "UsernsMode": "host", "Runtime": "runc", "CpuShares": 512, "CpusetCpus": "0", "OomScoreAdj": 300, "PidsLimit": 50,
               "ReadonlyRootfs": True, "ExtraHosts": ["other:192.0.2.7"], "MaskedPaths": [], "ReadonlyPaths": []}

@@ -128,15 +128,21 @@ def test_a_missing_bind_directory_is_created_once_and_is_an_error_later(cluster,
     cluster.remove("bound")
 
 
-def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(cluster, tmp_path):
+@pytest.mark.parametrize("has_cluster_network", [False, True])
+def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(cluster, tmp_path, has_cluster_network):
+    cluster.first.put("/v1/settings/network", {"enabled": has_cluster_network})
+
     def text(internal, replicas):
         second = SLEEPER.removeprefix("services:\n").replace("app:", "second:")
         return SLEEPER + second + f"    deploy: {{replicas: {replicas}}}\nnetworks: {{default: {{internal: {internal}}}}}\n"
     deploy_up(cluster, tmp_path, "closed", text("false", 1))
     deploy_up(cluster, tmp_path, "closed", text("true", 1))
-    home = cluster.nodes[cluster.wait_running("closed.app.1")]
-    network, = json.loads(home.host.docker("network", "inspect", "closed_default"))
-    assert network["Internal"] and len(network["Containers"]) == 2
+    homes = [cluster.nodes[cluster.wait_running(f"closed.{service}.1")] for service in ("app", "second")]
+    assert has_cluster_network or homes[0] is homes[1]
+    for home, service in zip(homes, ("app", "second")):
+        name, = json.loads(home.host.docker("inspect", f"closed-{service}-1"))[0]["NetworkSettings"]["Networks"]
+        assert name.startswith("closed_default.") if has_cluster_network else name == "closed_default"
+        assert json.loads(home.host.docker("network", "inspect", name))[0]["Internal"]
     refused = deploy(cluster, tmp_path, "closed", text("false", 2))
     assert refused.returncode != 0 and "must be recreated" in refused.stderr
     cluster.remove("closed")

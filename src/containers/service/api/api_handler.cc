@@ -182,6 +182,20 @@ ports::Task<ApiMoment> ContainerApi::look() const {
   co_return moment();
 }
 
+/// Waits a few seconds for a node's first registration. Before that, the view lacks the network
+/// settings of a new cluster, and the facts by which a deploy chooses the stack's network.
+ports::Task<ApiMoment> ContainerApi::look_when_registered() const {
+  constexpr int kMaxChecks = 100;
+  constexpr core::Time kPause = std::chrono::milliseconds(50);
+  for (int check = 0; check < kMaxChecks; ++check) {
+    const container::StatePtr view = service_.view();
+    const auto self = view->nodes.find(service_.status().self);
+    if (self != view->nodes.end() && self->second.epoch != core::Epoch{}) break;
+    co_await timers_.sleep_until(timers_.now() + kPause);
+  }
+  co_return moment();
+}
+
 /// On the logic thread, as are the rest.
 ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query) {
   const ApiMoment now = moment();
@@ -261,7 +275,7 @@ ports::Task<core::HttpResponse> ContainerApi::rehearse(std::string node) {
 
 /// On the connection's thread: a compose file may take its time to read (rule Q45).
 ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson asked, bool is_dry) {
-  auto looking = look();
+  auto looking = look_when_registered();
   const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
   auto request = read_deploy_request(*now.view, name, asked, secrets_);
   if (!request) co_return refused(request.error());

@@ -52,9 +52,10 @@ class ContainerApi final : public ports::HttpHandler {
   ContainerChanges::Answer change(core::HttpMethod method, Path path, ApiJson asked);
   ApiMoment moment() const;
   ports::Task<ApiMoment> look() const;  // The same, for other threads to wait for.
+  ports::Task<ApiMoment> look_when_registered() const;
 
   ContainerService& service_;
-  const ports::Timers& timers_;
+  ports::Timers& timers_;
   ports::asio::any_io_executor logic_;
   const ContainerApiOptions options_;
   const container::SecretBox& secrets_;

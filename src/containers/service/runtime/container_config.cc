@@ -132,14 +132,18 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
                              .target = service.files[i].target,
                              .read_only = true});
   }
+  config.options = service.engine;
+  container::Words& exposed = config.options.exposed;
   for (const container::PublishedPort& port : service.ports) {
-    if (port.mode == container::PortMode::ingress) continue;
+    if (port.mode == container::PortMode::ingress) {
+      exposed.push_back(std::to_string(port.container_port) + "/" + port.protocol);
+      continue;
+    }
     config.ports.push_back({.host_ip = port.host_ip,
                             .host_port = port.host_port,
                             .container_port = port.container_port,
                             .protocol = port.protocol});
   }
-  config.options = service.engine;
   add_networks(stack, service, place, config);
   config.extra_hosts = service.extra_hosts;
   config.cap_add = service.cap_add;

@@ -104,6 +104,19 @@ def test_other_names_are_forwarded_unless_all_networks_are_internal(cluster, cli
     assert db.get(outside, timeout_sec=1) is None
 
 
+def test_a_services_own_dns_server_gets_the_other_names(cluster):
+    host = cluster.nodes["b"].host
+    server = host.popen("dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file=", "--no-resolv", "--bind-interfaces",
+                        f"--listen-address={host.address}", "--address=/test/192.0.2.88")
+    cluster.up("own", {"web": web(on="a", dns=[host.address], dns_search=["site.test"])})
+    container = cluster.container("own.web.1")
+    assert container.resolve("registry.test") == ["192.0.2.88"]
+    assert container.get("web") == container.hostname
+    assert "search site.test" in container.exec("cat /etc/resolv.conf")
+    server.kill()
+    cluster.remove("own")
+
+
 def test_a_query_for_the_ipv6_address_of_a_service_does_not_deny_the_name(cluster, client):
     for name in ("db", "web", "app", "tasks.web"):
         assert "NXDOMAIN" not in client.exec(f"nslookup -type=aaaa {name} 2>&1; true"), name

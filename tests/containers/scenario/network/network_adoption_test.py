@@ -4,7 +4,8 @@ import os
 import shutil
 
 from conftest import wait_for
-from docker_host import IMAGE
+from container_cluster import ContainerNode
+from docker_host import IMAGE, docker_network  # noqa: F401 (fixture)
 from network_lab import fetch, network_cluster, web
 
 SHOP = {"proxy": web(ports=["8080:80"]), "db": web()}
@@ -63,6 +64,17 @@ def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_netw
         for program in ("wg", "dnsmasq"):
             (tmp_path / program).symlink_to(shutil.which(program))
         wait_for("b to notice the installation", lambda: a.get("/v1/network")["nodes"][1]["state"] == "up")
+
+
+def test_a_deploy_right_after_the_first_start_finds_out_what_the_host_lacks(docker_network, tmp_path):  # noqa: F811
+    node = ContainerNode("a", docker_network.host("a"), tmp_path)
+    node.env = os.environ | {"PATH": str(hide_programs(tmp_path / "programs", {"wg"}))}
+    node.run("init", "--config", node.config)
+    node.start()
+    while not node.ready():  # No pause, so that the deploy arrives as soon as the API listens.
+        assert node.daemon.poll() is None
+    warnings = node.put("/v1/stacks/app", {"compose": json.dumps({"services": {"web": web()}})})["warnings"]
+    assert any("wireguard-tools" in one for one in warnings), warnings
 
 
 def hide_programs(folder, hidden):

@@ -290,6 +290,16 @@ TEST_F(NetworkApiTest, MetricsCoverNodesNetworksAndServices) {
   EXPECT_EQ(text.find(family), text.rfind(family));
 }
 
+TEST_F(NetworkApiTest, ANodeIsNotReadyBeforeItsFirstRegistration) {
+  service.world.apply(container::IssueToken{.hash = "new", .expires_ms = 1});
+  service.world.apply(
+      container::AddNode{.token_hash = "new", .name = "new", .address = "new:1", .key = "new"});
+  service.now.self = core::NodeId{service.view()->last_node};
+  const core::HttpResponse response = call(HttpMethod::get, "/ready");
+  EXPECT_EQ(response.status, 503U);
+  EXPECT_THAT(json_of(response).value("reason", ""), testing::HasSubstr("has not registered"));
+}
+
 TEST_F(NetworkApiTest, AFencedNodeServesNoDiscovery) {
   service.now.is_fenced = true;
   for (const char* path : {"/v1/discovery/traefik", "/v1/discovery/prometheus"}) {

@@ -130,7 +130,8 @@ ApiJson ready_json(const ApiMoment& moment) {
   const ContainerStatus& status = moment.status;
   const auto self = moment.view->nodes.find(status.self);
   const bool is_known = self != moment.view->nodes.end();
-  const bool is_ready = status.has_quorum && !status.is_fenced && is_known;
+  const bool is_registered = is_known && self->second.epoch != core::Epoch{};
+  const bool is_ready = status.has_quorum && !status.is_fenced && is_registered;
   ApiJson json{{"ready", is_ready},
                {"quorum", status.has_quorum},
                {"fenced", status.is_fenced},
@@ -147,6 +148,8 @@ ApiJson ready_json(const ApiMoment& moment) {
     json["reason"] = status.fenced_because;
   } else if (!status.has_quorum) {
     json["reason"] = "this node cannot reach a quorum of voters";
+  } else if (!is_registered) {
+    json["reason"] = "this node is starting for the first time and has not registered yet";
   }
   return json;
 }
