@@ -71,7 +71,7 @@ def test_a_deploy_right_after_the_first_start_finds_out_what_the_host_lacks(dock
     node.env = os.environ | {"PATH": str(hide_programs(tmp_path / "programs", {"wg"}))}
     node.run("init", "--config", node.config)
     node.start()
-    while not node.ready():  # No pause, so that the deploy arrives as soon as the API listens.
+    while "quorum" not in node.ready():  # No pause, so that the deploy arrives as soon as the API serves requests.
         assert node.daemon.poll() is None
     warnings = node.put("/v1/stacks/app", {"compose": json.dumps({"services": {"web": web()}})})["warnings"]
     assert any("wireguard-tools" in one for one in warnings), warnings
