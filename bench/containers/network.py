@@ -17,9 +17,9 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests"))
 
-from conftest import wait_for  # noqa: E402
-from docker_host import IMAGE  # noqa: E402
-from network_lab import Load, fetch, network_cluster, web  # noqa: E402
+from conftest import wait_for  # type: ignore[import-not-found]
+from docker_host import IMAGE  # type: ignore[import-not-found]
+from network_lab import Load, fetch, network_cluster, web  # type: ignore[import-not-found]
 
 SETTINGS = {"probe_interval": "1s", "fence_timeout": "3s", "node_timeout": "6s", "stop_grace": "1s"}
 HANDOVER_WAIT_SEC = (1.5 + 3 + 0.25 + 1) * 1.001
@@ -43,13 +43,15 @@ print(statistics.median(times) * 1e6)
 
 
 def report(what: str, values: list[float], digits: int = 1) -> None:
-    print(f"| {what} | " + " | ".join(f"{one:.{digits}f}" for one in (statistics.median(values), min(values), max(values))) + " |", flush=True)
+    cells = [f"{one:.{digits}f}" for one in (statistics.median(values), min(values), max(values))]
+    print(f"| {what} | {' | '.join(cells)} |", flush=True)
 
 
 def memory_mib(node: Any) -> float:
-    """The proportional set size of the daemon and of the programs that it started for the network."""
-    script = "for pid in $(pgrep -f '^wireguard-go|^dnsmasq.*clouduler-network| daemon --config'); do cat /proc/$pid/smaps_rollup; done; true"
-    return sum(map(int, re.findall(r"^Pss:\s+(\d+)", node.host.run("sh", "-c", script), re.M))) / 1024
+    """The resident memory of the daemon and of the programs that it started for the network."""
+    programs = "^wireguard-go|^dnsmasq.*clouduler-network|^[^ ]* daemon --config"
+    script = f"for pid in $(pgrep -f '{programs}'); do cat /proc/$pid/smaps_rollup; done"
+    return sum(map(int, re.findall(r"^Rss:\s+(\d+)", node.host.run("sh", "-c", script), re.M))) / 1024
 
 
 def power_off(cluster: Any, victim: Any, address: str) -> float:
@@ -95,7 +97,8 @@ def bare_tunnel(a: Any, b: Any) -> None:
 
 def measure(client: Any, server: Any, enter: tuple[list[str], list[str]], address: str) -> tuple[float, float]:
     """Mbit/s of one TCP stream, and the median round trip in microseconds."""
-    servers = [server.popen(*enter[1], *words, stdout=subprocess.DEVNULL) for words in (["iperf3", "-s", "-1"], [sys.executable, "-c", ECHO])]
+    commands = (["iperf3", "-s", "-1"], [sys.executable, "-c", ECHO])
+    servers = [server.popen(*enter[1], *words, stdout=subprocess.DEVNULL) for words in commands]
     time.sleep(1)
     stream = json.loads(client.run(*enter[0], "iperf3", "-J", "-t", "4", "-c", address))
     round_trip = float(client.run(*enter[0], sys.executable, "-c", ROUND_TRIPS, address))
@@ -162,7 +165,7 @@ def main() -> None:
             cluster.up("app", services)
             time.sleep(15)
             memory.append([memory_mib(node) for node in cluster.nodes.values()])
-        report("extra idle memory per node, MiB", [after - before for before, after in zip(*memory)])
+        report("extra idle memory per node, MiB", [after - before for before, after in zip(*memory, strict=True)])
         for part in (failovers, virtual_ip_cost, one_change):
             if part.__name__ in parts:
                 part(cluster, rounds)

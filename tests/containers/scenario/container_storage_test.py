@@ -139,7 +139,7 @@ def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(c
     deploy_up(cluster, tmp_path, "closed", text("true", 1))
     homes = [cluster.nodes[cluster.wait_running(f"closed.{service}.1")] for service in ("app", "second")]
     assert has_cluster_network or homes[0] is homes[1]
-    for home, service in zip(homes, ("app", "second")):
+    for home, service in zip(homes, ("app", "second"), strict=True):
         name, = json.loads(home.host.docker("inspect", f"closed-{service}-1"))[0]["NetworkSettings"]["Networks"]
         assert name.startswith("closed_default.") if has_cluster_network else name == "closed_default"
         assert json.loads(home.host.docker("network", "inspect", name))[0]["Internal"]

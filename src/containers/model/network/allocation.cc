@@ -76,6 +76,7 @@ std::string no_subnet_reason(const State& state) {
 core::Result<Subnet> take_subnet(const State& state, NetworkState& network, const std::string& name,
                                  std::uint64_t addresses) {
   std::vector<Subnet> taken;
+  taken.reserve(network.networks.size());
   for (const auto& [other, row] : network.networks) taken.push_back(row.subnet);
   for (const auto& [id, node] : state.nodes) {
     for (const HostRoute& route : node.facts.network.routes) taken.push_back(route.destination);
@@ -165,7 +166,8 @@ core::Result<void> check_ingress_ports(const State& state, const std::string& st
     for (const auto& [service, of] : one.services) {
       for (const PublishedPort& port : of.ports) {
         if (port.mode != PortMode::ingress) continue;
-        const auto [owner, is_new] = owners.emplace(host_port_text(port), name + "." + service);
+        const auto [owner, is_new] =
+            owners.emplace(host_port_text(port), fmt::format("{}.{}", name, service));
         if (is_new) continue;
         return cannot_allocate(
             "service {} already publishes port {} on every node; use another port", owner->second,

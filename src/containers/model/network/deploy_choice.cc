@@ -146,8 +146,8 @@ void add_port_users(const std::string& stack, const StackSpec& spec, bool is_dep
   for (const auto& [name, service] : spec.services) {
     for (const PublishedPort& port : service.ports) {
       if (port.host_port == 0) continue;
-      users.emplace(host_port_text(port),
-                    PortUser{stack + "." + name, is_deployed && port.mode == PortMode::ingress});
+      users.emplace(host_port_text(port), PortUser{fmt::format("{}.{}", stack, name),
+                                                   is_deployed && port.mode == PortMode::ingress});
     }
   }
 }

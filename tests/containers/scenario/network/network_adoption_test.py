@@ -66,7 +66,7 @@ def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_netw
         wait_for("b to notice the installation", lambda: a.get("/v1/network")["nodes"][1]["state"] == "up")
 
 
-def test_a_deploy_right_after_the_first_start_finds_out_what_the_host_lacks(docker_network, tmp_path):  # noqa: F811
+def test_a_deploy_right_after_the_first_start_finds_out_what_the_host_lacks(docker_network, tmp_path):
     node = ContainerNode("a", docker_network.host("a"), tmp_path)
     node.env = os.environ | {"PATH": str(hide_programs(tmp_path / "programs", {"wg"}))}
     node.run("init", "--config", node.config)
