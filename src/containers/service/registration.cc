@@ -62,11 +62,24 @@ Task<void> Registration::wait_for_facts() {
   }
 }
 
-Task<Result<void>> Registration::begin_life() {
-  if (options_.founding && !proposer_.view()->cluster.identity.is_known()) {
-    container::Command founding = *options_.founding;
-    CO_TRY_VOID(co_await proposer_.propose_until_known(std::move(founding)));
+/// A restarted node's view is empty until a leader has committed an entry, so an empty view does
+/// not mean an empty log. A repeated command would have fields that earlier releases cannot read.
+Task<Result<void>> Registration::found_cluster() {
+  while (!proposer_.view()->cluster.identity.is_known()) {
+    const ports::Standing standing = ports_.consensus.standing();
+    if (standing.is_leader && standing.is_settled &&
+        proposer_.view()->applied >= standing.committed) {
+      container::Command founding = *options_.founding;
+      CO_TRY_VOID(co_await proposer_.propose_until_known(std::move(founding)));
+      break;
+    }
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kFactsPause);
   }
+  co_return Result<void>();
+}
+
+Task<Result<void>> Registration::begin_life() {
+  if (options_.founding) CO_TRY_VOID(co_await found_cluster());
   for (StatePtr view = proposer_.view(); !view->nodes.contains(options_.node);
        view = proposer_.view()) {
     co_await proposer_.changed(view->applied);

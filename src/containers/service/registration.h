@@ -31,6 +31,7 @@ class Registration {
   const std::optional<core::Life>& life() const { return life_; }
 
  private:
+  ports::Task<core::Result<void>> found_cluster();
   ports::Task<core::Result<void>> begin_life();
   ports::Task<core::Result<void>> keep_up_to_date();
   ports::Task<void> wait_for_facts();

@@ -13,6 +13,7 @@ import requests
 from conftest import BINARY, wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster
 from docker_host import docker_network  # noqa: F401 (a fixture)
+from network_lab import NetworkCluster, fetch, web
 
 EARLIER = os.environ.get("CLOUDULER_EARLIER_BINARY")
 PATIENT = {"node_timeout": "10m", "fence_timeout": "5m"}
@@ -98,3 +99,33 @@ def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_netw
                  lambda node=node: writer.kept <= {row["name"] for row in node.get("/v1/configs")["configs"]}, PATIENCE_SEC)
     assert [node.containers() for node in nodes] == containers
     assert cluster.check_one_writer("steady") == 1
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not EARLIER, reason="set CLOUDULER_EARLIER_BINARY to the program of an earlier release")
+def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_stack_is_deployed(docker_network, tmp_path, request):
+    cluster = NetworkCluster(docker_network, tmp_path / "shared", "ab", settings=PATIENT, binary=pathlib.Path(EARLIER))
+    request.node.nodes = a, b = list(cluster.nodes.values())
+    shop = {"proxy": web(ports=["8080:80"]), "db": web()}
+    cluster.up("shop", shop)
+    before = cluster.containers("shop")
+    for node in (a, b):
+        assert node.terminate() == 0
+        node.binary = BINARY
+        node.start()
+        cluster.wait_healthy()
+    wait_for("both nodes to report the new release", lambda: [a.node(name)["epoch"] for name in "ab"] == [2, 2])
+    with pytest.raises(AssertionError, match="finalize-upgrade"):
+        a.run("settings", "set", "network.enabled=true", "--api", a.url)
+    a.run("node", "finalize-upgrade", "--api", a.url)
+    assert a.get("/v1/settings/network").items() >= {"enabled": False, "port_mode": "host"}.items()
+    a.run("settings", "set", "network.enabled=true", "--api", a.url)
+    wait_for("both nodes to have checked their hosts", lambda: all(one["public_key"] for one in a.get("/v1/network")["nodes"]))
+    assert cluster.containers("shop") == before and a.get("/v1/networks")["networks"] == []
+
+    cluster.up("shop", shop)
+    db, proxy = cluster.containers("shop")
+    assert not {db.id, proxy.id} & {one.id for one in before}
+    wait_for("the proxy to reach the virtual IP", lambda: proxy.get("db") == db.hostname)
+    assert proxy.resolve("db") == [a.get("/v1/services/shop.db")["networks"][0]["virtual_ip"]]
+    assert [fetch(node.host.address, 8080) is not None for node in (a, b)] == [node is proxy.node for node in (a, b)]
