@@ -153,7 +153,8 @@ test_docker() {
   work=$(mktemp -d)  # Test hosts see only the temporary directory.
   root_with_package "$1" "$work/root"
   CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release \
-    $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py
+    $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
+    $folder/network/data_path_test.py
   rm -rf --one-file-system "$work"
 }
 

@@ -1,7 +1,6 @@
 """Traffic on the cluster network of three real Docker hosts, while all nodes are healthy."""
 import socket
 import subprocess
-import sys
 
 import pytest
 
@@ -176,7 +175,7 @@ def test_a_udp_flow_through_an_ingress_port_follows_a_replaced_backend(cluster):
 
 def test_an_ingress_port_does_not_take_a_port_from_a_program_on_the_host(cluster):
     a, b, _ = cluster.hosts
-    program = b.popen(sys.executable, "-m", "http.server", "2222", "--directory", b.dir, stderr=subprocess.DEVNULL)
+    program = b.popen("python3", "-m", "http.server", "2222", "--directory", b.dir, stderr=subprocess.DEVNULL)
     wait_for("the program to listen", lambda: fetch(b.address, 2222))
     cluster.up("git", {"server": web(on="c", ports=["2222:80"])})
     hostname = cluster.container("git.server.1").hostname

@@ -8,7 +8,6 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -100,7 +99,7 @@ class Container:
 
     def python(self, program, *arguments, **options):
         """Starts a Python program in the container's network namespace."""
-        return self.node.host.popen(*self.in_network(sys.executable, "-u", "-c", program, *arguments), text=True,
+        return self.node.host.popen(*self.in_network("python3", "-u", "-c", program, *arguments), text=True,
                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options)
 
 
