@@ -318,8 +318,13 @@ def test_a_secret_is_nowhere_but_in_the_memory_of_who_runs_it(cluster, tmp_path)
             found = subprocess.run(["grep", "-rlaF", "--devices=skip", secret, node.dir], capture_output=True, text=True)
             assert found.stdout == "", f"{node.name} has a secret on its disk"
 
+    def owners():  # Containers of other tests have their resolv.conf there.
+        return home.host.run("sh", "-c", "ls /run/clouduler/*/files")
+    assert "vault.reader.1-" in owners()
     cluster.remove("vault")
-    wait_for("its files to go", lambda: home.host.run("sh", "-c", "ls /run/clouduler/*/files") == "", PATIENCE_SEC)
+    wait_for("its files to go", lambda: "vault" not in owners(), PATIENCE_SEC)
+    left = home.host.run("sh", "-c", "cat /run/clouduler/*/files/*/* 2>/dev/null; true")
+    assert not any(secret in left for secret in secrets)
 
 
 KEPT = """\
