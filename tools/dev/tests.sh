@@ -38,7 +38,7 @@ test_lint() {
 # unit_tests PRESET KINDS SERVICE...: KINDS is a regular expression for model, sim, system and fuzz.
 # UNIT_TESTS, if set, is one for the names of the tests.
 unit_tests() {
-  local preset=$1 kinds=$2 code=0 what report all bad
+  local preset=$1 kinds=$2 code=0 what report ok bad
   shift 2
   what="unit tests and simulations ($preset: $*)"
   need "${SERVER_PACKAGES[@]}"
@@ -48,9 +48,9 @@ unit_tests() {
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
     --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._].*(${UNIT_TESTS:-.})" >"$report.log" 2>&1 || code=$?
   grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
-  all=$(sed -n '0,/tests="/s/.*tests="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
-  bad=$(sed -n '0,/failures="/s/.*failures="\([0-9]*\)".*/\1/p' "$report" | head -n 1)
-  tally $((${all:-0} - ${bad:-0})) "${bad:-0}" $code "$what"
+  ok=$(grep -c '<testcase .* status="run"' "$report" || true)
+  bad=$(grep -c '<testcase .* status="fail"' "$report" || true)
+  tally "$ok" "$bad" $code "$what"
   rm -f "$report" "$report.log"
 }
 

@@ -127,3 +127,22 @@ def test_on_another_distribution_dev_lists_what_to_install(tmp_path):
     assert done.returncode == 1
     for part in "fedora-43", "libboost-dev", "libraft-dev", "CLOUDULER_NO_INSTALL=1":
         assert part in done.stderr
+
+
+def test_a_skipped_unit_test_does_not_count_as_passed(tmp_path):
+    build = tmp_path / "build" / "release"
+    build.mkdir(parents=True)
+    (build / "CTestTestfile.cmake").write_text("""
+        add_test(base.model.passes true)
+        add_test(base.model.fails false)
+        add_test(base.model.skips echo SKIPPED)
+        add_test(base.model.disabled true)
+        set_tests_properties(base.model.skips PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)
+        set_tests_properties(base.model.disabled PROPERTIES DISABLED TRUE)""")
+    script = """
+        for step in say need need_versitygw compile_tests; do eval "$step() { :; }"; done
+        source "$0"
+        run_tests unit"""
+    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], cwd=tmp_path, capture_output=True, text=True,
+                          timeout=60, check=False)
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed")
