@@ -159,6 +159,13 @@ class Node:
         except requests.RequestException:
             return False
 
+    def metric(self, series):
+        """The value of a series, named as in /metrics with its labels. Fails if the node does not report it."""
+        lines = requests.get(f"{self.admin_url}/metrics", timeout=60).text.splitlines()
+        values = [line.split()[-1] for line in lines if line.startswith(f"{series} ")]
+        assert len(values) == 1, f"/metrics has {len(values)} lines for {series}"
+        return float(values[0])
+
     def output(self):
         """All that the process has written to stdout and stderr, over all its lives."""
         return self.log.read_text(errors="replace") if self.log.exists() else ""

@@ -1,7 +1,6 @@
 """Balancing, draining and removing nodes, on real nodes and under load."""
 import json
 import pathlib
-import re
 import sys
 
 import pytest
@@ -45,8 +44,7 @@ def add_with_kafka(cluster, id):
 def measure_traffic(nodes):
     """The bytes that each node appends during the next 80 kB, from its metrics and not from the balancer's estimates."""
     def totals():
-        texts = [requests.get(f"{node.admin_url}/metrics", timeout=30).text for node in nodes]
-        return [float(re.search(r"^clouduler_append_bytes_total (\S+)", text, re.M)[1]) for text in texts]
+        return [node.metric("clouduler_append_bytes_total") for node in nodes]
     before = totals()
     wait_for("appends", lambda: sum(totals()) > sum(before) + 80_000)
     return [after - start for after, start in zip(totals(), before, strict=True)]

@@ -229,7 +229,7 @@ def test_a_single_node_and_fsck_name_an_object_whose_commit_the_log_lacks(new_no
     node = new_node(**urls("chain+file", tmp_path), **NO_UPLOADS, upload_bytes=1 << 16).start()
     assert create(node, "s") == 201
     assert append(node, "s", "x" * (1 << 17)) == 204
-    wait_for("an upload", lambda: "\nclouduler_uploads_total 1\n" in requests.get(f"{node.admin_url}/metrics", timeout=30).text)
+    wait_for("an upload", lambda: node.metric("clouduler_uploads_total") == 1)
     assert append(node, "s", "records the trim of the write-ahead log") == 204
     node.kill9()
     lose_log_from(tmp_path, COMMIT_OBJECT)

@@ -81,7 +81,7 @@ def test_a_wal_in_a_bucket_is_uploaded_after_500_objects_by_default(new_s3_node)
             assert requests.post(node.stream("s"), data="x", headers=TYPE, timeout=30).ok
 
     def has_uploaded():
-        return "clouduler_uploads_total 0" not in requests.get(f"{node.admin_url}/metrics", timeout=30).text.splitlines()
+        return node.metric("clouduler_uploads_total") > 0
     append(400)
     assert not has_uploaded()
     append(110)

@@ -5,7 +5,6 @@ import signal
 import time
 
 import pytest
-import requests
 
 from cluster import NODE_TIMEOUT_SEC, append, append_patiently, cluster, create, text_of  # noqa: F401
 from conftest import wait_for
@@ -93,11 +92,6 @@ def test_a_node_moves_to_the_second_host_when_the_first_becomes_read_only(new_no
     assert f"PostgreSQL 127.0.0.1:{blue.port} is read-only" in node.output()
 
 
-def metric(node, name):
-    text = requests.get(f"{node.admin_url}/metrics", timeout=30).text
-    return sum(float(line.split()[-1]) for line in text.splitlines() if line.startswith(name))
-
-
 def test_a_bucket_that_refuses_batch_deletes_is_reported_at_start_and_at_each_trim(new_node, s3):
     with FaultyProxy(s3.port, 0) as proxy:
         proxy.refuses = lambda method, path: method == "POST" and "?delete" in path
@@ -107,7 +101,7 @@ def test_a_bucket_that_refuses_batch_deletes_is_reported_at_start_and_at_each_tr
         assert s3.keys("records", "probe/") == []
         assert create(node, "a") == 201
         wait_for("two failed trims",
-                 lambda: append(node, "a", "x") == 204 and metric(node, "clouduler_wal_trim_failures_total") >= 2)
+                 lambda: append(node, "a", "x") == 204 and node.metric("clouduler_wal_trim_failures_total") >= 2)
         assert node.output().count("trimming the write-ahead log failed and will be retried: ") == 1
         first = min(key for key in s3.keys("records", "wal/") if key.rsplit("/", 1)[1].startswith("0" * 12))
         proxy.refuses = lambda method, path: False
@@ -121,7 +115,7 @@ def test_no_node_exits_when_the_bucket_dies_during_a_write_and_returns(cluster, 
     s3.pause()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         pool.submit(append, nodes[1], name, "meanwhile\n", allow_redirects=False)
-        wait_for("the write to be under way", lambda: metric(nodes[1], "clouduler_wal_stuck_milliseconds") > 0)
+        wait_for("the write to be under way", lambda: nodes[1].metric("clouduler_wal_stuck_milliseconds") > 0)
         s3.stop()  # That write's outcome is unknown. The writes of the other nodes are refused.
         time.sleep(3 * NODE_TIMEOUT_SEC)  # Longer than the retries of a refused write.
         s3.start()

@@ -7,7 +7,6 @@ import struct
 import time
 
 import pytest
-import requests
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic
 
@@ -36,8 +35,7 @@ def end_offset(servers, topic):
 
 def removed_records(node):
     """Since the start of the node's process."""
-    metrics = requests.get(f"{node.admin_url}/metrics", timeout=60).text
-    return float(re.search(r"^clouduler_\w*removed_records_total\S* (\S+)$", metrics, re.M)[1])
+    return node.metric("clouduler_key_compaction_removed_records_total")
 
 
 @pytest.mark.parametrize("codec", ["none", "zstd"])

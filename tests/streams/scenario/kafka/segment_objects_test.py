@@ -19,9 +19,7 @@ MIB = 1 << 20
 
 
 def counter(node, name):
-    lines = requests.get(f"{node.admin_url}/metrics", timeout=30).text.splitlines()
-    [value] = [line.split()[1] for line in lines if line.startswith(f"clouduler_{name}_total ")]
-    return float(value)
+    return node.metric(f"clouduler_{name}_total")
 
 
 def write(node, written=None, rounds=30):

@@ -3,7 +3,6 @@ import json
 import time
 from typing import NamedTuple
 
-import requests
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
@@ -29,9 +28,7 @@ def compact(node, *words, status=0):
 
 
 def metric(node, name):
-    lines = requests.get(f"{node.admin_url}/metrics", timeout=30).text.splitlines()
-    [value] = [line.split()[1] for line in lines if line.startswith(f"clouduler_key_compaction_{name} ")]
-    return float(value)
+    return node.metric(f"clouduler_key_compaction_{name}")
 
 
 def updates(rounds, keys, label="value", padding=0):
