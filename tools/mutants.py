@@ -25,7 +25,7 @@ NOTICED_BY = {
     "engine": ("streams_sim_test", "EngineSimTest.AnyRun*:EngineSimTest.ACrash*:StreamExpiryTest.*:ClusterExpiryTest.*:SegmentObjectsTest.*", 60),
     "cluster": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 1000),
     "cluster_rare": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 5000),
-    "recovery": ("streams_sim_test", "RecoveryInvariantTest.*:RecoverySimTest.No*:KafkaRecoverySimTest.*", 100),
+    "recovery": ("streams_sim_test", "RecoveryInvariantTest.*:RecoveryTransactionTest.*:RecoverySimTest.No*:KafkaRecoverySimTest.*", 100),
     "containers": ("containers_sim_test", "ContainerFoundingTest.*:ContainerNetworkTest.*:ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
     "raft": ("containers_sim_test", "RaftSimTest.*", 100),
     "transactions": ("streams_sim_test", "TransactionSimTest.*", 60),

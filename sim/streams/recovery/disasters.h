@@ -43,8 +43,7 @@ class Disasters {
   /// Sometimes loses the database and all nodes at once. Call it right after an acknowledgement.
   void provoke();
 
-  /// Rises with each loss, and again when the last node has moved to the recovered database.
-  std::uint64_t phase() const { return phase_; }
+  /// False from a loss until the last node has moved to the recovered database.
   bool is_calm() const { return phase_ % 2 == 0; }
   /// Whether the node uses the newest database.
   bool is_current(const StreamNode& node) const { return &node.database() == &database(); }
@@ -92,7 +91,7 @@ class Disasters {
   std::deque<Database> databases_;  // Oldest first.
   std::unique_ptr<RecoveryProcess> process_;
   core::Time usual_duration_ = std::chrono::milliseconds(60);  // Of a whole recovery.
-  std::uint64_t phase_ = 0;
+  std::uint64_t phase_ = 0;                                    // Rises whenever is_calm() changes.
   bool is_stopped_ = false;
 };
 

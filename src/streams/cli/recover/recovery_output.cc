@@ -25,7 +25,6 @@ constexpr std::array kDatabaseStateNames{"empty",    "current",       "outdated"
 constexpr std::array kAlwaysAtRisk{
     "requests that were not acknowledged, even if readers have seen their effect",
     "expiries and transaction timeouts of the last second, which will happen again",
-    "partitions added to an open transaction in the last second, so that its producer must abort",
     "operator changes of the last second, such as slots, transfers, drains and balancing",
     "deletions, trims, topic settings and token revocations made while the stores were full or "
     "unavailable"};

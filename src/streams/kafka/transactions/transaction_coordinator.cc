@@ -138,7 +138,8 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
     const TransactionVerdict verdict = judge_joining(*now, producer, streams);
     if (verdict.action == TransactionAction::answer) {
       // What this view has as open may be an earlier transaction, which another node has ended.
-      if (has_asked) co_return verdict.error;
+      if (has_asked && verdict.error != ErrorCode::none) co_return verdict.error;
+      if (has_asked) co_return co_await once_durable();
       has_asked = true;
       if (!co_await context.ports.proposer.sync()) co_return ErrorCode::coordinator_not_available;
       continue;
@@ -156,7 +157,7 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
                                 .at_ms = context.now_ms()};
     const auto outcome = co_await context.ports.proposer.propose(command);
     if (!outcome) co_return ErrorCode::coordinator_not_available;
-    if (outcome->holds()) co_return ErrorCode::none;
+    if (outcome->holds()) co_return co_await once_durable();
     switch (outcome->verdict) {
       case cmdlog::Verdict::changed_since: break;  // Look again.
       case cmdlog::Verdict::not_found: co_return ErrorCode::unknown_topic_or_partition;

@@ -62,10 +62,6 @@ class KafkaClusterRun {
     std::optional<bool> is_committed = false;  // None: that was asked for, and not granted.
   };
 
-  std::uint64_t disaster_phase() {
-    return cluster.disasters() == nullptr ? 0 : cluster.disasters()->phase();
-  }
-
   ports::Task<void> count(std::string name) {
     SimMember member(cluster, kCounting, seconds(6));
     SimProducer producer(cluster, name);
@@ -77,7 +73,6 @@ class KafkaClusterRun {
         const ErrorCode beaten = co_await member.beat();
         if (beaten != ErrorCode::none) break;
         if (share.empty()) continue;
-        const std::uint64_t phase = disaster_phase();
         if (!goes_on || producer.has_strays()) {
           const ErrorCode begun = co_await producer.begin();
           EXPECT_EQ(begun, ErrorCode::none);
@@ -85,10 +80,7 @@ class KafkaClusterRun {
         const std::int32_t partition = share[world_.random().below(share.size())];
         const ErrorCode error = co_await count_one(member, producer, partition);
         goes_on = error == ErrorCode::none;
-        // A recovery may lose that a partition was added, or that the transaction timed out.
-        const bool met_disaster = phase % 2 == 1 || phase != disaster_phase();
-        if (!goes_on && met_disaster) cluster.note("transaction failed during a recovery");
-        EXPECT_TRUE(goes_on || producer.is_fenced() || met_disaster)
+        EXPECT_TRUE(goes_on || producer.is_fenced())
             << "at " << world_.now().count() << " us " << name << " hears " << name_of(error);
       }
     }

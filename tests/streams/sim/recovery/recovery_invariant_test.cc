@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include <memory>
+#include <optional>
 #include <variant>
 
 #include "base/log/entry.h"
@@ -98,30 +99,60 @@ TEST_F(RecoveryInvariantTest, ACreationIsNotAcknowledgedWithoutTheStores) {  // 
   EXPECT_NE(view()->find("/a"), nullptr);
 }
 
-TEST_F(RecoveryInvariantTest, ACommitIsNotAcknowledgedWithoutTheStores) {  // P27
-  node(0).options().kafka = "simulated:9092";
-  ASSERT_TRUE(start(0));
-  KafkaFront front(*node(0).engine(), 1);
-  const core::NodeId id = node(0).id();
-  kafka::CreateTopicsRequest creation;
-  creation.topics.push_back({.name = "t", .partitions = 1, .configs = {}});
-  ASSERT_EQ(world.run(id, front.service.create_topics(creation)).at(0).error, ErrorCode::none);
-  const auto producer = world.run(id, front.transactions.begin({"p", 60'000}));
-  ASSERT_EQ(producer.error, ErrorCode::none);
-  const kafka::TransactionalProducer who{"p", producer.id, producer.epoch};
-  const auto added = world.run(id, front.transactions.join({who, {{"t", {0}}}}));
-  ASSERT_EQ(added.at(0).partitions.at(0).second, ErrorCode::none);
+/// A started node with a topic and a transactional producer.
+class RecoveryTransactionTest : public RecoveryInvariantTest {
+ protected:
+  void SetUp() override {
+    node(0).options().kafka = "simulated:9092";
+    ASSERT_TRUE(start(0));
+    front.emplace(*node(0).engine(), 1);
+    kafka::CreateTopicsRequest creation;
+    creation.topics.push_back({.name = "t", .partitions = 1, .configs = {}});
+    ASSERT_EQ(world.run(id, front->service.create_topics(creation)).at(0).error, ErrorCode::none);
+    const auto producer = world.run(id, front->transactions.begin({"p", 60'000}));
+    ASSERT_EQ(producer.error, ErrorCode::none);
+    who = {"p", producer.id, producer.epoch};
+  }
+  void TearDown() override { kill_all(); }
 
+  ErrorCode add_partition() {
+    const auto topics = world.run(id, front->transactions.join({who, {{"t", {0}}}}));
+    return topics.at(0).partitions.at(0).second;
+  }
+  ErrorCode commit() { return world.run(id, front->transactions.end({who, true})); }
+
+  const core::NodeId id = node(0).id();
+  std::optional<KafkaFront> front;
+  kafka::TransactionalProducer who;
+};
+
+TEST_F(RecoveryTransactionTest, ACommitIsNotAcknowledgedWithoutTheStores) {  // P27
+  ASSERT_EQ(add_partition(), ErrorCode::none);
   object_link(0).is_hung = wal_link(0).is_hung = true;
   for (int attempt = 0; attempt < 2; ++attempt) {
-    EXPECT_EQ(world.run(id, front.transactions.end({who, true})),
-              ErrorCode::coordinator_not_available);
+    EXPECT_EQ(commit(), ErrorCode::coordinator_not_available);
   }
-  EXPECT_EQ(world.run(id, front.transactions.begin({"q", 60'000})).error,
+  EXPECT_EQ(world.run(id, front->transactions.begin({"q", 60'000})).error,
             ErrorCode::coordinator_not_available);
   object_link(0).is_hung = wal_link(0).is_hung = false;
-  EXPECT_EQ(world.run(id, front.transactions.end({who, true})), ErrorCode::none);
-  kill_all();
+  EXPECT_EQ(commit(), ErrorCode::none);
+}
+
+TEST_F(RecoveryTransactionTest, AnAddedPartitionIsNotAcknowledgedWithoutTheStores) {  // P27
+  object_link(0).is_hung = wal_link(0).is_hung = true;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(add_partition(), ErrorCode::coordinator_not_available) << "attempt " << attempt;
+  }
+  object_link(0).is_hung = wal_link(0).is_hung = false;
+  EXPECT_EQ(add_partition(), ErrorCode::none);
+}
+
+TEST_F(RecoveryTransactionTest, ATransactionWithoutRecordsIsStillOpenAfterARecovery) {  // P27
+  ASSERT_EQ(add_partition(), ErrorCode::none);
+  ASSERT_EQ(lose_and_recover(), "");
+  front.emplace(*node(0).engine(), 2);
+  EXPECT_EQ(world.run(id, front->transactions.end({.producer = who, .commits = false})),
+            ErrorCode::none);
 }
 
 TEST_F(RecoveryInvariantTest, AnOldNodeDeletesNothingAfterARecovery) {  // P29
