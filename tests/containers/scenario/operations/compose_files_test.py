@@ -178,6 +178,7 @@ def test_check_warns_of_outside_sources_and_rejects_links_and_large_directories(
     for volume in ("../files/x:/x:ro", "../files:/x", "~/y:/y:ro"):
         assert "needs --allow-outside" in check(volume)
         assert "--allow-outside" not in check(volume, "--allow-outside")
+    assert ": warning: ../files/x is outside" in check("../files/x:/x:ro")
     assert "--allow-outside" not in check("../missing:/x")
     for volume in ("./link:/x:ro", "./link/x:/x:ro", "./link:/x"):
         assert "symbolic link leads out" in check(volume, "--allow-outside", status=1)

@@ -9,7 +9,7 @@ std::string text_of(const Message& message) {
   const std::string path = message.path.empty() ? "" : message.path + ": ";
   const std::string at =
       message.line == 0 ? "" : fmt::format("{}:{}: ", message.line, message.column);
-  const std::string file = message.file.empty() ? "" : message.file + ":";
+  const std::string file = message.file.empty() ? "" : message.file + (at.empty() ? ": " : ":");
   return fmt::format("{}{}{}: {}{}", file, at, severity, path, message.text);
 }
 
