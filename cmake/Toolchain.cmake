@@ -44,9 +44,6 @@ endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   # Otherwise the time stamp inside a precompiled header defeats ccache.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
-  if(CLOUDULER_SANITIZE MATCHES "undefined")
-    add_compile_options(-fno-sanitize=function)  # clang 14 cannot emit it for coroutines
-  endif()
 endif()
 
 # Only our own code is held to these; headers of packages are system headers.
@@ -54,6 +51,10 @@ add_library(warnings INTERFACE)
 target_compile_options(warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 if(CLOUDULER_WERROR)
   target_compile_options(warnings INTERFACE -Werror)
+  if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+    # clang reports libstdc++ 12's own std::stable_sort, and `[name = name]` for a structured binding.
+    target_compile_options(warnings INTERFACE -Wno-error=deprecated-declarations -Wno-error=shadow)
+  endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports these inside inlined library code (coroutine frames, std::string, tl::expected)

@@ -29,7 +29,7 @@ SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGE
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
   openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
-CLANG_PACKAGES=(clang-14 libclang-rt-14-dev llvm-14)
+CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
 KAFKA_PACKAGES=(maven default-jdk-headless)
 COMPARE_PACKAGES=(wrk curl)
 

@@ -101,7 +101,6 @@ struct ServeOptions {
   std::string phase_file;                                // Empty: none.
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads, or pretends to.
   std::string log_level;                                 // trace, debug, info, warn or error.
-  bool operator==(const ServeOptions&) const = default;
 };
 
 const std::vector<FlagSpec>& serve_flags();

@@ -76,7 +76,7 @@ TEST_F(DeployChoiceTest, WithTheNetworkOffTheSpecIsThatOfEarlierReleases) {
 }
 
 TEST_F(DeployChoiceTest, AStackWithoutNetworksNeedsNoSupportFromItsHosts) {
-  for (const std::uint32_t node : {1, 2, 3}) remove_support(node);
+  for (const std::uint32_t node : {1u, 2u, 3u}) remove_support(node);
   const NetworkChoice choice = deploy(tests::stack({tests::service("web")}));
   EXPECT_FALSE(choice.is_on_cluster_network);
   EXPECT_THAT(choice.warnings, IsEmpty());

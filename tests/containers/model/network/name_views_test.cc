@@ -79,7 +79,8 @@ TEST_F(NameViewsTest, ADnsRoundRobinServiceResolvesToItsHealthyInstances) {
   ServiceSpec web = networked("web", 3);
   web.is_dns_round_robin = true;
   world_.deploy("shop", cluster_stack({web}));
-  for (const std::uint32_t node : {1, 2, 3}) world_.start("shop.web." + std::to_string(node), node);
+  for (const std::uint32_t node : {1u, 2u, 3u})
+    world_.start("shop.web." + std::to_string(node), node);
   world_.report("shop.web.2", RunState::unhealthy);
   EXPECT_THAT(resolve("shop.web.1", "web"),
               ElementsAre(world_.address("shop.web.1"), world_.address("shop.web.3")));

@@ -54,7 +54,7 @@ TEST_F(NetworkPlanTest, ANodeGetsOnlyTheNetworksAndVirtualIpsOfItsRuns) {
 }
 
 TEST_F(NetworkPlanTest, EveryNodePublishesTheIngressPorts) {
-  for (const std::uint32_t node : {1, 2, 3}) {
+  for (const std::uint32_t node : {1u, 2u, 3u}) {
     EXPECT_THAT(plan(node).ingress, ElementsAre(IngressPort{false, 80, 8080, {web1_, web2_}}));
   }
 }

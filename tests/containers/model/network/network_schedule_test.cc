@@ -40,7 +40,7 @@ class NetworkScheduleTest : public testing::Test {
   }
 
   void break_tunnel_of_node_3() {
-    for (const std::uint32_t node : {1, 2}) {
+    for (const std::uint32_t node : {1u, 2u}) {
       world_.change_facts(node, [](NodeFacts& facts) { facts.network.unreached = {NodeId{3}}; });
     }
   }

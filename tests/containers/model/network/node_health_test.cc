@@ -25,7 +25,7 @@ class NetworkHealthTest : public testing::Test {
  protected:
   NetworkHealthTest() {
     world_.deploy("shop", tests::cluster_stack({tests::networked("web", 3)}));
-    for (const std::uint32_t node : {1, 2, 3})
+    for (const std::uint32_t node : {1u, 2u, 3u})
       world_.start("shop.web." + std::to_string(node), node);
   }
 
