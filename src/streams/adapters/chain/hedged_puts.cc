@@ -51,7 +51,7 @@ ports::Task<core::Result<void>> HedgedPuts::put(std::uint64_t number, std::strin
   attempts->number = number;
   attempts->name = std::move(name);
   attempts->parts = std::move(parts);
-  return race(std::move(attempts));
+  return race(races_.insert(races_.end(), std::move(attempts)));
 }
 
 std::optional<std::uint64_t> HedgedPuts::lowest_in_flight() const {
@@ -59,8 +59,9 @@ std::optional<std::uint64_t> HedgedPuts::lowest_in_flight() const {
   return *shared_->in_flight.begin();
 }
 
-ports::Task<core::Result<void>> HedgedPuts::race(std::shared_ptr<Race> race) {
+ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
   using ports::asio::experimental::awaitable_operators::operator||;
+  const std::shared_ptr<Race>& race = *entry;
   std::uint64_t bytes = 0;
   for (const core::Bytes& part : race->parts) bytes += part.size();
   const std::optional<core::Time> delay = shared_->policy.begin(bytes);
@@ -73,8 +74,10 @@ ports::Task<core::Result<void>> HedgedPuts::race(std::shared_ptr<Race> race) {
     start_attempt(race);
   }
   while (!race->decided && race->running > 0) co_await race->changed.wait();
-  if (race->decided) co_return *race->decided;
-  co_return tl::unexpected<core::Error>(*race->failure);
+  const core::Result<void> outcome =
+      race->decided ? *race->decided : tl::unexpected<core::Error>(*race->failure);
+  races_.erase(entry);
+  co_return outcome;
 }
 
 void HedgedPuts::start_attempt(const std::shared_ptr<Race>& race) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -38,8 +39,9 @@ class HedgedPuts {
     std::multiset<std::uint64_t> in_flight{};
   };
   struct Race;
+  using Races = std::list<std::shared_ptr<Race>>;
 
-  ports::Task<core::Result<void>> race(std::shared_ptr<Race> race);
+  ports::Task<core::Result<void>> race(Races::iterator entry);
   void start_attempt(const std::shared_ptr<Race>& race);
   static ports::Task<void> attempt(ports::ObjectStore& store, ports::Timers& timers,
                                    std::shared_ptr<Shared> shared, std::shared_ptr<Race> race);
@@ -48,6 +50,8 @@ class HedgedPuts {
   ports::ObjectStore& store_;
   ports::Timers& timers_;
   std::shared_ptr<Shared> shared_;  // Null: no hedging.
+  // The races that a caller waits for. A race holds its suspended caller, which must not own it.
+  Races races_;
 };
 
 }  // namespace adapters
