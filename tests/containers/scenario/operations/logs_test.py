@@ -10,7 +10,7 @@ import threading
 import pytest
 import requests
 
-from conftest import BINARY, wait_for
+from conftest import BINARY, SANITIZED, wait_for
 from container_cluster import PATIENCE_SEC
 from docker_host import IMAGE
 from network_lab import network_cluster
@@ -195,7 +195,8 @@ def test_a_stalled_reader_of_a_flood_costs_little_memory_and_loses_nothing(clust
         after = [resident_kib(node) for node in cluster.nodes.values()]
         assert stalled.recv(12) == b"HTTP/1.1 200"
     print(f"RSS in KiB before and after 30 MB: {before} {after}")
-    assert all(new - old < 10 * 1024 for old, new in zip(before, after, strict=True))
+    if not SANITIZED:  # AddressSanitizer keeps up to 256 MiB of freed memory.
+        assert all(new - old < 10 * 1024 for old, new in zip(before, after, strict=True))
     assert [int(line.split()[0]) for line in follower.lines[:-1]] == list(range(1, lines + 1))
     cluster.remove("flood")
 
