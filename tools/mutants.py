@@ -12,6 +12,7 @@ Exit 1 if the unchanged tree fails, if a mutant survives, or if its text is not 
 import os
 import pathlib
 import queue
+import re
 import shutil
 import subprocess
 import sys
@@ -42,6 +43,11 @@ PARTS = ("src", "sim", "tests", "bench", "fuzz", "cmake", "tools", "CMakeLists.t
 MADE = {"node_modules", "__pycache__"}  # By installing and running, not by us.
 CRASHES, CALM_SEEDS = "40", 10
 PATIENCE = 1200  # Seconds; a run that does not end has not noticed anything.
+FAILED_ASSERTION = re.compile(r": Failure$|: CHECK\(.*\) failed$", re.MULTILINE)  # GoogleTest's or the product's.
+
+
+class CrashError(Exception):
+    """A test program failed before any assertion did, so the run does not show that the tests cover the mutant."""
 
 
 def read(path):
@@ -103,8 +109,10 @@ class Tree:
         done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=PATIENCE)
         if done.returncode == 0:
             return None
-        lines = (done.stdout + done.stderr).split("\n")
-        for line in lines:
+        output = done.stdout + done.stderr
+        if not FAILED_ASSERTION.search(output):
+            raise CrashError(f"{program} ended with status {done.returncode} without a failed assertion:\n{output[-500:]}")
+        for line in output.split("\n"):
             if "Which is:" in line or "CHECK" in line or "check" in line:
                 return line.strip()
         return f"exit code {done.returncode}"
@@ -144,6 +152,8 @@ class Tree:
                     broken = self.run(program, tests, 4 * seeds)
             except subprocess.TimeoutExpired:
                 pass
+            except CrashError as crash:
+                print(f"{path.stem}: {crash}", flush=True)
         self.write(before)
         took = time.monotonic() - begun
         if broken is None:

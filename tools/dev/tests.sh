@@ -8,14 +8,14 @@ if [ "${1:-}" != run ]; then
   unset AWS_CONTAINER_CREDENTIALS_{RELATIVE,FULL}_URI AWS_WEB_IDENTITY_TOKEN_FILE
 fi
 
-passed=0 failed=0
+passed=0 failed=0 failed_steps=()
 ALL_SERVICES=(base streams containers main)
 
 # tally PASSED FAILED EXIT_CODE WHAT: a step that fails without a failed test counts as one failure.
 tally() {
   passed=$((passed + $1)) failed=$((failed + $2))
   if [ "$3" != 0 ] && [ "$2" = 0 ]; then failed=$((failed + 1)); fi
-  if [ "$3" = 0 ]; then say "$4: passed"; else say "$4: FAILED"; fi
+  if [ "$3" = 0 ]; then say "$4: passed"; else say "$4: FAILED"; failed_steps+=("$4"); fi
 }
 
 # ---- steps ---------------------------------------------------------------------------------------
@@ -245,6 +245,7 @@ run_tests() {
     fuzz) fuzzers 30 ;;
     *) die "no tests are called '$1'; ./dev help lists them" ;;
   esac
+  [ ${#failed_steps[@]} = 0 ] || printf 'FAILED: %s\n' "${failed_steps[@]}"
   echo "$passed passed, $failed failed"
   [ "$failed" = 0 ]
 }

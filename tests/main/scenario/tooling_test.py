@@ -12,6 +12,7 @@ sys.path.append(str(ROOT / "tools"))
 import clang_tidy
 import layout
 import lint
+import mutants
 
 FAILS_ONCE = """
 import pathlib
@@ -146,3 +147,40 @@ def test_a_skipped_unit_test_does_not_count_as_passed(tmp_path):
     done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], cwd=tmp_path, capture_output=True, text=True,
                           timeout=60, check=False)
     assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed")
+
+
+def test_the_summary_names_the_steps_that_failed():
+    script = """
+        source "$0"
+        say() { :; }
+        need() { :; }
+        test_lint() { tally 0 0 1 linters; }
+        unit_tests() { tally 5 0 0 "unit tests"; }
+        parallel_scenarios() { tally 2 1 1 "core scenarios"; }
+        run_tests"""
+    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], capture_output=True, text=True, timeout=60,
+                          check=False)
+    assert done.stdout.splitlines() == ["FAILED: linters", "FAILED: core scenarios", "7 passed, 2 failed"]
+
+
+@pytest.mark.parametrize(("program", "caught"), [
+    ("echo 'a_test.cc:7: Failure'; exit 1", True),
+    ("echo 'a.cc:7: CHECK(sealed) failed' >&2; kill -ABRT $$", True),
+    ("echo 'a_test.cc:7: Failure'; kill -SEGV $$", True),
+    ("kill -SEGV $$", False),
+    ("kill -KILL $$", False),
+    ("exit 0", False),
+])
+def test_only_a_failed_assertion_catches_a_mutant(tmp_path, monkeypatch, program, caught):
+    monkeypatch.setattr(mutants, "WORK", tmp_path)
+    tree = mutants.Tree(0)
+    tree.build_dir.mkdir(parents=True)
+    (tree.build_dir / "build.ninja").write_text("rule copy\n  command = cp $in $out\nbuild base_model_test: copy ../../source\n")
+    source = tree.root / "source"
+    source.write_text("#!/bin/sh\nulimit -c 0\noriginal\n")
+    source.chmod(0o755)
+    mutant = tmp_path / "log" / "example.mutant"
+    mutant.parent.mkdir()
+    mutant.write_text(f"A bug.\n\nsource\n<<<<\noriginal\n====\n{program}\n>>>>\n")
+    assert tree.try_out(mutant) == caught
+    assert "original" in source.read_text()
