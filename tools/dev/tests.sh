@@ -139,7 +139,9 @@ LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{s
 scenario_group() {
   local kafka=tests/streams/scenario/kafka marks="not suite and not load"
   case "$2" in
-    node) parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" ;;
+    node)  # The ignored files test packages, which only the parts `install`, `clone-*` and `arm64` build.
+      parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
+        --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
     containers) parallel_scenarios "$1" tests/containers -m "$marks" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
