@@ -75,6 +75,21 @@ TEST_F(ContainerNetworkTest, AnInstanceGetsConnectionsOnlyOnceItIsHealthy) {
   EXPECT_TRUE(wait([&] { return backends("web") == Nodes{1, 2, 3}; }));
 }
 
+TEST_F(ContainerNetworkTest, TheOnlyInstanceGetsConnectionsOnlyWhileItIsHealthy) {
+  host(2).machine().programs["good"].healthy_after = 30s;
+  add("client", 1);
+  add("web", 2).health.emplace().test = {"CMD", "true"};
+  start_stack(2);
+  EXPECT_FALSE(world_.run_until([&] { return !backends("web").empty(); }, 20s));
+  ASSERT_TRUE(wait([&] { return backends("web") == Nodes{2}; }));
+  const DataPath now = path();
+  for (const Interface& one : now.interfaces()) {
+    if (one.run.instance.service == "web") host(2).machine().make_unhealthy(one.container);
+  }
+  EXPECT_TRUE(wait([&] { return backends("web").empty(); }));
+  EXPECT_EQ(nodes_of("web"), Nodes{2});
+}
+
 // ---- network fencing ---------------------------------------------------------------------------
 
 TEST_F(ContainerNetworkTest, ANodeStaysFencedUntilItsStaleContainersHaveStopped) {
