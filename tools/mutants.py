@@ -180,7 +180,11 @@ def main(names):
             print(built.stdout[-3000:])
             return 1
         everything = ":".join(tests for its, tests, _ in NOTICED_BY.values() if its == program)
-        if broken := first.run(program, everything, CALM_SEEDS):
+        try:
+            broken = first.run(program, everything, CALM_SEEDS)
+        except CrashError as crash:
+            broken = str(crash)
+        if broken:
             print(f"mutants: the unchanged tree fails already: {broken}")
             return 1
     caught = []

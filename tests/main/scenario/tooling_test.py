@@ -2,6 +2,7 @@
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 import pytest
 import tiers
@@ -130,6 +131,12 @@ def test_on_another_distribution_dev_lists_what_to_install(tmp_path):
         assert part in done.stderr
 
 
+def run_with_test_steps(script, cwd):
+    """Runs a shell script in which $0 is the file that defines the steps of `./dev test`."""
+    return subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], cwd=cwd, capture_output=True, text=True,
+                          timeout=60, check=False)
+
+
 def test_a_skipped_unit_test_does_not_count_as_passed(tmp_path):
     build = tmp_path / "build" / "release"
     build.mkdir(parents=True)
@@ -144,12 +151,11 @@ def test_a_skipped_unit_test_does_not_count_as_passed(tmp_path):
         for step in say need need_versitygw compile_tests; do eval "$step() { :; }"; done
         source "$0"
         run_tests unit"""
-    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], cwd=tmp_path, capture_output=True, text=True,
-                          timeout=60, check=False)
+    done = run_with_test_steps(script, tmp_path)
     assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed")
 
 
-def test_the_summary_names_the_steps_that_failed():
+def test_the_summary_names_the_steps_that_failed(tmp_path):
     script = """
         source "$0"
         say() { :; }
@@ -158,8 +164,7 @@ def test_the_summary_names_the_steps_that_failed():
         unit_tests() { tally 5 0 0 "unit tests"; }
         parallel_scenarios() { tally 2 1 1 "core scenarios"; }
         run_tests"""
-    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], capture_output=True, text=True, timeout=60,
-                          check=False)
+    done = run_with_test_steps(script, tmp_path)
     assert done.stdout.splitlines() == ["FAILED: linters", "FAILED: core scenarios", "7 passed, 2 failed"]
 
 
@@ -184,3 +189,12 @@ def test_only_a_failed_assertion_catches_a_mutant(tmp_path, monkeypatch, program
     mutant.write_text(f"A bug.\n\nsource\n<<<<\noriginal\n====\n{program}\n>>>>\n")
     assert tree.try_out(mutant) == caught
     assert "original" in source.read_text()
+
+
+def test_a_crash_without_a_mutant_is_reported(monkeypatch, capsys):
+    tree = mock.Mock()
+    tree.build.return_value.returncode = 0
+    tree.run.side_effect = mutants.CrashError("status -11")
+    monkeypatch.setattr(mutants, "Tree", lambda _: tree)
+    assert mutants.main(["base"]) == 1
+    assert "the unchanged tree fails already: status -11" in capsys.readouterr().out
