@@ -12,8 +12,9 @@ namespace ports {
 struct SilentNode {
   core::NodeId id{};
   std::string name;
-  std::string address;   // Where its peers reached it.
-  std::string hostname;  // As it said itself.
+  std::string address;      // Where its peers reached it.
+  std::string hostname;     // As it said itself.
+  std::string client = {};  // DriveStatus::client of its mount; empty: the mount is not managed.
 };
 
 /// Keeps a machine off a replicated drive, at the storage itself. What was killed there is not
