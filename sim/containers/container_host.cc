@@ -18,6 +18,7 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       network_(shared.world, shared.lan, options_.node, machine_),
       guard_(shared.world, machine_),
       files_(shared.world, shared.marks, machine_.missing_paths),
+      drives_(shared.world, options_.node, machine_, files_, shared.storage),
       memory_(shared.world),
       raft_(shared.world, shared.judge, options_.node),
       has_guard_(has_guard) {
@@ -65,16 +66,18 @@ void ContainerHost::start_daemon() {
                                     .peers = *peers_,
                                     .engine = *engine_,
                                     .files = files_,
+                                    .mounts = drives_,
                                     .memory = memory_,
                                     .guard = guard_link_.get(),
                                     .timers = timers_,
                                     .random = shared_.world.random(),
                                     .secrets = container::SecretBox(kSealingKey),
                                     .backups = shared_.backups,
-                                    .storage = shared_.storage,
+                                    .storage = &drives_,
                                     .network = network_link_.get()};
   daemon_ = std::make_unique<drivers::ContainerNode>(std::move(ports), options_);
   daemon_->log_line = [this](const std::string& line) { log_line(line); };
+  daemon_->log_warning = daemon_->log_line;
   daemon_->on_fatal = [this](const core::Error& error) { fail(error); };
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
@@ -161,6 +164,7 @@ void ContainerHost::cut_power() {
   wake_up();
   has_power_ = false;
   kill_daemon();
+  drives_.power_off();
   machine_.power_off();
   network_.power_off();
   memory_.files.clear();

@@ -13,6 +13,7 @@
 #include "sim/base/timers.h"
 #include "sim/base/world.h"
 #include "sim/containers/backup_remote.h"
+#include "sim/containers/drives/drive_client.h"
 #include "sim/containers/engine.h"
 #include "sim/containers/guard.h"
 #include "sim/containers/host_files.h"
@@ -85,6 +86,7 @@ class ContainerHost {
   MachineNetwork& network() { return network_; }
   SimGuardProcess& guard() { return guard_; }
   SimHostFiles& files() { return files_; }
+  SimDriveClient& drives() { return drives_; }
   SimMemoryFiles& memory() { return memory_; }
   SimTimers& timers() { return timers_; }
   /// Of this daemon's calls, and of those that come after it.
@@ -118,6 +120,7 @@ class ContainerHost {
   MachineNetwork network_;
   SimGuardProcess guard_;
   SimHostFiles files_;
+  SimDriveClient drives_;
   SimMemoryFiles memory_;
   SimRaft raft_;
   EngineFaults engine_faults_;

@@ -31,13 +31,21 @@ void add(const ContainerHost& host, Writing writing, std::vector<Writing>& all) 
 
 std::vector<Writing> writings_of(ContainerHost& host, core::Time now) {
   std::vector<Writing> all;
-  for (const SimMachine::Span& span : host.machine().spans()) {
+  const std::vector<SimMachine::Span>& spans = host.machine().spans();
+  std::map<std::pair<const SimMachine::Span*, std::string>, core::Time> fenced;
+  for (const SimDriveClient::Writes& one : host.drives().writes()) {
+    if (one.cut_off) fenced[{&spans[one.span], one.path}] = *one.cut_off;
+  }
+  for (const SimMachine::Span& span : spans) {
     const container::Run run = container::from_labels(span.config.labels).run;
     const std::string who = fmt::format("{} of epoch {} on node {}", text_of(run.instance),
                                         run.epoch, core::raw(host.id()));
     for (const ports::ContainerConfig::Mount& mount : span.config.mounts) {
       if (mount.read_only || !mount.source.starts_with(kReplicatedPath)) continue;
-      add(host, {mount.source + "/", span.began, span.ended.value_or(now), who}, all);
+      const auto fence = fenced.find({&span, mount.source});
+      const core::Time end =
+          std::min(span.ended.value_or(now), fence == fenced.end() ? now : fence->second);
+      add(host, {mount.source + "/", span.began, end, who}, all);
     }
   }
   return all;
@@ -61,6 +69,36 @@ std::string find_two_writers(const ContainerHosts& hosts, core::Time now) {
       return fmt::format("{} writes from {} to {} us, and {} from {} us on", all[i].who,
                          all[i].began.count(), all[i].ended.count(), all[j].who,
                          all[j].began.count());
+    }
+  }
+  return {};
+}
+
+std::string find_late_write(const ContainerHosts& hosts, const std::string& drive) {
+  struct Writer {
+    container::Run run;
+    const SimMachine::Span* span;
+    std::string path;
+    core::Time last_landed;
+  };
+  std::vector<Writer> all;
+  for (const auto& host : hosts) {
+    for (const SimDriveClient::Writes& one : host->drives().writes()) {
+      if (one.drive != drive) continue;
+      const SimMachine::Span& span = host->machine().spans()[one.span];
+      all.push_back({container::from_labels(span.config.labels).run, &span, one.path + "/",
+                     one.last_landed.value_or(core::Time(0))});
+    }
+  }
+  for (const Writer& old : all) {
+    for (const Writer& next : all) {
+      const bool is_successor =
+          next.run.epoch > old.run.epoch && next.span->generation == old.span->generation &&
+          (old.path.starts_with(next.path) || next.path.starts_with(old.path));
+      if (!is_successor || old.last_landed <= next.span->began) continue;
+      return fmt::format("a write of {} of epoch {} landed at {} us, but epoch {} started at {} us",
+                         text_of(old.run.instance), old.run.epoch, old.last_landed.count(),
+                         next.run.epoch, next.span->began.count());
     }
   }
   return {};

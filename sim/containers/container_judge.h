@@ -16,6 +16,10 @@ using ContainerHosts = std::vector<std::unique_ptr<ContainerHost>>;
 /// daemons.
 std::string find_two_writers(const ContainerHosts& hosts, core::Time now);
 
+/// A write that reached `drive` after a later run of the same cluster generation had started on its
+/// path; empty: there was none. Only a drive with a storage fence guarantees that.
+std::string find_late_write(const ContainerHosts& hosts, const std::string& drive);
+
 /// Where the simulated machines have their replicated drives.
 inline constexpr const char* kReplicatedPath = "/replicated/";
 

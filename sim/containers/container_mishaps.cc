@@ -41,6 +41,12 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   run.has_floating_ip = run.has_network && run.settings.fence_timeout_ms >= 2000;
   run.has_unsupported_host = run.nodes > 2 && random.chance(15);
   if (run.has_network && random.chance(10)) run.settings.handover = container::Handover::prompt;
+  run.has_drive_faults = random.chance(60);
+  run.has_storage_fence = random.chance(50);
+  if (run.format_level >= container::kFormatOfStorageFencing) {
+    run.settings.drive_timeout_ms = 5000 + random.below(20'000);
+    run.has_managed_drive = run.has_storage_fence && random.chance(60);
+  }
   return run;
 }
 
@@ -231,11 +237,13 @@ void ContainerRun::log_mishap(ContainerHost& host, std::uint64_t kind, core::Tim
 void ContainerRun::heal() {
   note("all is well again");
   is_healing_ = true;
+  storage_.failure.reset();
   for (const auto& host : hosts_) {
     for (const auto& peer : hosts_) net_.faults(host->id(), peer->id()) = PeerFaults{};
     net_.set_isolated(host->id(), false);
     host->raft().longest_write = options_.longest_write;
     host->raft().set_next_write_fails(false);
+    host->drives().set_hung("shared", false);
     host->wake_up();
     host->restore_power();
     host->machine().start_engine();

@@ -36,6 +36,7 @@ ports::Task<bool> propose_on(drivers::ContainerNode& node, container::Command co
 
 ContainerRun::ContainerRun(std::uint64_t seed, const ContainerRunOptions& options)
     : world_(seed), options_(options), chance_(seed + 1), net_(timers_, world_.random()) {
+  if (options_.has_storage_fence) storage_.drives = {"shared"};
   for (std::size_t i = 0; i < options_.nodes; ++i) make_host(i);
   if (options_.has_unsupported_host) hosts_.back()->network().missing = "nft is not installed";
   network_judge_.emplace(world_, hosts_);
@@ -83,11 +84,13 @@ void ContainerRun::make_host(std::size_t index) {
   const bool has_guard = index + options_.without_guard < options_.nodes || index == 0;
   ContainerWorld shared{world_, net_, raft_judge_, &marks_};
   shared.lan = &lan_;
+  shared.storage = &storage_;
   auto host = std::make_unique<ContainerHost>(shared, std::move(node), has_guard);
   auto& drives = drives_[id];
   if (index < 4) drives["shared"] = {.path = "/replicated", .is_replicated = true, .id = "s1"};
   if (index % 2 == 0) drives["fast"] = {.path = "/fast", .is_replicated = false, .id = ""};
   host->files().mounted = drives;
+  if (options_.has_managed_drive) host->drives().manage("shared");
   SimMachine& machine = host->machine();
   machine.registry = {"good", "stubborn", "job", "crash"};
   machine.keeps_containers = index % 2 == 0;
@@ -178,6 +181,7 @@ std::string ContainerRun::run() {
   schedule_wish();
   schedule_rollout_event();
   if (options_.has_network) schedule_network_event();
+  if (options_.has_drive_faults) schedule_drive_fault();
   watch_network();
   look_for_later_generations();
   const core::Time end = world_.now() + options_.length;
@@ -202,6 +206,7 @@ void ContainerRun::judge() {
   if (broken_.empty()) broken_ = network_judge_->breach();
   if (broken_.empty()) broken_ = find_second_start(hosts_);
   if (broken_.empty()) broken_ = find_overlap_with_storage(hosts_);
+  if (broken_.empty() && options_.has_storage_fence) broken_ = find_late_write(hosts_, "shared");
   // Prompt handover allows two writers by definition.
   if (options_.settings.handover == container::Handover::prompt) return;
   if (broken_.empty()) broken_ = find_two_writers(hosts_, world_.now());
@@ -231,7 +236,10 @@ void ContainerRun::count_events() {
 
 std::string ContainerRun::settle() {
   heal();
-  const core::Time end = world_.now() + kAtRest;
+  core::Time end = world_.now() + kAtRest;
+  if (!generations_.empty()) {
+    end += milliseconds(container::drive_timeout_ms_of(options_.settings));
+  }
   core::Time calm_since = world_.now();
   while (world_.now() < end && broken_.empty()) {
     // One that was being turned off when all was healed goes off after that.
@@ -245,6 +253,7 @@ std::string ContainerRun::settle() {
                                          .at_ms = timers_.wall_now()});
     }
     vouch_for_removed(*view);
+    restore_fenced_machines();
     repair_app(*view);
     world_.run_for(milliseconds(500));
     if (!unrest().empty()) calm_since = world_.now();
@@ -268,6 +277,9 @@ std::string ContainerRun::unrest() {
     if (!row.is_reachable) return name_of(*host) + " counts as unreachable";
     if (row.availability != container::Availability::active) return name_of(*host) + " is drained";
     if (row.settings != view->settings_version) return name_of(*host) + " keeps to old settings";
+    for (const auto& [name, drive] : drives_.at(host->id())) {
+      if (!row.facts.drives.contains(name)) return name_of(*host) + " cannot use drive " + name;
+    }
     if (std::string vote = find_unsettled_vote(*host, *view); !vote.empty()) return vote;
   }
   if (!view->leaving.empty()) {

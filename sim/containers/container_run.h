@@ -42,7 +42,10 @@ struct ContainerRunOptions {
   bool starts_with_network = false;  // Otherwise an operator turns it on during the run.
   bool has_floating_ip = false;
   bool has_unsupported_host = false;  // The last host lacks a program until the faults end.
-  bool prints = false;                // Every line, to stderr.
+  bool has_drive_faults = false;
+  bool has_storage_fence = false;
+  bool has_managed_drive = false;  // The storage fences single clients, which the daemons mount.
+  bool prints = false;             // Every line, to stderr.
 
   static ContainerRunOptions draw(std::uint64_t seed);
 };
@@ -79,6 +82,10 @@ class ContainerRun {
   void link_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
   void log_mishap(ContainerHost& host, std::uint64_t kind, core::Time for_);
   void after(core::Time pause, std::function<void()> event);
+
+  // Faults of the shared drive, drives/drive_faults.cc.
+  void schedule_drive_fault();
+  void restore_fenced_machines();
 
   // What makes a second cluster of one, container_emergencies.cc.
   void emergency_mishap(ContainerHost& host, core::Time for_);
@@ -147,6 +154,7 @@ class ContainerRun {
   std::set<core::NodeId> unwanted_;      // That an operator has tried to remove.
   std::set<core::NodeId> on_their_way_;  // Into a later generation.
   DriveMarks marks_;
+  SimStorageFence storage_{world_};
   const core::ClusterIdentity identity_{1, 2};
   ContainerHosts hosts_;
   std::optional<NetworkJudge> network_judge_;

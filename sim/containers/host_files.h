@@ -31,6 +31,7 @@ class SimHostFiles final : public ports::HostFiles {
   std::map<std::string, ports::SharedUpload> uploads;  // By the path that each one seeded.
   std::map<std::string, ports::HostDrive> mounted;     // What is not in here is not there.
   std::uint64_t generation = 1;                        // Of the node that runs here.
+  std::function<bool(const std::string&)> responds = [](const std::string&) { return true; };
 
   /// Looks at the marks now and then, as long as the daemon runs.
   ports::Task<void> run() {
@@ -45,7 +46,8 @@ class SimHostFiles final : public ports::HostFiles {
   /// As the daemon found them when it last looked.
   std::map<std::string, ports::HostDrive> drives() const override {
     std::map<std::string, ports::HostDrive> found = mounted;
-    std::erase_if(seen_, [this](const auto& one) { return !mounted.contains(one.first); });
+    std::erase_if(found, [this](const auto& one) { return !responds(one.first); });
+    std::erase_if(seen_, [&found](const auto& one) { return !found.contains(one.first); });
     for (auto& [name, drive] : found) {
       if (marks_ == nullptr || !drive.is_replicated) continue;
       const auto [seen, is_new] = seen_.try_emplace(name, generation);
@@ -61,7 +63,7 @@ class SimHostFiles final : public ports::HostFiles {
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override {
     co_await world_.pass(std::chrono::milliseconds(1));
     const auto found = mounted.find(drive);
-    if (found == mounted.end()) {
+    if (found == mounted.end() || !responds(drive)) {
       co_return core::fail(core::Errc::unavailable, "drive " + drive + " is not mounted");
     }
     co_return found->second.path + "/" + path;

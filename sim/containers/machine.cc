@@ -60,7 +60,10 @@ void SimMachine::start_engine() {
 }
 
 void SimMachine::power_off() {
+  const auto blocked = std::exchange(is_blocked, [](std::size_t) { return false; });
   for (auto& [id, container] : containers_) end(id, kKilled);
+  is_blocked = blocked;
+  blocked_exits_.clear();
   endings_.clear();
   held_.clear();
   dead_groups_.clear();
@@ -229,7 +232,13 @@ void SimMachine::end(const std::string& id, std::int64_t exit_code, ports::Ended
   const auto found = containers_.find(id);
   if (found == containers_.end() || !found->second.span) return;
   Container& container = found->second;
-  spans_[*container.span].ended = world_.now();
+  const bool is_delayed = is_blocked(*container.span);
+  std::optional<core::Time>& ended = spans_[*container.span].ended;
+  if (!ended && (!is_delayed || exit_code == kKilled)) ended = world_.now();
+  if (is_delayed) {
+    blocked_exits_[id] = {exit_code, by};
+    return;
+  }
   container.seen.ran_for = world_.now() - spans_[*container.span].began;
   // What ends while the engine is away is found by its next process, if that finds anything.
   if (!is_gone_ || keeps_containers) endings_[id] = by;
@@ -238,6 +247,10 @@ void SimMachine::end(const std::string& id, std::int64_t exit_code, ports::Ended
   container.seen.health = Health::none;
   container.seen.exit_code = exit_code;
   tell();
+}
+
+void SimMachine::finish_blocked_exits() {
+  for (const auto& [id, exit] : std::exchange(blocked_exits_, {})) end(id, exit.first, exit.second);
 }
 
 core::Result<void> SimMachine::signal(const std::string& id) {
@@ -253,6 +266,7 @@ core::Result<void> SimMachine::signal(const std::string& id) {
 
 core::Result<void> SimMachine::remove(const std::string& id) {
   end(id, kKilled);
+  if (blocked_exits_.contains(id)) return fail(Errc::unknown, "could not kill the container");
   containers_.erase(id);
   endings_.erase(id);
   return {};

@@ -54,6 +54,12 @@ class SimMachine {
   bool is_stuck = false;         // No container ends, as one that waits for its storage does not.
   std::uint64_t generation = 1;  // Of the cluster that the machine's daemon belongs to.
 
+  /// Whether the container of that span is in a call that hangs. If it is killed, its span ends,
+  /// because it runs no more code, but it stays in its cgroup and Docker shows it as running.
+  std::function<bool(std::size_t span)> is_blocked = [](std::size_t) { return false; };
+  /// Call it when `is_blocked` may have changed.
+  void finish_blocked_exits();
+
   /// The engine's process hangs: what it is asked waits, and happens once it goes on. Containers
   /// run.
   void hang();
@@ -143,6 +149,7 @@ class SimMachine {
   std::map<std::string, ports::NetworkConfig> networks_;
   std::map<std::string, ports::EndedBy> endings_;  // That the engine's present process has seen.
   std::map<std::string, core::Time> networks_removed_at_;  // When their last removal ends.
+  std::map<std::string, std::pair<std::int64_t, ports::EndedBy>> blocked_exits_;
   std::set<std::string> dead_groups_;
   std::vector<Span> spans_;
   std::vector<std::function<void()>> held_;  // Asked of an engine that hangs.

@@ -47,6 +47,9 @@ const std::vector<GroupSpec>& groups() {
       {"volume", "List and remove the Docker volumes of stacks",
        "  # List the volumes on all nodes\n"
        "  clouduler volume ls\n"},
+      {"drive", "Inspect the drives of a container cluster",
+       "  # Show each drive on each node\n"
+       "  clouduler drive ls\n"},
       {"registry", "Manage the registry logins of a container cluster",
        "  # List the logins\n"
        "  clouduler registry ls\n"},
@@ -94,7 +97,7 @@ std::vector<CommandSpec> all_commands() {
   for (const auto& group :
        {node_commands(), stack_commands(), service_commands(), instance_commands(),
         stack_config_commands(), release_commands(), run_commands(), exec_commands(),
-        log_commands(), stats_commands(), volume_commands(), registry_commands(),
+        log_commands(), stats_commands(), volume_commands(), drive_commands(), registry_commands(),
         network_commands(), file_commands(), backup_commands(), settings_commands()}) {
     commands.insert(commands.end(), group.begin(), group.end());
   }

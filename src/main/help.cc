@@ -36,9 +36,9 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
       {"Streams", {"serve", "stream", "admin"}},
       {"Kafka", {"topic", "group", "produce", "consume"}},
       {"Containers",
-       {"init", "join", "daemon", "stack", "service", "instance", "node", "cluster", "network",
-        "volume", "registry", "config", "secret", "settings", "mark-drive", "backup",
-        "recovery-key", "restore", "emergency"}},
+       {"init",     "join",       "daemon", "stack",        "service",  "instance", "node",
+        "cluster",  "network",    "volume", "drive",        "registry", "config",   "secret",
+        "settings", "mark-drive", "backup", "recovery-key", "restore",  "emergency"}},
       {"Tools", {"token", "doctor", "fsck", "verify", "bench", "completion"}}};
   return kHeadings;
 }

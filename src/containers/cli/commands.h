@@ -28,6 +28,7 @@ std::vector<CommandSpec> log_commands();
 std::vector<CommandSpec> stats_commands();
 std::vector<CommandSpec> registry_commands();
 std::vector<CommandSpec> volume_commands();
+std::vector<CommandSpec> drive_commands();
 std::vector<CommandSpec> run_commands();
 std::vector<CommandSpec> release_commands();
 std::vector<CommandSpec> stack_config_commands();

@@ -36,10 +36,11 @@ constexpr core::Time kGroupAgain = std::chrono::seconds(1);
 }  // namespace
 
 Leader::Leader(const ContainerNodePorts& ports, ContainerProposer& proposer, const Pulse& pulse,
-               Options options)
+               StorageFences& fences, Options options)
     : ports_(ports),
       proposer_(proposer),
       pulse_(pulse),
+      fences_(fences),
       options_(std::move(options)),
       woken_(ports.executor) {}
 
@@ -148,8 +149,9 @@ Task<bool> Leader::decide(LeadPtr lead) {
   const core::WallMs at_ms = ports_.timers.wall_now();
   std::vector<Command> commands;
   for (container::SetReachable& flag : plan_reachability(*view, lead->tracker, at_ms)) {
-    log_line(fmt::format("node {} {}", core::raw(flag.node),
-                         flag.reachable ? "is reachable again" : "is unreachable"));
+    const auto& log = flag.reachable ? log_line : log_warning;
+    log(fmt::format("node {} {}", core::raw(flag.node),
+                    flag.reachable ? "is reachable again" : "is unreachable"));
     commands.emplace_back(std::move(flag));
   }
   for (const container::SetSuspect& mark : plan_suspects(*view, lead->tracker)) {
@@ -210,15 +212,10 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
   }
   container::HandoverPlan plan =
       plan_handover(view, contacts, ports_.timers.now(), ports_.timers.wall_now());
+  fences_.advance(view, plan);
   for (auto& [run, wait] : plan.waits) {
     handovers_[run] = {.safe_in = wait.safe_in, .why = std::move(wait.why)};
   }
-  std::erase_if(plan.commands, [&](const Command& command) {
-    const auto& giving_up = std::get<container::GiveUpRun>(command);
-    auto obstacle = lead.fences.find_obstacle(view, giving_up);
-    if (obstacle) handovers_[giving_up.run] = {.safe_in = {}, .why = std::move(*obstacle)};
-    return obstacle.has_value();
-  });
   if (auto move = plan_floating_ip(view, contacts, ports_.timers.now(), ports_.timers.wall_now())) {
     plan.commands.push_back(std::move(*move));
   }
@@ -256,8 +253,8 @@ Task<void> Leader::carry_out(container::GroupChange change) {
     case Kind::remove: done = co_await ports_.consensus.remove(change.node); break;
   }
   if (!done) {
-    log_line(fmt::format("cannot change the Raft membership of node {}, will retry: {}",
-                         core::raw(change.node), done.error().context));
+    log_warning(fmt::format("cannot change the Raft membership of node {}, will retry: {}",
+                            core::raw(change.node), done.error().context));
     co_await ports_.timers.sleep_until(ports_.timers.now() + kGroupAgain);
   } else if (change.kind == Kind::promote) {
     log_line(fmt::format("node {} has caught up and is now a voter", core::raw(change.node)));

@@ -13,10 +13,10 @@
 #include "containers/model/roster/membership.h"
 #include "containers/model/roster/stalled_joins.h"
 #include "containers/model/schedule/updates.h"
+#include "containers/service/drives/storage_fences.h"
 #include "containers/service/node_ports.h"
 #include "containers/service/proposer.h"
 #include "containers/service/pulse.h"
-#include "containers/service/runtime/storage_fences.h"
 #include "containers/service/service.h"
 
 namespace drivers {
@@ -34,7 +34,7 @@ class Leader {
   };
 
   Leader(const ContainerNodePorts& ports, ContainerProposer& proposer, const Pulse& pulse,
-         Options options);
+         StorageFences& fences, Options options);
 
   /// Leads whenever this node is the leader, for ever.
   ports::Task<void> run();
@@ -49,12 +49,13 @@ class Leader {
   }
 
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   /// Of one lead: what is still under way when it ends must not touch the next one's.
   struct Lead {
     Lead(std::uint64_t of, const ContainerNodePorts& ports)
-        : term(of), tracker(ports.timers.now()), fences(ports) {}
+        : term(of), tracker(ports.timers.now()) {}
     const std::uint64_t term;
     container::ProbeTracker tracker;
     std::optional<core::Time> probed;
@@ -64,7 +65,6 @@ class Leader {
     container::Updates updates;
     container::DriveWatch drives;
     container::StalledJoins joins;
-    StorageFences fences;
   };
   using LeadPtr = std::shared_ptr<Lead>;
 
@@ -84,6 +84,7 @@ class Leader {
   const ContainerNodePorts& ports_;
   ContainerProposer& proposer_;
   const Pulse& pulse_;
+  StorageFences& fences_;
   Options options_;
   LeadPtr lead_;
   std::map<container::Run, ContainerStatus::Handover> handovers_;

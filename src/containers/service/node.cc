@@ -8,6 +8,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
+#include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/format.h"
 
@@ -44,25 +45,31 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       network_(ports_, options_.node, [this] { return proposer_.view(); }),
       balancer_exit_(ports_, requests_, network_, options_.node,
                      [this] { return proposer_.view(); }),
+      drives_(ports_, requests_, options_.node),
+      mounts_(ports_, proposer_, [this] { return registration_.life(); }),
+      fences_(ports_, requests_, [this] { return proposer_.view(); }),
       reconciler_(
-          ports_, images_, network_,
+          ports_, images_, network_, drives_, mounts_,
           {.node = options_.node, .cluster = options_.cluster, .generation = options_.generation},
           [this] { return proposer_.view(); }),
       floating_ip_(ports_, proposer_,
                    {.node = options_.node,
                     .life = [this] { return registration_.life(); },
                     .fence = [this]() -> const container::Fence& { return reconciler_.fence(); }}),
-      registration_(ports_, proposer_,
-                    {.node = options_.node,
-                     .founding = options_.founding,
-                     .facts = [this] { return facts(); },
-                     .is_ready = [this] { return reconciler_.has_engine() && network_.is_ready(); },
-                     .keeps_to_settings =
-                         [this] {
-                           return reconciler_.keeps_to_settings() &&
-                                  floating_ip_.keeps_to_settings();
-                         }}),
-      leader_(ports_, proposer_, pulse_,
+      registration_(
+          ports_, proposer_,
+          {.node = options_.node,
+           .founding = options_.founding,
+           .facts = [this] { return facts(); },
+           .is_ready =
+               [this] {
+                 return reconciler_.has_engine() && network_.is_ready() && drives_.has_probed();
+               },
+           .keeps_to_settings =
+               [this] {
+                 return reconciler_.keeps_to_settings() && floating_ip_.keeps_to_settings();
+               }}),
+      leader_(ports_, proposer_, pulse_, fences_,
               {.node = options_.node,
                .life = [this] { return registration_.life(); },
                .probe = [this] { return answer_probe(); }}),
@@ -85,6 +92,11 @@ void ContainerNode::wire() {
   floating_ip_.log_line = tell;
   leader_.log_line = tell;
   backup_keeper_.log_line = tell;
+  const auto warn = [this](const std::string& line) { log_warning(line); };
+  reconciler_.log_warning = warn;
+  leader_.log_warning = warn;
+  fences_.log_warning = warn;
+  fences_.on_fenced = [this] { leader_.wake(); };
   pulse_.on_quorum = [this](const container::Quorum& quorum) {
     reconciler_.see(quorum);
     network_.see(quorum);
@@ -252,12 +264,19 @@ void ContainerNode::update_members() {
 
 container::NodeFacts ContainerNode::facts() const {
   container::NodeFacts facts = options_.facts;
-  facts.drives = reconciler_.lasting_drives();
+  facts.drives = drives_.lasting();
   const StatePtr view = proposer_.view();
   std::erase_if(facts.drives, [&](const auto& one) {
-    return !is_the_drive(*view, options_.node, one.first, one.second);
+    // Before the registration the view may be outdated, and only apply() can check the mount.
+    return !is_the_drive(*view, options_.node, one.first, one.second) ||
+           (life() && !is_attached(*view, options_.node, one.first, one.second.client));
   });
-  for (const auto& [name, id] : view->drive_ids) {
+  // The fence must be in the command log no later than the drive.
+  std::map<std::string, std::string> known = view->drive_ids;
+  if (view->cluster.format_level >= container::kFormatOfDriveIds) {
+    for (const auto& [name, status] : drives_.statuses()) known.try_emplace(name);
+  }
+  for (const auto& [name, id] : known) {
     if (ports_.storage != nullptr && ports_.storage->covers(name)) facts.fences.push_back(name);
   }
   if (view->cluster.format_level >= container::kFormatOfLackedImages) {
@@ -304,12 +323,18 @@ std::string ContainerNode::foreign_drive() const {
 std::string ContainerNode::problem() const {
   if (is_stepping_down_) return "the node's machine is shutting down";
   if (!reconciler_.has_engine()) return "Docker on the node is not responding";
+  if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
+  // A node mounts its managed drives only once it has a quorum.
+  const bool is_open = reconciler_.fence().state() == FenceState::open;
+  for (const auto& [name, status] : drives_.statuses()) {
+    const std::string why = mount_problem(*proposer_.view(), options_.node, name, status);
+    if (is_open && !why.empty()) return fmt::format("drive {}: {}", name, why);
+  }
   if (reconciler_.has_stuck_run()) return "a container on the node did not stop when it was killed";
   if (reconciler_.has_stray_run()) {
     return "Docker on the node runs containers outside the guard's cgroups; services that write to "
            "a replicated drive cannot run there until you fix that and restart the daemon";
   }
-  if (const std::string drive = foreign_drive(); !drive.empty()) return drive;
   return reconciler_.fence().because();
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/drivers/loops.h"
 #include "containers/service/backup_keeper.h"
+#include "containers/service/drives/mount_keeper.h"
 #include "containers/service/leader.h"
 #include "containers/service/modules/module.h"
 #include "containers/service/network/balancer_exit.h"
@@ -81,6 +82,7 @@ class ContainerNode final : public ContainerService {
   /// Runs the task until the node stops.
   void spawn(ports::Task<void> task) { loops_.spawn(std::move(task)); }
 
+  const DriveMonitor& drives() const { return drives_; }
   Images& images() { return images_; }
   ContainerProposer& proposer() { return proposer_; }
   Reconciler& reconciler() { return reconciler_; }
@@ -91,6 +93,7 @@ class ContainerNode final : public ContainerService {
   /// This process cannot go on, or must not: it has to end at once.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   void wire();
@@ -121,6 +124,9 @@ class ContainerNode final : public ContainerService {
   Images images_;
   NetworkKeeper network_;
   BalancerExit balancer_exit_;
+  DriveMonitor drives_;
+  MountKeeper mounts_;
+  StorageFences fences_;
   Reconciler reconciler_;
   FloatingIpKeeper floating_ip_;
   Registration registration_;

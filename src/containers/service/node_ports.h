@@ -9,6 +9,7 @@
 #include "containers/ports/backup_remote.h"
 #include "containers/ports/consensus.h"
 #include "containers/ports/container_engine.h"
+#include "containers/ports/drive_mounts.h"
 #include "containers/ports/fence_guard.h"
 #include "containers/ports/host_files.h"
 #include "containers/ports/host_network.h"
@@ -27,6 +28,7 @@ struct ContainerNodePorts {
   ports::Peers& peers;
   ports::ContainerEngine& engine;
   ports::HostFiles& files;
+  ports::DriveMounts& mounts;
   ports::MemoryFiles& memory;
   ports::FenceGuard* guard = nullptr;  // Null: nothing that writes to a replicated drive runs here.
   ports::Timers& timers;               // That go on while the machine is suspended (rule Q06).

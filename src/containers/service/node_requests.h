@@ -19,6 +19,8 @@ enum class NodeRequest : std::uint8_t {
   stats = 4,
   images = 5,
   volumes = 6,
+  drives = 7,
+  fence = 8,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

@@ -26,6 +26,7 @@ ModulePtr make_logs_module(const ModuleParts& parts);
 ModulePtr make_stats_module(const ModuleParts& parts);
 ModulePtr make_images_module(const ModuleParts& parts);
 ModulePtr make_volumes_module(const ModuleParts& parts);
+ModulePtr make_drives_module(const ModuleParts& parts);
 ModulePtr make_run_module(const ModuleParts& parts);
 
 std::vector<ModulePtr> make_modules(const ModuleParts& parts);

@@ -9,20 +9,13 @@
 namespace app {
 namespace {
 
-ApiJson memory_cell(const ApiJson& bytes) {
-  if (!bytes.is_number()) return nullptr;
-  const double mebibytes = bytes.get<double>() / (1 << 20);
-  if (mebibytes < 1024) return fmt::format("{:.1f}MiB", mebibytes);
-  return fmt::format("{:.1f}GiB", mebibytes / 1024);
-}
-
 /// Adds the columns `cpu`, `memory` and `limit`.
 ApiJson with_usage_cells(ApiJson rows) {
   for (ApiJson& row : rows) {
     const ApiJson percent = row["cpu_percent"];
     if (percent.is_number()) row["cpu"] = fmt::format("{:.1f}%", percent.get<double>());
-    row["memory"] = memory_cell(row["memory_bytes"]);
-    row["limit"] = memory_cell(row["memory_limit_bytes"]);
+    row["memory"] = size_cell(row["memory_bytes"]);
+    row["limit"] = size_cell(row["memory_limit_bytes"]);
     if (row["cpus"].is_number()) row["cpus"] = fmt::format("{:g}", row["cpus"].get<double>());
   }
   return rows;
@@ -43,6 +36,13 @@ std::string indented_output(std::string_view output) {
 }
 
 }  // namespace
+
+ApiJson size_cell(const ApiJson& bytes) {
+  if (!bytes.is_number()) return nullptr;
+  const double mebibytes = bytes.get<double>() / (1 << 20);
+  if (mebibytes < 1024) return fmt::format("{:.1f}MiB", mebibytes);
+  return fmt::format("{:.1f}GiB", mebibytes / 1024);
+}
 
 std::string stack_stats_table(const ApiJson& response) {
   return table_of(with_usage_cells(response["instances"]),

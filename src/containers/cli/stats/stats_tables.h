@@ -6,6 +6,9 @@
 
 namespace app {
 
+/// A number of bytes in MiB or GiB; null if `bytes` is not a number.
+ApiJson size_cell(const ApiJson& bytes);
+
 // The responses of the stats routes as text.
 
 std::string stack_stats_table(const ApiJson& response);

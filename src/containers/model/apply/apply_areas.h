@@ -35,6 +35,16 @@ cmdlog::Outcome apply_one(State& state, const ConfirmStopped& command);
 cmdlog::Outcome apply_one(State& state, const GiveUpRun& command);
 cmdlog::Outcome apply_one(State& state, const ConfirmDown& command);
 
+// apply_mounts.cc
+cmdlog::Outcome apply_one(State& state, const AttachMount& command);
+cmdlog::Outcome apply_one(State& state, const RequestFence& command);
+cmdlog::Outcome apply_one(State& state, const BeginFence& command);
+cmdlog::Outcome apply_one(State& state, const CompleteFence& command);
+cmdlog::Outcome apply_one(State& state, const ReleaseFencedClaims& command);
+/// Withdraws all users of the node's mount, and marks the mount for the leader to fence.
+cmdlog::Outcome begin_fence(State& state, core::NodeId id, const std::string& drive,
+                            const char* reason, core::WallMs at_ms);
+
 // apply_settings.cc
 cmdlog::Outcome apply_one(State& state, const SetFailoverSettings& command);
 cmdlog::Outcome apply_one(State& state, const AcknowledgeSettings& command);

@@ -83,6 +83,11 @@ Outcome apply_one(State& state, const ConfirmDown& command) {
   if (!has_runs) return {.verdict = Verdict::redundant};
   note(state, command.at_ms, "node-confirmed-down",
        fmt::format("an operator confirmed that node {} is down", node->name));
+  // The handover does not wait for these fences. They free the locks of the dead clients.
+  for (const auto& [drive, mount] : node->mounts) {
+    if (mount.client.empty()) continue;
+    (void)begin_fence(state, command.node, drive, "the node is down", command.at_ms);
+  }
   for (auto& [key, row] : state.instances) {
     if (row.node == command.node) withdraw(state, key, row);
   }

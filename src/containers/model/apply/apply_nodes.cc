@@ -33,6 +33,7 @@ NodeRow new_node(const State& state, const std::string& name, const std::string&
   row.facts.address = address;
   row.fence_timeout_ms = state.settings.fence_timeout_ms;
   row.stop_grace_ms = state.settings.stop_grace_ms;
+  row.drive_timeout_ms = state.settings.drive_timeout_ms;
   row.generation = state.cluster.generation;
   return row;
 }

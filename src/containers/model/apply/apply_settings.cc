@@ -15,6 +15,8 @@ using cmdlog::Verdict;
 void expect_longer(NodeRow& node, const FailoverSettings& settings) {
   node.fence_timeout_ms = std::max(node.fence_timeout_ms, settings.fence_timeout_ms);
   node.stop_grace_ms = std::max(node.stop_grace_ms, settings.stop_grace_ms);
+  node.drive_timeout_ms = std::ranges::max(node.drive_timeout_ms, settings.drive_timeout_ms, {},
+                                           drive_timeout_or_default);
 }
 
 }  // namespace
@@ -49,6 +51,7 @@ Outcome apply_one(State& state, const AcknowledgeSettings& command) {
   node.settings = command.settings;
   node.fence_timeout_ms = state.settings.fence_timeout_ms;
   node.stop_grace_ms = state.settings.stop_grace_ms;
+  node.drive_timeout_ms = state.settings.drive_timeout_ms;
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/apply/check_network.h"
+#include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/files.h"
 
@@ -53,6 +54,8 @@ class StateCheck {
     for (const auto& [name, drive] : node.facts.drives) {
       expect(is_the_drive(state_, id, name, drive), "node {} uses different storage for drive {}",
              node.name, name);
+      expect(is_attached(state_, id, name, drive.client),
+             "node {} offers drive {} through a mount that is not attached", node.name, name);
     }
   }
 

@@ -49,6 +49,8 @@ Backup backup_of(const State& state) {
                   .entry = core::raw(state.backup.changed)};
   backup.sealing_key = state.recovery.sealing_key;
   for (auto& [name, value] : named_values(state.settings)) backup.failover[name] = value;
+  // Earlier releases refuse to restore a setting that they do not know.
+  if (state.settings.drive_timeout_ms == 0) backup.failover.erase("drive_timeout");
   backup.default_drive = state.default_drive;
   for (const auto& [file, row] : state.files) {
     (file.is_secret ? backup.secrets : backup.configs)[file.name] = row.text;

@@ -33,10 +33,13 @@ struct HandoverWait {
 };
 
 struct HandoverPlan {
-  std::vector<Command> commands;  // GiveUpRun for each that need not be waited for any more.
+  std::vector<Command> commands;  // GiveUpRun, BeginFence and ReleaseFencedClaims.
   std::map<Run, HandoverWait> waits;
   bool operator==(const HandoverPlan&) const = default;
 };
+
+/// What instances that wait for a node would write to, wherever they go.
+std::set<Writer> wanted_claims(const State& state);
 
 /// Whom the leader need not wait for any more, and for whom it does how long. Only runs that claim
 /// what a waiting instance wants are looked at, and those of nodes that were removed. `at_ms` is

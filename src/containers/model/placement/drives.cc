@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "containers/model/drives/mounts.h"
 #include "containers/model/state/format.h"
 
 namespace container {
@@ -35,8 +36,10 @@ bool is_the_drive(const State& state, core::NodeId node, const std::string& name
 
 void settle_drives(State& state, core::NodeId node, NodeFacts& facts) {
   if (state.cluster.format_level < kFormatOfDriveIds) return;
-  std::erase_if(facts.drives,
-                [&](const auto& one) { return !is_the_drive(state, node, one.first, one.second); });
+  std::erase_if(facts.drives, [&](const auto& one) {
+    return !is_the_drive(state, node, one.first, one.second) ||
+           !is_attached(state, node, one.first, one.second.client);
+  });
   for (const auto& [name, drive] : facts.drives) {
     if (drive.is_replicated) state.drive_ids.try_emplace(name, drive.id);
   }
@@ -64,6 +67,7 @@ bool can_be_fenced(const State& state, const std::string& drive) {
 }
 
 const std::string* find_missing_fence(const State& state, core::NodeId node) {
+  if (state.cluster.format_level >= kFormatOfStorageFencing) return nullptr;
   const NodeFacts& facts = state.nodes.at(node).facts;
   for (const auto& [name, id] : state.drive_ids) {
     if (!has_fence(facts, name) && can_be_fenced(state, name)) return &name;

@@ -16,14 +16,14 @@ bool is_the_drive(const State& state, core::NodeId node, const std::string& name
                   const Drive& drive);
 
 /// Leaves out of `facts`, which the node tells of itself, what is not the drive that it is called.
-/// Remembers the id of a replicated one that is new.
+/// Also leaves out mounts that are not attached. Remembers the id of a replicated one that is new.
 void settle_drives(State& state, core::NodeId node, NodeFacts& facts);
 
 /// The same for what all nodes told before that began to count: what most of them have is right.
 void settle_all_drives(State& state);
 
 /// A drive that can be fenced by others, and not by this node, so that it must not hand over its
-/// writers when it leads (rule Q30). Null: none.
+/// writers when it leads (rule Q30). Null: none, or the format level lets it delegate the fence.
 const std::string* find_missing_fence(const State& state, core::NodeId node);
 
 /// Whether some node can have the storage of that drive shut another one out.

@@ -146,6 +146,14 @@ void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving) {
   leaving->second.claims.clear();
 }
 
+void drop_claims_on(State& state, std::map<Run, LeavingRow>::iterator leaving,
+                    const std::string& drive) {
+  std::vector<Claim>& claims = leaving->second.claims;
+  let_go(state, leaving->first, claims);
+  std::erase_if(claims, [&drive](const Claim& claim) { return claim.drive == drive; });
+  hold(state, leaving->first, claims);
+}
+
 void forget(State& state, std::map<Run, LeavingRow>::iterator leaving) {
   const core::NodeId node = leaving->second.node;
   drop_claims(state, leaving);

@@ -34,6 +34,10 @@ void renew(State& state, const InstanceKey& key, InstanceRow& row, const Service
 /// Lets other runs write to what a leaving run writes to. The run keeps its addresses.
 void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving);
 
+/// Like drop_claims(), for one drive.
+void drop_claims_on(State& state, std::map<Run, LeavingRow>::iterator leaving,
+                    const std::string& drive);
+
 /// A leaving run holds nobody up any more.
 void forget(State& state, std::map<Run, LeavingRow>::iterator leaving);
 

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "containers/model/reconcile/reconcile_plan.h"
+#include "containers/model/state/format.h"
 
 namespace container {
 namespace {
@@ -15,14 +16,21 @@ core::NodeId node_of(const State& state, const Run& run) {
 
 }  // namespace
 
+DriveTimeouts drive_timeouts(const State& state) {
+  const core::Time local = std::chrono::milliseconds(state.settings.fence_timeout_ms);
+  // An earlier release would not wait for the drive timeout after a forced quorum recovery.
+  if (state.cluster.format_level < kFormatOfStorageFencing) return {local, local};
+  return {local, std::chrono::milliseconds(drive_timeout_ms_of(state.settings))};
+}
+
 std::set<Run> find_overdue_writers(const State& state, core::NodeId self,
                                    const LastingDrives& drives, core::Time now) {
-  const core::Time patience = std::chrono::milliseconds(state.settings.fence_timeout_ms);
+  const DriveTimeouts timeouts = drive_timeouts(state);
   std::set<Run> overdue;
   for (const auto& [claim, run] : state.writers) {
-    const core::Time silence = drives.silence(claim.drive, now);
-    if (silence <= patience || node_of(state, run) != self) continue;
-    if (silence > patience + grace_of(state, run)) overdue.insert(run);
+    const core::Time lost = drives.lost_at(claim.drive, timeouts);
+    if (now <= lost || node_of(state, run) != self) continue;
+    if (now > lost + grace_of(state, run)) overdue.insert(run);
   }
   return overdue;
 }

@@ -24,6 +24,8 @@ constexpr std::uint32_t kRestartsReported = 2;
 constexpr std::uint32_t kOneOffAttempts = 3;
 // The same for a reason that may pass, such as a restart of Docker. The back-offs add up to 51 s.
 constexpr std::uint32_t kTransientOneOffAttempts = 9;
+// Docker's default interval plus its default timeout of a health check.
+constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
 
 bool has_attempts_left(const Tries::Row& tried) {
   return tried.failures < (tried.is_transient ? kTransientOneOffAttempts : kOneOffAttempts);
@@ -225,12 +227,25 @@ class Planner {
     });
   }
 
+  /// A health check fails while a drive stalls, and the result stands until the next check.
+  bool may_fail_from_stall(const ServiceSpec& spec) const {
+    if (facts_.last_stalls == nullptr) return false;
+    const core::Time recovery =
+        kHealthRecovery + milliseconds(spec.health ? spec.health->interval_ms : 0);
+    return std::ranges::any_of(spec.mounts, [&](const Mount& mount) {
+      const auto stall = facts_.last_stalls->find(mount.source);
+      return mount.kind == MountKind::drive && stall != facts_.last_stalls->end() &&
+             facts_.now < stall->second + recovery;
+    });
+  }
+
   void watch(const Run& run, const InstanceRow& row, const Found& found) {
     const Tries::Row& tried = tries_.of(run);
     const bool is_unhealthy = found.health == Found::Health::unhealthy;
     const bool is_reported =
         row.seen.state == RunState::unhealthy && row.seen.container == found.id;
-    if (is_unhealthy && is_reported && find_spec(facts_.state, run.instance)->replaces_unhealthy) {
+    const ServiceSpec& spec = *find_spec(facts_.state, run.instance);
+    if (is_unhealthy && is_reported && spec.replaces_unhealthy && !may_fail_from_stall(spec)) {
       return end(found);
     }
     if (tried.restarts >= kRestartsReported && tried.up_since) return;

@@ -84,7 +84,7 @@ struct ReconcileFacts {
   /// Something is being done about them, or was since the engine was asked.
   const std::set<InstanceKey>& busy;
   const std::map<std::string, Drive>& drives;  // That can be used here now.
-  /// And those that could within the fence timeout: who writes to another one stops. Null: this
+  /// And those that stall but are not lost: who writes to another one stops. Null: this
   /// node has not looked for as long.
   const std::map<std::string, Drive>* lasting_drives = nullptr;
   bool has_guard = false;
@@ -94,6 +94,8 @@ struct ReconcileFacts {
   const std::set<Run>* busy_runs = nullptr;
   /// Whether the stop delay of a leaving run has passed. Unset: no run waits.
   std::function<bool(const Run&)> has_left_balancing = {};
+  /// When each drive last stalled without being lost. Null: none did.
+  const std::map<std::string, core::Time>* last_stalls = nullptr;
 };
 
 /// Makes the engine have exactly the runs that the view gives to this node. Everything of an

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "containers/model/apply/apply.h"
+#include "containers/model/drives/fence_plan.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/schedule.h"
 
@@ -52,6 +53,10 @@ class Leader {
     for (int step = 0; step < kMostSteps; ++step) {
       const bool has_moved = apply_all(plan_schedule(result_.after, 0));
       stop_elsewhere();
+      for (const FenceTarget& fence : due_fences(result_.after)) {
+        (void)apply_one(
+            CompleteFence{result_.after.lead.index, fence.node, fence.drive, fence.version});
+      }
       HandoverPlan plan = plan_handover(result_.after, contacts_, now_, 0);
       const bool has_given_up = apply_all(plan.commands);
       result_.waits = std::move(plan.waits);

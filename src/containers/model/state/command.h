@@ -10,6 +10,7 @@
 #include "base/core/identity.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
+#include "containers/model/drives/mount_row.h"
 #include "containers/model/network/network_commands.h"
 #include "containers/model/registry/registry_login.h"
 #include "containers/model/rollout/rollout_commands.h"
@@ -182,7 +183,7 @@ struct ReportInstances {
 };
 
 /// The run has ended and will never start again, here or by itself (rule Q40): said only after the
-/// node has applied its withdrawal, the entry `withdrawn`.
+/// node has applied its withdrawal, the entry `withdrawn`, and has flushed the run's writes.
 struct ConfirmStopped {
   core::Life life;
   Run run;
@@ -387,6 +388,7 @@ using Command =
                  ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation,
                  SetDefaultDrive, SetNetworkSettings, CreateNetwork, RemoveNetwork, SetSuspect,
                  WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService,
-                 SetUpdatePhase, ReleaseRun, SetRegistryLogin, RemoveRegistryLogin>;
+                 SetUpdatePhase, ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount,
+                 RequestFence, BeginFence, CompleteFence, ReleaseFencedClaims>;
 
 }  // namespace container

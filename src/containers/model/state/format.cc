@@ -95,11 +95,17 @@ std::uint32_t format_of(const Command& command) {
   }
   const auto* withdrawal = std::get_if<WithdrawInstance>(&command);
   if (withdrawal != nullptr && withdrawal->keeps_serving) return kFormatOfOperations;
+  const auto* failover = std::get_if<SetFailoverSettings>(&command);
+  if (failover != nullptr && failover->settings.drive_timeout_ms != 0) {
+    return kFormatOfStorageFencing;
+  }
   constexpr std::size_t kCommandsOf1 = 25;
   constexpr std::size_t kCommandsOf2 = 32;
   constexpr std::size_t kCommandsOf3 = 34;
   constexpr std::size_t kCommandsOf4 = 35;
   constexpr std::size_t kCommandsOf6 = 42;
+  constexpr std::size_t kCommandsOf7 = 47;
+  if (command.index() >= kCommandsOf7) return kFormatOfStorageFencing;
   if (command.index() >= kCommandsOf6) return kFormatOfOperations;
   if (command.index() >= kCommandsOf4) return kFormatOfClusterNetwork;
   if (command.index() >= kCommandsOf3) return 4;

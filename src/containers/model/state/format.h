@@ -9,9 +9,10 @@ namespace container {
 // Format levels of the container service's log that this build reads and writes (rule Q18): 2 came
 // with SetFormatLevel and the commands behind it, 3 with RotateKeys, sealed environments and
 // State::drive_ids, 4 with SetDefaultDrive, 5 with instance volumes, 6 with the cluster network,
-// 7 with rolling update policies and stack history. docs/internals/formats/container-log.md.
+// 7 with rolling update policies and stack history, 8 with storage fencing.
+// docs/internals/formats/container-log.md.
 inline constexpr std::uint32_t kOldestFormat = 1;
-inline constexpr std::uint32_t kNewestFormat = 7;
+inline constexpr std::uint32_t kNewestFormat = 8;
 
 /// From this level on apply() judges some commands otherwise than before: whatever changes that has
 /// to ask for the cluster's level.
@@ -34,6 +35,8 @@ inline constexpr std::uint32_t kFormatOfClusterNetwork = 6;
 /// Stack history, UpdateRow, State::logins, Mount::upload, network_mode service:NAME, and the
 /// fields of ServiceSpec from `update` on.
 inline constexpr std::uint32_t kFormatOfOperations = 7;
+/// MountRow and its commands, Drive::client, and the drive timeout.
+inline constexpr std::uint32_t kFormatOfStorageFencing = 8;
 
 /// Removes the options of kFormatOfOperations that earlier releases accepted and ignored.
 void drop_update_options(StackSpec& spec);

@@ -35,7 +35,9 @@ std::optional<Availability> parse_availability(std::string_view text);
 struct Drive {
   bool is_replicated = false;  // The same data on every node that has it.
   std::string id;              // Lies on it: two mounts of one drive say the same (rule Q42).
+  std::string client = {};     // DriveStatus::client.
   bool operator==(const Drive&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 2;
 };
 
 /// A Docker volume that a node created for an instance, at a path for which the compose file names

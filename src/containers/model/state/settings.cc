@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/core/encoding/duration.h"
 
 namespace container {
@@ -23,11 +25,17 @@ core::Result<void> check_below(const char* name, std::uint64_t ms, const char* o
 }  // namespace
 
 std::vector<std::pair<const char*, std::string>> named_values(const FailoverSettings& settings) {
-  return {{"node_timeout", core::duration_text(settings.node_timeout_ms)},
-          {"fence_timeout", core::duration_text(settings.fence_timeout_ms)},
-          {"probe_interval", core::duration_text(settings.probe_interval_ms)},
-          {"stop_grace", core::duration_text(settings.stop_grace_ms)},
-          {"handover", name_of(settings.handover)}};
+  return {
+      {"node_timeout", core::duration_text(settings.node_timeout_ms)},
+      {"fence_timeout", core::duration_text(settings.fence_timeout_ms)},
+      {"probe_interval", core::duration_text(settings.probe_interval_ms)},
+      {"stop_grace", core::duration_text(settings.stop_grace_ms)},
+      {"handover", name_of(settings.handover)},
+      {"drive_timeout", core::duration_text(drive_timeout_or_default(settings.drive_timeout_ms))}};
+}
+
+std::uint64_t drive_timeout_ms_of(const FailoverSettings& settings) {
+  return std::max(drive_timeout_or_default(settings.drive_timeout_ms), settings.fence_timeout_ms);
 }
 
 core::Result<void> check(const FailoverSettings& settings) {
@@ -42,6 +50,12 @@ core::Result<void> check(const FailoverSettings& settings) {
     return core::fail(core::Errc::invalid,
                       fmt::format("failover.node_timeout ({}) must be at most {}",
                                   core::duration_text(settings.node_timeout_ms),
+                                  core::duration_text(kMostTimeoutMs)));
+  }
+  if (settings.drive_timeout_ms > kMostTimeoutMs) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("failover.drive_timeout ({}) must be at most {}",
+                                  core::duration_text(settings.drive_timeout_ms),
                                   core::duration_text(kMostTimeoutMs)));
   }
   if (settings.stop_grace_ms < kLeastGraceMs || settings.stop_grace_ms > kMostGraceMs) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,8 +28,21 @@ struct FailoverSettings {
   std::uint64_t probe_interval_ms = 5'000;
   std::uint64_t stop_grace_ms = 30'000;  // For services that have no stop_grace_period (C15).
   Handover handover = Handover::safe;
+  /// How long writers keep running while their drive stalls on all nodes. 0: the default.
+  std::uint64_t drive_timeout_ms = 0;
   bool operator==(const FailoverSettings&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 5;
 };
+
+/// Twice the longest stall of a Ceph with default settings that loses a host.
+inline constexpr std::uint64_t kDefaultDriveTimeoutMs = 300'000;
+
+constexpr std::uint64_t drive_timeout_or_default(std::uint64_t stored_ms) {
+  return stored_ms == 0 ? kDefaultDriveTimeoutMs : stored_ms;
+}
+
+/// The drive timeout in effect, which is never shorter than the fence timeout.
+std::uint64_t drive_timeout_ms_of(const FailoverSettings& settings);
 
 /// As people write them: `node_timeout` `30s`, in the order in which they are listed.
 std::vector<std::pair<const char*, std::string>> named_values(const FailoverSettings& settings);

@@ -12,6 +12,7 @@
 #include "base/core/identity.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
+#include "containers/model/drives/mount_row.h"
 #include "containers/model/network/network_state.h"
 #include "containers/model/placement/claim.h"
 #include "containers/model/registry/registry_login.h"
@@ -53,7 +54,11 @@ struct NodeRow {
   /// Of the cluster, for which it has a certificate or may fetch one. An earlier one: it was left
   /// behind by an emergency, and is nobody until it has joined again.
   std::uint64_t generation = 1;
+  /// The longest FailoverSettings::drive_timeout_ms that the node may still use.
+  std::uint64_t drive_timeout_ms = 0;
+  std::map<std::string, MountRow> mounts = {};  // By drive.
   bool operator==(const NodeRow&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 13;
 
   core::Life life(core::NodeId id) const { return {id, epoch}; }
 };
@@ -122,6 +127,7 @@ struct LeavingRow {
   /// Not 0: the stop signal waits until the nodes have taken the run out of load balancing, and
   /// then for this long.
   std::uint64_t stop_delay_ms = 0;
+  Words fenced_drives = {};  // The node makes no new mount of these while the run may exist.
   bool operator==(const LeavingRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 4;
 };

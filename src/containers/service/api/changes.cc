@@ -43,12 +43,16 @@ tl::unexpected<core::Error> no_role(const std::string& text) {
 /// What is asked for, on top of what is in force.
 core::Result<container::FailoverSettings> changed_by(container::FailoverSettings settings,
                                                      const ApiJson& asked) {
-  TRY_VOID(check_names(
-      asked, {"node_timeout", "fence_timeout", "probe_interval", "stop_grace", "handover"}));
+  TRY_VOID(check_names(asked, {"node_timeout", "fence_timeout", "probe_interval", "stop_grace",
+                               "handover", "drive_timeout"}));
   TRY_VOID(take_duration(asked, "node_timeout", settings.node_timeout_ms));
   TRY_VOID(take_duration(asked, "fence_timeout", settings.fence_timeout_ms));
   TRY_VOID(take_duration(asked, "probe_interval", settings.probe_interval_ms));
   TRY_VOID(take_duration(asked, "stop_grace", settings.stop_grace_ms));
+  std::uint64_t drive_ms = container::drive_timeout_or_default(settings.drive_timeout_ms);
+  TRY_VOID(take_duration(asked, "drive_timeout", drive_ms));
+  if (drive_ms == 0) return fail(Errc::invalid, "failover.drive_timeout must be greater than 0s");
+  settings.drive_timeout_ms = drive_ms == container::kDefaultDriveTimeoutMs ? 0 : drive_ms;
   TRY(const auto handover, text_in(asked, "handover"));
   if (handover) {
     const auto parsed = container::parse_handover(*handover);

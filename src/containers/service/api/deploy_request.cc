@@ -12,6 +12,7 @@
 #include "containers/model/compose/compose.h"
 #include "containers/model/compose/keys/no_effect.h"
 #include "containers/model/compose/limits.h"
+#include "containers/model/drives/mounts.h"
 #include "containers/model/network/deploy_choice.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/reconcile/network_change.h"
@@ -306,6 +307,9 @@ void add_cluster_warnings(const container::State& state, const std::string& stac
                           const container::compose::ParsedStack& parsed,
                           std::vector<std::string>& warnings) {
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
+    warnings.push_back(std::move(warning));
+  }
+  for (std::string& warning : unfenced_drive_warnings(state, parsed.spec)) {
     warnings.push_back(std::move(warning));
   }
   for (const std::string& warning : discovery_warnings(state, stack, parsed.spec)) {

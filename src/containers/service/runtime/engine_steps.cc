@@ -298,6 +298,14 @@ void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watc
   }
 }
 
+std::set<container::Run> EngineSteps::stuck_runs() const {
+  std::set<container::Run> runs;
+  for (const std::string& start : stuck_) {
+    if (const auto run = container::run_of_start(start)) runs.insert(*run);
+  }
+  return runs;
+}
+
 bool EngineSteps::has_living_start() const {
   return std::any_of(guarded_.begin(), guarded_.end(),
                      [this](const auto& entry) { return !killed_.contains(entry.first); });

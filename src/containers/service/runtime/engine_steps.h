@@ -81,6 +81,7 @@ class EngineSteps {
   bool has_stray_run() const { return has_stray_run_; }
 
   bool has_stuck_run() const { return !stuck_.empty(); }
+  std::set<container::Run> stuck_runs() const;
 
   /// Whether the guard gives no run more time to stop than the view does: the leader counts on it
   /// once this node has acknowledged its settings (rules Q12, Q26).

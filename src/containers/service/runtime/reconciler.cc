@@ -9,9 +9,9 @@
 #include <chrono>
 #include <utility>
 
-#include "containers/model/placement/drives.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/service/drives/mount_keeper.h"
 
 namespace drivers {
 
@@ -33,7 +33,7 @@ const container::Run& run_of(const container::Step& step) {
 }  // namespace
 
 Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-                       Self self, View view)
+                       DriveMonitor& drives, MountKeeper& mounts, Self self, View view)
     : ports_(ports),
       self_(self.node),
       generation_(self.generation),
@@ -45,10 +45,14 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkK
              [this](const std::string& line) { log_line(line); }),
       exit_logs_(ports.engine),
       networks_(ports, removals_, cluster_, [this] { return stacks_here(); }),
-      drives_(ports.timers.now()),
+      drives_(drives),
+      mounts_(mounts),
+      flusher_(ports, drives, self.node),
       last_turn_(ports.timers.now()),
       woken_(ports.executor),
       list_wanted_(ports.executor) {
+  flusher_.on_flushed = [this] { wake(); };
+  flusher_.log_warning = [this](const std::string& line) { log_warning(line); };
   steps_.before_removal = [this](container::Run run, std::string id) {
     return exit_logs_.save(std::move(run), std::move(id));
   };
@@ -93,9 +97,10 @@ core::Time Reconciler::turn() {
   const StatePtr view = view_();
   const core::Time now = ports_.timers.now();
   if (ports_.guard != nullptr && ports_.guard->deadline()) guard_answered_ = now;
-  look_at_drives(*view);
+  if (drives_.look(*view, fence_.state() == FenceState::open)) is_due_ = true;
   const bool has_turned = look_at_fence(*view);
   look_at_guard(*view);
+  look_at_mounts(*view);
   if (std::exchange(had_guard_, has_guard()) != has_guard()) is_due_ = true;
   const bool looks_again = look_again_ && now >= *look_again_;
   if (is_due_ || has_turned || looks_again) plan(view);
@@ -118,19 +123,20 @@ void Reconciler::plan(const StatePtr& view) {
   // It can do nothing, and what there is to say is said by do_without_engine().
   if (fence_.state() == FenceState::open && has_lost_engine()) return;
   const Busy busy_ones = busy(*view);
-  const std::map<std::string, container::Drive> usable = drives();
-  const container::ReconcileFacts facts{.state = *view,
-                                        .self = self_,
-                                        .fence = fence_.state(),
-                                        .found = found_,
-                                        .busy = busy_ones.instances,
-                                        .drives = usable,
-                                        .lasting_drives = knows_drives_ ? &lasting_ : nullptr,
-                                        .has_guard = has_guard(),
-                                        .now = ports_.timers.now(),
-                                        .at_ms = ports_.timers.wall_now(),
-                                        .busy_runs = &busy_ones.overlapping,
-                                        .has_left_balancing = has_left_balancing};
+  const container::ReconcileFacts facts{
+      .state = *view,
+      .self = self_,
+      .fence = fence_.state(),
+      .found = found_,
+      .busy = busy_ones.instances,
+      .drives = drives_.usable(),
+      .lasting_drives = drives_.is_sure() ? &drives_.lasting() : nullptr,
+      .has_guard = has_guard(),
+      .now = ports_.timers.now(),
+      .at_ms = ports_.timers.wall_now(),
+      .busy_runs = &busy_ones.overlapping,
+      .has_left_balancing = has_left_balancing,
+      .last_stalls = &drives_.last_stalls()};
   container::ReconcilePlan plan = plan_reconcile(facts, tries_);
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {
@@ -142,6 +148,7 @@ void Reconciler::plan(const StatePtr& view) {
 
 void Reconciler::tell(std::vector<container::InstanceReport> reports,
                       std::vector<container::StoppedRun> stopped) {
+  stopped = flusher_.confirmable(*view_(), std::move(stopped));
   if ((reports.empty() && stopped.empty()) || is_reporting_) return;
   is_reporting_ = true;
   ports::asio::co_spawn(ports_.executor, send_reports(std::move(reports), std::move(stopped)),
@@ -165,7 +172,7 @@ Task<void> Reconciler::carry_out(container::Step step) {
   const auto done = co_await steps_.carry_out(std::move(step));
   if (done && is_pull) tries_.on_image(run);
   if (!done) {
-    log_line(text_of(run.instance) + ": " + done.error().context);
+    log_warning(text_of(run.instance) + ": " + done.error().context);
     tries_.on_failure(run, done.error(), ports_.timers.now());
     if (!started.empty()) tries_.on_start_failure(run, started, done.error());
     if (is_stop) co_await ports_.timers.sleep_until(ports_.timers.now() + kStopAgain);
@@ -217,25 +224,10 @@ std::set<std::string> Reconciler::stacks_here() const {
   return stacks;
 }
 
-/// One that stands still is not lost yet: nobody has to move for it.
-void Reconciler::look_at_drives(const State& view) {
-  const core::Time now = ports_.timers.now();
-  drives_.look(drives(), now);
-  auto lasting = drives_.within(fence_timeout(view), now);
-  const bool knows = drives_.is_sure(fence_timeout(view), now);
-  if (lasting == lasting_ && knows == knows_drives_) return;
-  lasting_ = std::move(lasting);
-  knows_drives_ = knows;
-  is_due_ = true;
-}
-
-std::map<std::string, container::Drive> Reconciler::drives() const {
-  std::map<std::string, container::Drive> usable;
-  for (const auto& [name, drive] : ports_.files.drives()) {
-    container::Drive found{.is_replicated = drive.is_replicated, .id = drive.id};
-    if (is_the_drive(*view_(), self_, name, found)) usable[name] = std::move(found);
-  }
-  return usable;
+void Reconciler::look_at_mounts(const State& view) {
+  if (flusher_.look(view)) is_due_ = true;
+  if (fence_.state() != FenceState::open) return;
+  mounts_.look(view, drives_.statuses(), flusher_.needed_fences(view, steps_.stuck_runs()));
 }
 
 }  // namespace drivers

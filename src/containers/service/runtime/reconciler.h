@@ -11,14 +11,16 @@
 
 #include "base/ports/signal.h"
 #include "containers/model/quorum/fence.h"
-#include "containers/model/reconcile/lasting_drives.h"
 #include "containers/model/reconcile/reconcile_plan.h"
+#include "containers/service/drives/stop_flusher.h"
 #include "containers/service/node_ports.h"
 #include "containers/service/runtime/engine_steps.h"
 #include "containers/service/runtime/exit_logs.h"
 #include "containers/service/runtime/network_sweep.h"
 
 namespace drivers {
+
+class MountKeeper;
 
 /// Makes this node's engine have what the view gives to it, and stops everything once the node has
 /// to give up on itself.
@@ -39,8 +41,8 @@ class Reconciler {
     std::uint64_t generation = 1;
   };
 
-  Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network, Self self,
-             View view);
+  Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
+             DriveMonitor& drives, MountKeeper& mounts, Self self, View view);
 
   /// Learns what an earlier process left to the guard. Once, before the rest.
   ports::Task<void> start();
@@ -66,8 +68,6 @@ class Reconciler {
   core::Time pass_age() const { return ports_.timers.now() - last_turn_; }
   bool has_engine() const;
   bool has_guard() const;
-  /// The drives that this node counts on: also one that has just begun to hang.
-  const std::map<std::string, container::Drive>& lasting_drives() const { return lasting_; }
   /// Something did not stop when it was killed.
   bool has_stuck_run() const { return steps_.has_stuck_run(); }
   /// The engine does not put containers where the guard looks.
@@ -81,6 +81,7 @@ class Reconciler {
       report;
   std::function<bool(const container::Run&)> has_left_balancing;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   static core::Time fence_timeout(const container::State& view);
@@ -93,7 +94,7 @@ class Reconciler {
   void look_at_guard(const container::State& view);
   ports::Task<void> tend_guard(std::vector<std::string> overdue);
   ports::Task<void> renew_graces();
-  void look_at_drives(const container::State& view);
+  void look_at_mounts(const container::State& view);
   void plan(const container::StatePtr& view);
   void tell(std::vector<container::InstanceReport> reports,
             std::vector<container::StoppedRun> stopped);
@@ -111,7 +112,6 @@ class Reconciler {
   };
   Busy busy(const container::State& view) const;
   std::set<std::string> stacks_here() const;
-  std::map<std::string, container::Drive> drives() const;
 
   /// Of a run: steps under way, and the newest list that had begun when the last one ended.
   struct Work {
@@ -131,9 +131,9 @@ class Reconciler {
   EngineSteps steps_;
   ExitLogs exit_logs_;
   NetworkSweep networks_;
-  container::LastingDrives drives_;
-  std::map<std::string, container::Drive> lasting_;  // As of the last turn.
-  bool knows_drives_ = false;                        // It has looked for long enough.
+  DriveMonitor& drives_;
+  MountKeeper& mounts_;
+  StopFlusher flusher_;
   std::vector<container::Found> found_;
   std::map<container::Run, Work> work_;
   std::uint64_t lists_begun_ = 0;

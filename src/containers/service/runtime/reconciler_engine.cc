@@ -131,7 +131,7 @@ Task<void> Reconciler::do_without_engine(std::vector<ports::FenceGuard::Watched>
   // Told with the next look, which sees that nothing is left.
   for (const std::string& start : plan.close) (void)co_await ports_.guard->kill(start);
   if (!plan.reports.empty()) {
-    log_line(fmt::format(
+    log_warning(fmt::format(
         "Docker has not responded for {}; instances whose containers have stopped will "
         "move to other nodes",
         core::rounded_duration_text(core::ms_of(ports_.timers.now() - *silent_since_))));

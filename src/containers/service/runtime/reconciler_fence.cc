@@ -38,8 +38,9 @@ bool Reconciler::look_at_fence(const State& view) {
   look_at_marks();
   const auto row = view.nodes.find(self_);
   const bool is_member = row != view.nodes.end();
-  const bool is_undated = fence_.state() != FenceState::open &&
-                          !steps_.spared_starts(find_undated_writers(view, self_, drives_)).empty();
+  const bool is_undated =
+      fence_.state() != FenceState::open &&
+      !steps_.spared_starts(find_undated_writers(view, self_, drives_.history())).empty();
   const bool has_turned = fence_.look({.now = ports_.timers.now(),
                                        .fence_timeout = fence_timeout(view),
                                        .applied = view.applied,
@@ -48,10 +49,8 @@ bool Reconciler::look_at_fence(const State& view) {
                                        .is_over = is_over_,
                                        .has_undated_writer = is_undated});
   const bool is_open = fence_.state() == FenceState::open;
-  if (has_turned) {
-    log_line(is_open ? "fence lifted: this node may run containers"
-                     : "fenced: " + fence_.because());
-  }
+  if (has_turned && is_open) log_line("fence lifted: this node may run containers");
+  if (has_turned && !is_open) log_warning("fenced: " + fence_.because());
   if (ports_.guard != nullptr && is_open) {
     is_arming_ = is_arming_ || has_turned;
     must_open_guard_ = must_open_guard_ || has_turned;
@@ -99,7 +98,11 @@ void Reconciler::look_at_guard(const State& view) {
   const core::Time now = ports_.timers.now();
   std::vector<std::string> overdue;
   if (fence_.state() == FenceState::open) {
-    overdue = steps_.spared_starts(find_overdue_writers(view, self_, drives_, now));
+    overdue = steps_.spared_starts(find_overdue_writers(view, self_, drives_.history(), now));
+  } else if (fence_.state() == FenceState::holding && fence_.has_quorum(now) &&
+             now > *fence_.deadline(fence_timeout(view)) - container::kGuardPatience) {
+    // These writers keep the node from renewing its deadline, which would end all other containers.
+    overdue = steps_.spared_starts(find_undated_writers(view, self_, drives_.history()));
   }
   const bool is_quiet = now - guard_asked_ > container::kWatchInterval && steps_.has_living_start();
   if (overdue.empty() && !is_quiet) return;
@@ -109,7 +112,10 @@ void Reconciler::look_at_guard(const State& view) {
 }
 
 Task<void> Reconciler::tend_guard(std::vector<std::string> overdue) {
-  for (const std::string& start : overdue) (void)co_await ports_.guard->kill(start);
+  // A kill waits a second for a process that hangs on its drive, so they run concurrently.
+  for (const std::string& start : overdue) {
+    ports::asio::co_spawn(ports_.executor, ports_.guard->kill(start), ports::asio::detached);
+  }
   const auto watched = co_await ports_.guard->list();
   if (watched) steps_.note_guard(*watched);
   is_tending_guard_ = false;

@@ -36,11 +36,11 @@ std::string Reasons::why_not_yet(const container::InstanceKey& key) const {
   const container::ServiceSpec* spec = container::find_spec(state, key);
   for (const auto& [run, handover] : moment_.status.handovers) {
     const auto leaving = state.leaving.find(run);
-    const bool is_there = spec != nullptr && leaving != state.leaving.end();
-    const container::NodeRow* node =
-        is_there ? container::find_node(state, leaving->second.node) : nullptr;
-    if (node == nullptr) continue;
-    if (!exclude(container::claims_of(*spec, node->facts.drives), leaving->second.claims)) continue;
+    if (spec == nullptr || leaving == state.leaving.end()) continue;
+    // The old node no longer reports a drive that it has lost.
+    std::map<std::string, container::Drive> drives;
+    for (const Claim& claim : leaving->second.claims) drives[claim.drive].is_replicated = true;
+    if (!exclude(container::claims_of(*spec, drives), leaving->second.claims)) continue;
     return "; " + handover.why;
   }
   return "";

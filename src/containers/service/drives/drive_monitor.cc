@@ -1,0 +1,83 @@
+#include "containers/service/drives/drive_monitor.h"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <chrono>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "base/core/encoding/duration.h"
+#include "containers/model/drives/mounts.h"
+#include "containers/model/placement/drives.h"
+#include "containers/model/reconcile/drive_deadlines.h"
+
+namespace drivers {
+namespace {
+
+constexpr core::Time kWitnessTimeout = std::chrono::seconds(2);
+constexpr core::Time kWitnessPause = std::chrono::milliseconds(400);
+
+}  // namespace
+
+DriveMonitor::DriveMonitor(const ContainerNodePorts& ports, NodeRequests& requests,
+                           core::NodeId self)
+    : ports_(ports), requests_(requests), self_(self), history_(ports.timers.now()) {
+  requests_.handle(NodeRequest::drives,
+                   [this](core::NodeId, const std::string&) { return serve(); });
+}
+
+bool DriveMonitor::look(const container::State& view, bool is_current) {
+  const core::Time now = ports_.timers.now();
+  statuses_ = ports_.mounts.statuses();
+  Findings found;
+  for (const auto& [name, host] : ports_.files.drives()) {
+    const container::Drive drive{host.is_replicated, host.id, statuses_[name].client};
+    if (!is_the_drive(view, self_, name, drive)) continue;
+    found.responding[name] = drive;
+    if (is_attached(view, self_, name, drive.client)) found.usable[name] = drive;
+  }
+  history_.look(found.responding, statuses_, now);
+  container::DriveTimeouts timeouts = drive_timeouts(view);
+  // A restarted node may not have applied the cluster's format level yet.
+  if (!is_current) timeouts.stall = core::from_ms(drive_timeout_ms_of(view.settings));
+  found.lasting = history_.within(timeouts, now);
+  found.is_sure = history_.is_sure(timeouts.local, now);
+  for (const auto& [name, drive] : found.lasting) {
+    if (!found.responding.contains(name)) last_stalls_[name] = now;
+  }
+
+  if (history_.needs_witnesses()) {
+    for (const auto& [id, node] : view.nodes) {
+      if (id == self_ || !node.is_reachable || !asked_.insert(id).second) continue;
+      ports::asio::co_spawn(ports_.executor, ask_witness(id), ports::asio::detached);
+    }
+  }
+  if (found == found_) return false;
+  found_ = std::move(found);
+  return true;
+}
+
+bool DriveMonitor::has_probed() const {
+  return std::ranges::none_of(statuses_, [](const auto& one) {
+    return one.second.state == container::DriveState::hung && !one.second.silent_ms;
+  });
+}
+
+/// The command log is no evidence: it still lists the drives of a node that has just failed.
+ports::Task<void> DriveMonitor::ask_witness(core::NodeId peer) {
+  const auto response =
+      co_await requests_.send(peer, NodeRequest::drives, std::string(), kWitnessTimeout);
+  if (response) {
+    const auto statuses = core::decoded<container::DriveStatuses>(*response);
+    if (statuses) history_.witness(peer, *statuses, ports_.timers.now());
+  }
+  co_await ports_.timers.sleep_until(ports_.timers.now() + kWitnessPause);
+  asked_.erase(peer);
+}
+
+ports::Task<core::Result<std::string>> DriveMonitor::serve() {
+  co_return core::encoded(ports_.mounts.statuses());
+}
+
+}  // namespace drivers
