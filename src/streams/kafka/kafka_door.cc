@@ -1,6 +1,5 @@
 #include "streams/kafka/kafka_door.h"
 
-#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -51,14 +50,17 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     if (header.api->key == kafka::kSaslHandshake) co_return shake_hands(header, read->rest);
     if (header.api->key == kafka::kSaslAuthenticate) co_return co_await talk(header, read->rest);
     if (!who_) co_return close("the client is not authenticated; set security.protocol=SASL_SSL");
+    if (must_close()) co_return closing_reply();
     const TokenBook::TokensPtr tokens = door_.book_.tokens();
-    const auto token = tokens->find(who_->name);
-    if (token == tokens->end() || token->second != *who_) {
-      co_return close(fmt::format("access token '{}' was revoked", who_->name));
-    }
     const KafkaSender sender{who_->grants, door_.book_.refusals().lacking, who_->name,
                              tokens.get()};
     co_return co_await door_.handler_.handle_for(&sender, std::move(frame), from);
+  }
+
+  bool must_close() override {
+    if (!who_ || door_.book_.accepts(*who_)) return false;
+    spdlog::warn("closing a Kafka connection: access token '{}' was revoked", who_->name);
+    return true;
   }
 
   std::size_t longest_frame() const override {

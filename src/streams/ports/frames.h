@@ -29,6 +29,9 @@ class FrameHandler {
   /// How many bytes the next frame may have: of somebody who is not known yet it may be few.
   virtual std::size_t longest_frame() const { return std::numeric_limits<std::size_t>::max(); }
 
+  /// Polled every few seconds. True closes the connection, even if requests are in progress.
+  virtual bool must_close() { return false; }
+
   /// The frame is the handler's to keep. `from`: the address at the other end of the connection,
   /// without its port; it lives until this is answered.
   virtual Task<FrameReply> handle(core::Bytes frame, const std::string& from) = 0;

@@ -12,9 +12,9 @@ void Connection::upgrade(const ports::HttpResponse& head) {
   head_ += "\r\n";
 }
 
+/// Closes the socket at once, because the handler may be waiting for something else for long.
 void Connection::abort() {
-  broken_ = true;
-  if (answer_ == Answer::upgraded) cancel_waits();
+  cut();
 }
 
 ports::Task<std::string> Connection::read(core::Time timeout) {

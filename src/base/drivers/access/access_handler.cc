@@ -4,10 +4,12 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <utility>
 
 #include "base/core/encoding/ascii.h"
 #include "base/drivers/access/caller.h"
+#include "base/drivers/access/revocation_guard.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/permit/token.h"
 
@@ -78,8 +80,8 @@ ports::Task<core::HttpResponse> AccessHandler::turn_away(ports::HttpExchange& ex
   co_return refusal(401, "the access token is invalid or has been revoked");
 }
 
-ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(ports::HttpExchange& exchange,
-                                                                    bool writes) {
+ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
+    ports::HttpExchange& exchange, bool writes, std::shared_ptr<const permit::Token>& token) {
   core::HttpRequest& request = exchange.request();
   const std::vector<Need> needs = needs_(request);
   if (!options_.asks) {
@@ -110,19 +112,27 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(ports::HttpE
                          holder->name, permit::text_of(holder->grants), permit::text_of(need)));
   }
   if (writes) write_down(request, needs, holder->name);
+  token = std::shared_ptr<const permit::Token>(tokens, holder);
   co_return std::nullopt;
 }
 
 ports::Task<void> AccessHandler::handle(ports::HttpExchange& exchange) {
-  auto refused = co_await judge(exchange, true);
+  std::shared_ptr<const permit::Token> token;
+  auto refused = co_await judge(exchange, true, token);
   if (refused) co_return exchange.respond(std::move(*refused));
+  std::optional<RevocationGuard> guard;
+  if (token) {
+    auto executor = co_await ports::asio::this_coro::executor;
+    guard.emplace(book_, *token, exchange, std::move(executor));
+  }
   co_await next_.handle(exchange);
 }
 
 /// A body that nobody may send is not waited for.
 ports::Task<bool> AccessHandler::refuse(ports::HttpExchange& exchange) {
   if (options_.asks) {
-    auto refused = co_await judge(exchange, false);
+    std::shared_ptr<const permit::Token> token;
+    auto refused = co_await judge(exchange, false, token);
     if (refused) {
       exchange.respond(std::move(*refused));
       co_return true;

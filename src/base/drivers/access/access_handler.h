@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@ namespace drivers {
 
 /// What stands before a listener that others reach: who shows no token that grants what a request
 /// needs is told so, and `next` never hears of it (docs/how-to/tls-and-tokens.md).
+/// A request that is still running after its token has been revoked is aborted.
 class AccessHandler final : public ports::HttpHandler {
  public:
   using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;
@@ -34,8 +36,10 @@ class AccessHandler final : public ports::HttpHandler {
   ports::Task<bool> refuse(ports::HttpExchange& exchange) override;
 
  private:
-  /// None: it may pass. `writes`: changes are written down now.
-  ports::Task<std::optional<core::HttpResponse>> judge(ports::HttpExchange& exchange, bool writes);
+  /// None: it may pass. `writes`: changes are written down now. Sets `token` if the request
+  /// passes because of its access token.
+  ports::Task<std::optional<core::HttpResponse>> judge(ports::HttpExchange& exchange, bool writes,
+                                                       std::shared_ptr<const permit::Token>& token);
   ports::Task<core::HttpResponse> turn_away(ports::HttpExchange& exchange, std::string name);
   core::HttpResponse refusal(unsigned status, const std::string& why) const;
 

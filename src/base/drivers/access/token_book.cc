@@ -1,23 +1,60 @@
 #include "base/drivers/access/token_book.h"
 
+#include <mutex>
 #include <utility>
 
 namespace drivers {
 
-TokenBook::TokenBook(std::optional<permit::Token> own) : own_(std::move(own)) {
+struct TokenBook::Shared {
+  bool accepts(const permit::Token& token) const {
+    const auto found = tokens->find(token.name);
+    return found != tokens->end() && (&found->second == &token || found->second == token);
+  }
+
+  std::mutex mutex;  // Guards the other members, and the callbacks of the watches.
+  TokensPtr tokens;
+  std::list<Watch*> watches;
+};
+
+TokenBook::TokenBook(std::optional<permit::Token> own)
+    : own_(std::move(own)), shared_(std::make_shared<Shared>()) {
   replace({});
 }
 
 TokenBook::TokensPtr TokenBook::tokens() const {
-  const std::scoped_lock lock(mutex_);
-  return tokens_;
+  const std::scoped_lock lock(shared_->mutex);
+  return shared_->tokens;
+}
+
+bool TokenBook::accepts(const permit::Token& token) const {
+  const std::scoped_lock lock(shared_->mutex);
+  return shared_->accepts(token);
 }
 
 void TokenBook::replace(permit::Tokens tokens) {
   if (own_) tokens.insert_or_assign(own_->name, *own_);
   auto fresh = std::make_shared<const permit::Tokens>(std::move(tokens));
-  const std::scoped_lock lock(mutex_);
-  tokens_ = std::move(fresh);
+  const std::scoped_lock lock(shared_->mutex);
+  if (shared_->tokens && *shared_->tokens == *fresh) return;  // There can be many watches.
+  shared_->tokens = std::move(fresh);
+  for (Watch* watch : shared_->watches) watch->check();
+}
+
+TokenBook::Watch::Watch(const TokenBook& book, const permit::Token& token,
+                        std::function<void()> on_revoked)
+    : shared_(book.shared_), token_(token), on_revoked_(std::move(on_revoked)) {
+  const std::scoped_lock lock(shared_->mutex);
+  position_ = shared_->watches.insert(shared_->watches.end(), this);
+  check();
+}
+
+TokenBook::Watch::~Watch() {
+  const std::scoped_lock lock(shared_->mutex);
+  shared_->watches.erase(position_);
+}
+
+void TokenBook::Watch::check() {
+  if (on_revoked_ && !shared_->accepts(token_)) std::exchange(on_revoked_, nullptr)();
 }
 
 }  // namespace drivers

@@ -2,8 +2,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <list>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "base/permit/token.h"
@@ -25,6 +26,11 @@ class TokenBook {
   /// As they are now; never null. From any thread.
   TokensPtr tokens() const;
 
+  /// Returns false if the token has been revoked, or replaced by another with the same name.
+  bool accepts(const permit::Token& token) const;
+
+  class Watch;
+
   /// Who was turned away on this node: for a wrong token, or for one that grants too little. From
   /// any thread.
   struct Refusals {
@@ -34,11 +40,30 @@ class TokenBook {
   Refusals& refusals() const { return refusals_; }
 
  private:
-  const std::optional<permit::Token> own_;
+  struct Shared;
 
-  mutable std::mutex mutex_;
-  TokensPtr tokens_;  // Guarded by mutex_.
+  const std::optional<permit::Token> own_;
+  const std::shared_ptr<Shared> shared_;  // At shutdown, a request's watch can outlive the book.
   mutable Refusals refusals_;
+};
+
+/// Calls `on_revoked` once when the book no longer accepts `token`, which must outlive the watch.
+/// The call comes from any thread, with the book locked.
+class TokenBook::Watch {
+ public:
+  Watch(const TokenBook& book, const permit::Token& token, std::function<void()> on_revoked);
+  Watch(const Watch&) = delete;
+  Watch& operator=(const Watch&) = delete;
+  ~Watch();
+
+ private:
+  friend class TokenBook;
+  void check();
+
+  const std::shared_ptr<Shared> shared_;
+  const permit::Token& token_;
+  std::function<void()> on_revoked_;
+  std::list<Watch*>::iterator position_;
 };
 
 }  // namespace drivers

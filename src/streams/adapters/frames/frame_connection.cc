@@ -172,7 +172,7 @@ void FrameConnection::look(Clock::time_point now) {
   if (is_late(busy_) || is_late(sending_)) {
     shared_->cut += 1;
     cut();
-  } else if (is_idle) {
+  } else if (is_idle || (!is_cut_ && handler_.must_close())) {
     cut();
   }
 }

@@ -48,7 +48,7 @@ class FrameConnection : public std::enable_shared_from_this<FrameConnection> {
   /// Reads nothing more, and closes once all is answered.
   void finish();
   void cut();
-  /// Cuts it if one frame has taken too long, or nothing has come for too long.
+  /// Cuts it if one frame has taken too long, nothing has come for too long, or the handler asks.
   void look(Clock::time_point now);
 
  private:

@@ -24,7 +24,7 @@ namespace asio = boost::asio;
 using tcp = asio::ip::tcp;
 
 constexpr auto kAcceptPause = std::chrono::milliseconds(50);
-constexpr auto kLookInterval = std::chrono::seconds(5);
+constexpr auto kLookInterval = std::chrono::seconds(2);  // Bounds the use of a revoked token.
 constexpr auto kDrainLook = std::chrono::milliseconds(20);
 
 }  // namespace
