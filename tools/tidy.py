@@ -30,6 +30,17 @@ BANNED = [
     ("all", r'#include "[^/"]+"', "include by path from src/ or the root"),
     ("all", r'#include "(src/|\.\.?/)', "include by path from src/ or the root"),
 ]
+# (pattern, the files below src/ that may match it, the reader that all other files use)
+PARSERS = [
+    (r"[jJ]son::(parse|accept)\b|\bsax_parse\b|\bfrom_(cbor|msgpack|bson|ubjson|bjdata)\b",
+     {"base/core/json/json_reader.cc"}, "core::read_json"),
+    (r"simdjson::(dom|ondemand|internal)\b",  # These two files set their own limits.
+     {"streams/protocol/http/json_messages.cc", "containers/adapters/docker/docker_json.cc"}, "core::read_json"),
+    (r"#include <yaml", {"containers/model/compose/syntax/yaml.cc"}, "compose::read_yaml"),
+    (r"#include <cbor", {"base/core/encoding/cbor.cc"}, "core::CborReader"),
+    (r"(\.|->)(load_(buffer\w*|string|file)|append_buffer)\(", {"streams/adapters/s3/xml_reader.cc"}, "s3::read_xml"),
+    (r"#include <boost/(json|property_tree)", set(), "core::read_json or s3::read_xml"),
+]
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|(?i:\bfor now\b|not implemented|unimplemented)")
 WAIT_HELPER = pathlib.Path("tests/base/support/wait_until.h")
 LINES_WANTED, LINES_MAX = 400, 450
@@ -68,6 +79,18 @@ def coroutine_traps(code):
                 before = char
 
 
+def direct_parser_calls(name, code):
+    """Input must go through the reader of its format, which limits size and depth."""
+    if name.parts[0] != "src":
+        return
+    code = without_literals(code)
+    for pattern, readers, remedy in PARSERS:
+        if str(name.relative_to("src")) not in readers:
+            for hit in re.finditer(pattern, code):
+                yield (f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: "
+                       f"parse input with {remedy}, which limits size and depth ({hit[0]})")
+
+
 def breaches_of_code(name, text):
     layer = layout.layer_of(name)
     code = without_comments(text)
@@ -85,6 +108,7 @@ def breaches_of_code(name, text):
         if where in kinds:
             for hit in re.finditer(pattern, code if pattern.startswith("#include") else without_literals(code)):
                 yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {reason} ({hit[0]})"
+    yield from direct_parser_calls(name, code)
     for at in coroutine_traps(code):
         yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
                "temporary of a co_await twice: name it first")

@@ -6,6 +6,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
+#include "base/core/json/json_reader.h"
 
 namespace app {
 namespace {
@@ -32,7 +33,7 @@ ports::Task<int> run_question(ports::asio::any_io_executor executor, ApiWish wis
 }  // namespace
 
 core::Error api_error(const adapters::HttpAnswer& answer) {
-  const ApiJson body = ApiJson::parse(answer.body, nullptr, false);
+  const ApiJson body = core::json_or_null<ApiJson>(answer.body);
   const bool is_ours = body.is_object() && body.contains("message") && body["message"].is_string();
   return {errc_of(answer.status), is_ours ? body["message"].get<std::string>() : describe(answer)};
 }
@@ -58,8 +59,8 @@ ports::Task<core::Result<ApiJson>> ApiClient::change(core::HttpMethod method, st
   CO_TRY(const auto answer,
          co_await client_.call(method, std::move(target), std::move(headers), std::move(text)));
   if (answer.status != 200) co_return tl::unexpected(api_error(answer));
-  ApiJson json = ApiJson::parse(answer.body, nullptr, false);
-  if (json.is_discarded()) {
+  auto json = core::read_json<ApiJson>(answer.body);
+  if (!json) {
     co_return core::fail(
         core::Errc::unavailable,
         "the response is not JSON; check that --api is the URL of a container node");

@@ -5,6 +5,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
+#include "base/core/json/json_reader.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {
@@ -81,7 +82,7 @@ ports::Task<int> run_list(ports::asio::any_io_executor executor, ListWish wish) 
     const auto answer = co_await client.call(core::HttpMethod::get, target);
     if (!answer) co_return complain("stream ls", answer.error().context, kFailed);
     if (answer->status != 200) co_return complain("stream ls", describe(*answer), kFailed);
-    const auto body = nlohmann::ordered_json::parse(answer->body, nullptr, false);
+    const auto body = core::json_or_null<nlohmann::ordered_json>(answer->body);
     if (!body.is_object() || !body.contains("streams") || !body["streams"].is_array()) {
       co_return complain("stream ls", "the response is not a list of streams; check --endpoint",
                          kFailed);

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/core/encoding/base64.h"
+#include "base/core/json/json_reader.h"
 
 namespace app {
 namespace {
@@ -90,7 +91,7 @@ core::Result<bool> StreamReader::take(const SseEvent& event, ReadChunk& chunk) {
     return false;
   }
   if (event.type != "control") return false;
-  const auto control = nlohmann::json::parse(event.data, nullptr, false);
+  const auto control = core::json_or_null<nlohmann::json>(event.data);
   if (!control.is_object() || !control.contains("streamNextOffset") ||
       !control["streamNextOffset"].is_string()) {
     return core::fail(core::Errc::corrupt, "the server sent a control event without an offset");

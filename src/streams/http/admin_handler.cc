@@ -8,6 +8,7 @@
 
 #include "base/core/encoding/number.h"
 #include "base/core/encoding/percent.h"
+#include "base/core/json/json_reader.h"
 #include "base/http/target.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/protocol/http/answer.h"
@@ -26,6 +27,8 @@ constexpr std::string_view kBelieve = "/admin/believe-clock";
 constexpr std::string_view kFsck = "/admin/fsck";
 constexpr std::uint32_t kMostId = ~std::uint32_t{0};
 constexpr std::uint32_t kMostSlots = 1'000'000;
+/// The logic thread parses these bodies. The longest value in a valid one is a stream's name.
+constexpr std::size_t kMaxAdminBodyBytes = 1 << 20;
 
 std::optional<std::uint32_t> number_in(const Json& object, const char* name, std::uint32_t most) {
   const auto found = object.find(name);
@@ -209,8 +212,15 @@ ports::Task<void> AdminHandler::handle(ports::HttpExchange& exchange) {
 
 /// On the logic thread.
 ports::Task<core::HttpResponse> AdminHandler::change(std::string path, std::string body) {
-  const Json asked = Json::parse(body, nullptr, false);
-  if (!asked.is_object()) co_return error_answer(400, "invalid", "the body must be a JSON object");
+  core::NodeId node{};
+  if (path.starts_with(kNodes)) {
+    const auto id = core::parse_number<std::uint32_t>(std::string_view(path).substr(kNodes.size()));
+    if (!id) co_return error_answer(404, "not_found", path + " does not end in a numeric node ID");
+    node = static_cast<core::NodeId>(*id);
+  }
+  const auto parsed = core::read_json_body(body, kMaxAdminBodyBytes);
+  if (!parsed) co_return error_answer(400, "invalid", parsed.error().context);
+  const Json& asked = *parsed;
   core::Result<void> done;
   if (path == kFsck) {
     service_.begin_fsck();
@@ -238,18 +248,13 @@ ports::Task<core::HttpResponse> AdminHandler::change(std::string path, std::stri
     const auto target = static_cast<core::NodeId>(*to);
     done = co_await service_.transfer(std::move(name), target, pin.get<bool>());
   } else {
-    const auto node =
-        core::parse_number<std::uint32_t>(std::string_view(path).substr(kNodes.size()));
     const auto slots = number_in(asked, "slots", kMostSlots);
-    if (!node)
-      co_return error_answer(404, "not_found", path + " does not end in a numeric node ID");
     if (!slots || *slots == 0) {
       co_return error_answer(
           400, "invalid",
           fmt::format(R"(the body must be {{"slots":N}}, where N is from 1 to {})", kMostSlots));
     }
-    const auto id = static_cast<core::NodeId>(*node);
-    done = co_await service_.set_slots(id, *slots);
+    done = co_await service_.set_slots(node, *slots);
   }
   if (done) co_return json_answer(200, Json{{"done", true}});
   co_return error_answer(status_of(done.error().code), core::name_of(done.error().code),

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "base/core/json/json_reader.h"
+
 namespace app {
 
 using Json = nlohmann::ordered_json;
@@ -27,14 +29,14 @@ ports::Task<core::Result<Json>> ask_admin(StreamClient& client, AdminQuestion qu
   }
   CO_TRY(const auto answer, co_await client.call(method, std::move(question.target),
                                                  std::move(headers), std::move(text)));
-  Json body = Json::parse(answer.body, nullptr, false);
+  Json body = core::json_or_null<Json>(answer.body);
   if (answer.status != 200) {
     const std::string why = body.is_object() ? body.value("message", std::string()) : "";
     const std::string status =
         fmt::format("{} {}", answer.status, core::http_reason(answer.status));
     co_return core::fail(core::Errc::unavailable, why.empty() ? status : status + ": " + why);
   }
-  if (body.is_discarded()) {
+  if (body.is_null()) {
     co_return core::fail(
         core::Errc::unavailable,
         "the response is not JSON; check that the URL is the node's admin listener");

@@ -4,6 +4,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "base/core/json/json_reader.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/http/target.h"
 
@@ -12,6 +13,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 using core::HttpMethod;
+
+/// The logic thread parses the body. A valid token is far smaller.
+constexpr std::size_t kMaxTokenBodyBytes = 1 << 20;
 
 core::HttpResponse reply_to(const core::Result<void>& done) {
   if (done) return json_answer(200, Json{{"done", true}});
@@ -24,7 +28,7 @@ core::HttpResponse reply_to(const core::Result<void>& done) {
 
 /// `{"name", "fields": {...}}`, as permit::fields_of() has them.
 core::Result<permit::Token> token_in(const std::string& body) {
-  const Json asked = Json::parse(body, nullptr, false);
+  const Json asked = core::json_or_null<Json>(body, kMaxTokenBodyBytes);
   const bool is_good = asked.is_object() && asked.contains("name") && asked["name"].is_string() &&
                        asked.contains("fields") && asked["fields"].is_object();
   if (!is_good) {

@@ -6,6 +6,8 @@
 #include <set>
 #include <string_view>
 
+#include "base/core/json/json_reader.h"
+
 namespace adapters {
 
 using Json = nlohmann::json;
@@ -25,8 +27,7 @@ std::vector<Json> parse_events(const std::string& lines) {
   std::vector<Json> events;
   for (std::size_t at = 0; at < lines.size();) {
     const std::size_t end = std::min(lines.find('\n', at), lines.size());
-    Json event = Json::parse(lines.begin() + static_cast<std::ptrdiff_t>(at),
-                             lines.begin() + static_cast<std::ptrdiff_t>(end), nullptr, false);
+    Json event = core::json_or_null<Json>(std::string_view(lines).substr(at, end - at));
     at = end + 1;
     if (event.is_object() && event.contains("Actor")) events.push_back(std::move(event));
   }

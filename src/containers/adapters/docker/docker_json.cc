@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "base/core/encoding/fixed.h"
+#include "base/core/json/json_reader.h"
+#include "containers/adapters/docker/docker_response.h"
 #include "containers/adapters/docker/options_json.h"
 
 namespace adapters {
@@ -182,7 +184,7 @@ std::string create_body(const ContainerConfig& config) {
 }
 
 std::vector<std::string> create_warnings(const std::string& body) {
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = core::json_or_null<Json>(body);
   std::vector<std::string> warnings;
   if (!json.contains("Warnings")) return warnings;
   for (const Json& warning : json["Warnings"]) {
@@ -212,7 +214,11 @@ std::string network_body(const ports::NetworkConfig& config) {
 
 core::Result<std::vector<ContainerSeen>> containers_of(const std::string& body, core::WallMs now) {
   try {
-    simdjson::dom::parser parser;  // Thousands of containers are megabytes, read every few seconds.
+    // Thousands of containers are megabytes, read every few seconds: core::read_json is too slow.
+    simdjson::dom::parser parser(core::kMaxJsonBytes);
+    const auto error =
+        parser.allocate(std::min(body.size(), core::kMaxJsonBytes), core::kMaxJsonDepth);
+    if (error != simdjson::SUCCESS) return nonsense(simdjson::error_message(error));
     std::vector<ContainerSeen> all;
     for (const auto one : parser.parse(body).get_array()) all.push_back(container_of(one, now));
     return all;
@@ -223,7 +229,7 @@ core::Result<std::vector<ContainerSeen>> containers_of(const std::string& body, 
 
 core::Result<ports::EngineFacts> facts_of(const std::string& body) {
   try {
-    const Json json = Json::parse(body);
+    TRY(const Json json, read_docker_response(body));
     ports::EngineFacts facts;
     facts.version = json.at("ServerVersion").get<std::string>();
     facts.cpus = json.at("NCPU").get<std::uint64_t>();
@@ -237,7 +243,7 @@ core::Result<ports::EngineFacts> facts_of(const std::string& body) {
 }
 
 std::string text_in(const std::string& body, const char* name) {
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = core::json_or_null<Json>(body);
   if (!json.is_object()) return {};
   const auto found = json.find(name);
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
@@ -285,7 +291,8 @@ core::Result<std::map<std::string, std::map<std::string, std::string>>> networks
     const std::string& body) {
   try {
     std::map<std::string, std::map<std::string, std::string>> networks;
-    for (const Json& network : Json::parse(body)) {
+    TRY(const Json listed, read_docker_response(body));
+    for (const Json& network : listed) {
       auto& labels = networks[network.at("Name").get<std::string>()];
       if (network.contains("Labels") && network["Labels"].is_object()) {
         labels = network["Labels"].get<std::map<std::string, std::string>>();
@@ -298,14 +305,14 @@ core::Result<std::map<std::string, std::map<std::string, std::string>>> networks
 }
 
 std::string digest_in(const std::string& body) {
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = core::json_or_null<Json>(body);
   const auto descriptor = json.is_object() ? json.find("Descriptor") : json.end();
   return descriptor == json.end() ? std::string() : text_in(descriptor->dump(), "digest");
 }
 
 std::string error_in_progress(const std::string& line) {
   // API 1.48 deprecates `error` in favour of `errorDetail`.
-  const Json json = Json::parse(line, nullptr, false);
+  const Json json = core::json_or_null<Json>(line);
   const auto detail = json.is_object() ? json.find("errorDetail") : json.end();
   const std::string message = detail == json.end() ? "" : text_in(detail->dump(), "message");
   return message.empty() ? text_in(line, "error") : message;

@@ -6,6 +6,7 @@
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
+#include "containers/adapters/docker/docker_response.h"
 
 // DockerEngine's calls for the objects that outlive a container: volumes and networks.
 
@@ -40,7 +41,8 @@ Texts texts_in(const Json& json, const char* name) {
 template <class T>
 Result<T> parse(const std::string& body, T (*read)(const Json&)) {
   try {
-    return read(Json::parse(body));
+    TRY(const Json json, read_docker_response(body));
+    return read(json);
   } catch (const Json::exception& error) {
     return core::fail(Errc::corrupt,
                       fmt::format("malformed response from Docker: {}", error.what()));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "containers/adapters/docker/docker_request.h"
+#include "containers/adapters/docker/docker_response.h"
 #include "containers/ports/container_engine.h"
 
 namespace adapters {
@@ -28,7 +29,8 @@ StoredVolume stored_volume_of(const nlohmann::json& json) {
 
 core::Result<StoredVolume> parse_stored_volume(const std::string& body) {
   try {
-    return stored_volume_of(nlohmann::json::parse(body));
+    TRY(const nlohmann::json json, read_docker_response(body));
+    return stored_volume_of(json);
   } catch (const nlohmann::json::exception& error) {
     return malformed_volumes(error);
   }
@@ -48,9 +50,10 @@ core::Result<std::vector<StoredVolume>> parse_stored_volumes(const std::string& 
                                                              const std::string& containers_body) {
   try {
     std::vector<StoredVolume> volumes;
-    const nlohmann::json listed = nlohmann::json::parse(volumes_body);
+    TRY(const nlohmann::json listed, read_docker_response(volumes_body));
+    TRY(const nlohmann::json containers, read_docker_response(containers_body));
     for (const auto& one : listed.at("Volumes")) volumes.push_back(stored_volume_of(one));
-    for (const auto& one : nlohmann::json::parse(containers_body)) {
+    for (const auto& one : containers) {
       for (const auto& mount : one.value("Mounts", nlohmann::json())) mark_mounted(mount, volumes);
     }
     return volumes;

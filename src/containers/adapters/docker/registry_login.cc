@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/core/encoding/base64.h"
+#include "base/core/json/json_reader.h"
 
 namespace adapters {
 namespace {
@@ -44,7 +45,7 @@ std::string auth_json(const ports::RegistryCredentials& credentials) {
 }
 
 std::string registry_login(const std::string& config, std::string_view image) {
-  const Json json = Json::parse(config, nullptr, false);
+  const Json json = core::json_or_null<Json>(config);
   if (!json.is_object() || !json.contains("auths") || !json["auths"].is_object()) return {};
   const std::string registry = registry_of(image);
   for (const auto& [key, entry] : json["auths"].items()) {

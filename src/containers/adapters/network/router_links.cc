@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/core/json/json_reader.h"
 #include "containers/adapters/network/router_namespace.h"
 
 namespace adapters::network {
@@ -138,9 +139,14 @@ core::Result<std::set<std::string>> list_own_routes() {
 
 core::Result<Links> list_links() {
   TRY(const std::string text, run_tool({"ip", "-json", "address", "show"}));
+  const auto listed = core::read_json<nlohmann::json>(text);
+  if (!listed) {
+    return core::fail(core::Errc::corrupt,
+                      "cannot parse the output of ip: " + listed.error().context);
+  }
   try {
     Links links;
-    for (const nlohmann::json& one : nlohmann::json::parse(text)) {
+    for (const nlohmann::json& one : *listed) {
       Link& link = links[one.at("ifname").get<std::string>()];
       for (const nlohmann::json& flag : one.at("flags")) link.is_up = link.is_up || flag == "UP";
       link.mtu = one.value("mtu", 0U);

@@ -5,6 +5,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/tell.h"
+#include "base/core/json/json_reader.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/compose_folder.h"
 #include "containers/model/compose/project/merge.h"
@@ -55,7 +56,7 @@ Node printable_tree(const container::compose::ParsedStack& parsed) {
 ApiJson tree_json(const Node& node) {
   if (node.kind == Kind::null) return nullptr;
   if (node.kind == Kind::text) return node.text;
-  if (node.is_scalar()) return ApiJson::parse(node.text, nullptr, false);
+  if (node.is_scalar()) return core::json_or_null<ApiJson>(node.text);
   ApiJson json = node.kind == Kind::map ? ApiJson::object() : ApiJson::array();
   for (const Node& item : node.items) {
     if (node.kind == Kind::map) {

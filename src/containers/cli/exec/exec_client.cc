@@ -15,6 +15,7 @@
 #include "base/adapters/await.h"
 #include "base/cli/client/client_loop.h"
 #include "base/core/encoding/base64.h"
+#include "base/core/json/json_reader.h"
 #include "containers/cli/exec/exec_connection.h"
 #include "containers/cli/exec/local_terminal.h"
 
@@ -92,7 +93,7 @@ class ExecClient {
   }
 
   [[noreturn]] void finish_with(const std::string& payload) {
-    ApiJson result = ApiJson::parse(payload, nullptr, false);
+    ApiJson result = core::json_or_null<ApiJson>(payload);
     if (!result.is_object()) fail("the node sent a malformed result");
     if (result["message"].is_string()) fail(result["message"].get<std::string>());
     const ApiJson code = result["exit_code"];

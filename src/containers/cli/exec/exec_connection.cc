@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/cli/client/stream_client.h"
+#include "base/core/json/json_reader.h"
 
 namespace app {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxExecRefusalBytes = std::size_t{1} << 20;
 
 core::Error exec_refusal(const adapters::HttpAnswer& answer) {
-  nlohmann::json body = nlohmann::json::parse(answer.body, nullptr, false);
+  nlohmann::json body = core::json_or_null<nlohmann::json>(answer.body);
   const bool has_message = body.is_object() && body["message"].is_string();
   core::Error error{core::Errc::conflict,
                     has_message ? body["message"].get<std::string>() : describe(answer)};

@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/core/json/json_reader.h"
 #include "containers/cli/api_client.h"
 
 namespace app {
@@ -25,7 +26,7 @@ core::Result<std::vector<LogEntry>> take_log_entries(std::string& pending) {
     const std::string_view line = rest.substr(0, end);
     rest.remove_prefix(end + 1);
     if (line.empty()) continue;  // A keep-alive.
-    ApiJson json = ApiJson::parse(line, nullptr, false);
+    ApiJson json = core::json_or_null<ApiJson>(line);
     if (!json.is_object()) return not_a_log_response();
     const auto text_of = [&json](const char* name) {
       ApiJson& value = json[name];

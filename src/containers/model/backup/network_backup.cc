@@ -6,6 +6,7 @@
 #include <limits>
 #include <set>
 
+#include "base/core/json/json_reader.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/spec/parts.h"
@@ -119,7 +120,7 @@ core::Result<NetworkSettings> read_saved_settings(const NetworkJson& object) {
 }
 
 core::Result<void> read_saved_networks(const std::string& text, Backup& backup) {
-  const NetworkJson networks = NetworkJson::parse(text, nullptr, false);
+  const NetworkJson networks = core::json_or_null<NetworkJson>(text);
   TRY_VOID(FieldReader(networks, kNetworksFile).finish());
   for (const auto& [name, value] : networks.items()) {
     FieldReader in(value, fmt::format("{}, {}", kNetworksFile, name));
@@ -131,7 +132,7 @@ core::Result<void> read_saved_networks(const std::string& text, Backup& backup) 
 
 core::Result<StackNetworkBackup> read_saved_use(const std::string& path, const std::string& text,
                                                 const Backup& backup) {
-  FieldReader in(NetworkJson::parse(text, nullptr, false), path);
+  FieldReader in(core::json_or_null<NetworkJson>(text), path);
   StackNetworkBackup use{in.words("creates"), in.words("joins"), in.words("ingress_ports")};
   TRY_VOID(in.finish());
   for (const std::string& name : use.joins) {

@@ -8,6 +8,7 @@
 
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/base64.h"
+#include "base/core/json/json_reader.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
@@ -28,7 +29,7 @@ tl::unexpected<core::Error> refuse_file(const std::string& file, fmt::format_str
 core::Result<Json> read_json(const core::FileTree& files, const std::string& name) {
   const auto found = files.find(name);
   if (found == files.end()) return refuse_file(name, "the file is missing");
-  Json json = Json::parse(found->second.content, nullptr, false);
+  Json json = core::json_or_null<Json>(found->second.content);
   if (!json.is_object()) return refuse_file(name, "the file must contain a JSON object");
   return json;
 }
@@ -148,7 +149,7 @@ class BackupReader {
 
   static core::Result<void> take_variables(const std::string& path, const std::string& text,
                                            StackInputs& inputs) {
-    const Json json = Json::parse(text, nullptr, false);
+    const Json json = core::json_or_null<Json>(text);
     if (!json.is_object()) return refuse_file(path, "the file must contain a JSON object");
     TRY(inputs.variables, read_texts(json, path));
     for (auto& [name, value] : inputs.variables) {
@@ -159,7 +160,7 @@ class BackupReader {
 
   static core::Result<void> take_replicas(const std::string& path, const std::string& text,
                                           StackInputs& inputs) {
-    const Json json = Json::parse(text, nullptr, false);
+    const Json json = core::json_or_null<Json>(text);
     if (!json.is_object()) return refuse_file(path, "the file must contain a JSON object");
     for (const auto& [service, count] : json.items()) {
       if (!count.is_number_unsigned() ||

@@ -19,6 +19,7 @@
 #include "containers/service/api/releases/release_json.h"
 #include "containers/service/api/releases/release_requests.h"
 #include "containers/service/api/responses.h"
+#include "containers/service/api/routes/change_routes.h"
 
 namespace drivers {
 namespace {
@@ -117,12 +118,7 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
     auto reading = read(std::move(path), std::move(query));
     co_return co_await asio::co_spawn(logic_, std::move(reading), asio::use_awaitable);
   }
-  if (method != HttpMethod::put && method != HttpMethod::post && method != HttpMethod::remove) {
-    core::HttpResponse response = error_answer(
-        405, "method_not_allowed", "unsupported method; use GET, HEAD, PUT, POST or DELETE");
-    response.headers.add("Allow", "GET, HEAD, PUT, POST, DELETE");
-    co_return response;
-  }
+  if (auto refusal = refuse_unknown_change(method, path)) co_return std::move(*refusal);
   auto parsed = body_object(body);
   if (!parsed) co_return refused(parsed.error());
   ApiJson asked = std::move(*parsed);

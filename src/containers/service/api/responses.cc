@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/http/target.h"
 
@@ -30,9 +31,8 @@ core::HttpResponse answered(core::Result<ApiJson> json) {
 }
 
 core::Result<ApiJson> body_object(const std::string& body) {
-  ApiJson json = body.empty() ? ApiJson::object() : ApiJson::parse(body, nullptr, false);
-  if (json.is_object()) return json;
-  return core::fail(core::Errc::invalid, "the body must be a JSON object");
+  if (body.empty()) return ApiJson::object();
+  return core::read_json_body(body);
 }
 
 core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,

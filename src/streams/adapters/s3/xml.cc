@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "base/core/encoding/number.h"
+#include "streams/adapters/s3/xml_reader.h"
 
 namespace adapters::s3 {
 namespace {
@@ -16,7 +17,7 @@ using core::fail;
 
 core::Result<pugi::xml_node> parse(pugi::xml_document& document, std::string_view body,
                                    const char* root) {
-  const auto parsed = document.load_buffer(body.data(), body.size());
+  const bool parsed = read_xml(body, document);
   const pugi::xml_node node = document.child(root);
   if (parsed && node) return node;
   return fail(Errc::unavailable,

@@ -8,6 +8,7 @@
 
 #include "base/cli/tell.h"
 #include "base/core/encoding/crc32c.h"
+#include "base/core/json/json_reader.h"
 
 namespace app {
 
@@ -32,7 +33,7 @@ std::uint64_t status_number(const nlohmann::ordered_json& status, const char* na
 }
 
 core::Error backup_route_error(const adapters::HttpAnswer& answer) {
-  const auto body = nlohmann::ordered_json::parse(answer.body, nullptr, false);
+  const auto body = core::json_or_null<nlohmann::ordered_json>(answer.body);
   const bool has_message = body.contains("message") && body["message"].is_string();
   std::string text = has_message ? body["message"].get<std::string>() : describe(answer);
   if (answer.status == 410) return {Errc::fenced, text};
@@ -91,7 +92,7 @@ Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut() {
   const Json empty = Json::object();
   for (;;) {
     CO_TRY(const std::string response, co_await post(renew, empty));
-    Json status = Json::parse(response, nullptr, false);
+    Json status = core::json_or_null<Json>(response);
     if (!status.is_object()) co_return core::fail(Errc::conflict, "the response is not JSON");
     if (status["state"] == "ready") co_return status;
     const std::string nodes = status["pending_nodes"].dump();
@@ -113,7 +114,7 @@ Task<core::Result<drivers::BackupInput>> BackupSession::begin(std::string locati
   const std::string target = "/admin/backups/begin";
   const std::string text = request.dump(-1, ' ', false, Json::error_handler_t::replace);
   CO_TRY(const std::string response, co_await post_once(target, text));
-  backup_ = status_number(Json::parse(response, nullptr, false), "backup");
+  backup_ = status_number(core::json_or_null<Json>(response), "backup");
   if (backup_ == 0) {
     co_return core::fail(Errc::conflict,
                          "the response is not a backup's status; check that --admin-endpoint is "

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/core/json/json_reader.h"
 #include "streams/http/cleaner/compaction_handler.h"
 
 namespace app {
@@ -44,7 +45,7 @@ tl::unexpected<core::Error> not_a_compaction_api(const std::string& detail) {
 }
 
 core::Result<ReplyJson> compaction_reply(const adapters::HttpAnswer& answer) {
-  ReplyJson body = ReplyJson::parse(answer.body, nullptr, false);
+  ReplyJson body = core::json_or_null<ReplyJson>(answer.body);
   if (answer.status == 200 && body.is_object()) return body;
   std::string why = text_field(body, "message");
   const bool is_unknown_route = answer.status == 404 && !why.starts_with("there is no topic");

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
 #include "base/core/random.h"
 
 namespace app::verify {
@@ -115,7 +116,9 @@ Seen decode_message(const std::string& run, const nlohmann::json& message) {
 
 std::vector<Seen> decode_array(const std::string& run, std::string_view text) {
   if (text.empty()) return {};
-  const auto array = nlohmann::json::parse(text, nullptr, false);
+  constexpr std::size_t kMaxReadBytes = std::size_t{1}
+                                        << 30;  // One read can return a whole stream.
+  const auto array = core::json_or_null<nlohmann::json>(text, kMaxReadBytes);
   if (!array.is_array()) return {damaged(text)};
   std::vector<Seen> seen;
   seen.reserve(array.size());

@@ -9,6 +9,7 @@
 
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
 #include "base/http/target.h"
 #include "streams/http/http_needs.h"
 #include "streams/http/json_reply.h"
@@ -146,7 +147,7 @@ struct Call {
 core::Result<Call> parse_call(Route route, const std::string& text) {
   Call call{.route = route};
   if (route.action == Action::list) return call;
-  const Json body = text.size() <= kMaxBodyBytes ? Json::parse(text, nullptr, false) : Json();
+  const Json body = core::json_or_null<Json>(text, kMaxBodyBytes);
   if (!body.is_object()) {
     return core::fail(
         core::Errc::invalid,

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/json/json_reader.h"
 #include "base/http/target.h"
 #include "streams/http/json_reply.h"
 #include "streams/model/balance/node_status.h"
@@ -179,9 +180,7 @@ ports::Task<void> BalanceHandler::handle(ports::HttpExchange& exchange) {
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
   BalanceJson body;
   if (request.method == core::HttpMethod::post) {
-    if (request.body.size() <= kMaxBalanceBody) {
-      body = BalanceJson::parse(request.body, nullptr, false);
-    }
+    body = core::json_or_null<BalanceJson>(request.body, kMaxBalanceBody);
     if (!body.is_object()) {
       co_return exchange.respond(error_reply(
           400, "invalid",

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
 #include "base/http/target.h"
 #include "streams/http/cleaner/compaction_control.h"
 #include "streams/http/cleaner/compaction_status.h"
@@ -69,8 +70,7 @@ CompactionReply get_compaction(const EngineContext& context, std::string text) {
 
 /// Returns null if the text is too long or malformed.
 RouteJson compaction_body(std::string_view text) {
-  if (text.size() > kMaxCompactionBody) return {};
-  RouteJson body = RouteJson::parse(text, nullptr, false);
+  RouteJson body = core::json_or_null<RouteJson>(text, kMaxCompactionBody);
   return body.is_object() && body.size() == 1 ? body : RouteJson();
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/core/json/json_reader.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/exec/container_process.h"
@@ -47,7 +48,7 @@ struct ExecStatus {
 };
 
 ExecStatus exec_status_in(const std::string& body) {
-  nlohmann::json json = nlohmann::json::parse(body, nullptr, false);
+  nlohmann::json json = core::json_or_null<nlohmann::json>(body);
   ExecStatus status;
   if (!json.is_object()) return status;
   if (json["Pid"].is_number_integer()) status.pid = json["Pid"].get<std::int64_t>();

@@ -12,6 +12,7 @@
 
 #include "base/adapters/files/file.h"
 #include "base/core/encoding/hex.h"
+#include "base/core/json/json_reader.h"
 
 namespace adapters {
 namespace {
@@ -131,7 +132,7 @@ core::Result<ArchiveLayout> read_archive_layout(int fd, std::uint64_t size) {
   TRY(const TarIndex index, read_tar_index(fd, size));
   TRY(const ArchiveExtent manifest_at, find_entry(index, "manifest.json"));
   TRY(const std::string text, read_extent(fd, manifest_at));
-  nlohmann::json manifest = nlohmann::json::parse(text, nullptr, false);
+  nlohmann::json manifest = core::json_or_null<nlohmann::json>(text);
   if (!manifest.is_array() || manifest.size() != 1 || !manifest[0].is_object()) {
     return malformed_archive("manifest.json does not list exactly one image");
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/adapters/files/file.h"
+#include "base/core/json/json_reader.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/registry_login.h"
@@ -23,7 +24,7 @@ constexpr core::Time kImageRemovalTimeout = std::chrono::minutes(5);
 
 /// The objects of a list in a response, each of which must have a string in `key`.
 Result<nlohmann::json> parse_image_list(const std::string& body, const char* key) {
-  nlohmann::json list = nlohmann::json::parse(body, nullptr, false);
+  nlohmann::json list = core::json_or_null<nlohmann::json>(body);
   bool is_valid = list.is_array();
   for (const nlohmann::json& item : list) {
     is_valid = is_valid && item.contains(key) && item[key].is_string();

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/core/json/json_reader.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/ports/container_logs.h"
 
@@ -30,7 +31,7 @@ std::string stats_text(const StatsJson& json, const char* path) {
 }  // namespace
 
 core::Result<ports::ContainerUsage> parse_docker_usage(const std::string& body) {
-  const StatsJson json = StatsJson::parse(body, nullptr, false);
+  const StatsJson json = core::json_or_null<StatsJson>(body);
   if (!json.is_object()) return core::fail(core::Errc::unknown, "Docker sent malformed statistics");
   // Docker sends zeros if the container has stopped or cannot be measured.
   const auto measured = container::parse_log_time(stats_text(json, "/read"));
@@ -50,7 +51,7 @@ core::Result<ports::ContainerUsage> parse_docker_usage(const std::string& body) 
 }
 
 core::Result<ports::HealthReport> parse_docker_health(const std::string& body) {
-  const StatsJson json = StatsJson::parse(body, nullptr, false);
+  const StatsJson json = core::json_or_null<StatsJson>(body);
   if (!json.is_object()) {
     return core::fail(core::Errc::unknown, "Docker sent a malformed container description");
   }

@@ -100,31 +100,35 @@ Task<bool> ImagesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
 Result<ImagesModule::Operation> ImagesModule::route(const core::HttpRequest& request,
                                                     const ApiPath& path) {
   const HttpMethod method = request.method == HttpMethod::head ? HttpMethod::get : request.method;
-  TRY(ApiJson body, body_object(request.body));
-  if (path[1] == "images") return route_image(method, path, body);
+  if (path[1] == "images") return route_image(method, path, request.body);
   if (path.size() == 2 && method == HttpMethod::get) return logins_.list();
-  if (path.size() == 3 && method == HttpMethod::put) return logins_.login(path[2], std::move(body));
-  if (path.size() != 3 || method != HttpMethod::remove) return no_image_route();
+  const bool is_login = method == HttpMethod::put;
+  if (path.size() != 3 || (!is_login && method != HttpMethod::remove)) return no_image_route();
+  TRY(ApiJson body, body_object(request.body));
+  if (is_login) return logins_.login(path[2], std::move(body));
   TRY_VOID(check_names(body, {}));
   return logins_.logout(path[2]);
 }
 
 Result<ImagesModule::Operation> ImagesModule::route_image(HttpMethod method, const ApiPath& path,
-                                                          const ApiJson& body) {
+                                                          const std::string& text) {
   if (path.size() == 3 && method == HttpMethod::get) return uploads_.describe(path[2]);
   if (path.size() != 4) return no_image_route();
   if (method == HttpMethod::put && path[2] == "uploads") {
+    TRY(const ApiJson body, body_object(text));
     TRY_VOID(check_names(body, {"offset", "base64"}));
     TRY(const std::uint64_t offset, byte_count_in(body, "offset"));
     TRY(std::string chunk, chunk_in(body));
     return uploads_.write(path[3], offset, std::move(chunk));
   }
   if (method == HttpMethod::post && path[3] == "uploads") {
+    TRY(const ApiJson body, body_object(text));
     TRY_VOID(check_names(body, {"size"}));
     TRY(const std::uint64_t size, byte_count_in(body, "size"));
     return uploads_.begin(path[2], size);
   }
   if (method != HttpMethod::post || path[3] != "distribute") return no_image_route();
+  TRY(const ApiJson body, body_object(text));
   TRY_VOID(check_names(body, {"upload"}));
   TRY(const auto upload, text_in(body, "upload"));
   return uploads_.distribute(path[2], upload.value_or(""));

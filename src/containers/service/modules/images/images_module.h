@@ -37,7 +37,7 @@ class ImagesModule final : public Module {
   /// These parse a request on the connection's thread, and return its work for the logic thread.
   core::Result<Operation> route(const core::HttpRequest& request, const ApiPath& path);
   core::Result<Operation> route_image(core::HttpMethod method, const ApiPath& path,
-                                      const ApiJson& body);
+                                      const std::string& text);
 
   const ModuleContext context_;
   const ImagePorts ports_;

@@ -1,12 +1,13 @@
 #include "streams/adapters/s3/credentials/documents.h"
 
-#include <simdjson.h>
 #include <time.h>
 
 #include <cstring>
 #include <pugixml.hpp>
 
 #include "base/core/encoding/ascii.h"
+#include "base/core/json/json_reader.h"
+#include "streams/adapters/s3/xml_reader.h"
 
 namespace adapters::s3 {
 namespace {
@@ -46,23 +47,15 @@ core::Result<IssuedCredentials> validated(Credentials credentials, const std::st
 
 core::Result<IssuedCredentials> parse_json_credentials(std::string_view json, const char* token_key,
                                                        bool is_versioned) {
-  simdjson::dom::parser parser;
-  simdjson::dom::object object;
-  const simdjson::padded_string padded(json);
-  if (parser.parse(padded).get(object) != simdjson::SUCCESS) {
-    return malformed_document("it is not a JSON object");
-  }
-  std::int64_t version = 0;
-  if (is_versioned && (object["Version"].get(version) != simdjson::SUCCESS || version != 1)) {
+  auto object = core::json_or_null<nlohmann::json>(json);
+  if (!object.is_object()) return malformed_document("it is not a JSON object");
+  if (is_versioned && (!object["Version"].is_number_integer() || object["Version"] != 1)) {
     return malformed_document("Version must be 1");
   }
   const auto text = [&object](const char* key) {
-    std::string_view value;
-    return object[key].get(value) == simdjson::SUCCESS ? std::string(value) : std::string();
+    return object[key].is_string() ? object[key].get<std::string>() : std::string();
   };
-  simdjson::dom::element expiration;
-  if (object["Expiration"].get(expiration) == simdjson::SUCCESS && !expiration.is_null() &&
-      !expiration.is_string()) {
+  if (!object["Expiration"].is_null() && !object["Expiration"].is_string()) {
     return malformed_document("Expiration is not an RFC 3339 time");
   }
   return validated({text("AccessKeyId"), text("SecretAccessKey"), text(token_key)},
@@ -81,7 +74,7 @@ core::Result<IssuedCredentials> parse_role_credentials(std::string_view json) {
 
 core::Result<IssuedCredentials> parse_sts_credentials(std::string_view xml) {
   pugi::xml_document document;
-  if (!document.load_buffer(xml.data(), xml.size())) return malformed_document("it is not XML");
+  if (!read_xml(xml, document)) return malformed_document("it is not XML");
   const pugi::xml_node node = document.child("AssumeRoleWithWebIdentityResponse")
                                   .child("AssumeRoleWithWebIdentityResult")
                                   .child("Credentials");
@@ -94,7 +87,7 @@ core::Result<IssuedCredentials> parse_sts_credentials(std::string_view xml) {
 
 std::string parse_sts_error_code(std::string_view xml) {
   pugi::xml_document document;
-  if (!document.load_buffer(xml.data(), xml.size())) return {};
+  if (!read_xml(xml, document)) return {};
   const std::string code = document.child("ErrorResponse").child("Error").child_value("Code");
   return code.size() > kMaxErrorCodeBytes || core::has_controls(code) ? std::string() : code;
 }
