@@ -1,12 +1,16 @@
 """Who may do what on a container cluster: tokens and TLS at the API of its nodes. docs/how-to/tls-and-tokens.md"""
+import contextlib
 import json
+import subprocess
+import time
 
 import requests
 
 from certificates import make_certificate
 from conftest import BINARY, wait_for
-from container_cluster import PATIENCE_SEC, ContainerNode
-from docker_host import docker_network, run  # noqa: F401
+from container_cluster import NO_PULL, PATIENCE_SEC, ContainerNode
+from docker_host import IMAGE, docker_network, run  # noqa: F401
+from json_bodies import DEEP, JSON_TYPE, WIDE
 
 HERE = "http://127.0.0.1:8420"  # What commands ask if they are told nothing else.
 
@@ -35,7 +39,7 @@ class GuardedNode(ContainerNode):
 
     def call(self, method, path, token=None, **options):
         shown = {"Authorization": f"Bearer {token}"} if token else {}
-        return requests.request(method, self.url + path, headers=shown, verify=self.ca, timeout=20, **options)
+        return requests.request(method, self.url + path, headers=shown | options.pop("headers", {}), verify=self.ca, timeout=20, **options)
 
     def token(self, name, grant):
         return self.run("token", "create", name, "--grant", grant, "--api", HERE).strip()
@@ -83,3 +87,55 @@ def test_other_machines_show_a_token_over_tls_and_the_node_itself_need_not(docke
     everything = b"".join(path.read_bytes() for path in (a.dir / "data").rglob("*") if path.is_file()) + a.log.read_bytes()
     for token in viewer, ops, admin:
         assert token.partition(".")[2].encode() not in everything
+
+
+def test_a_body_is_parsed_with_limits_and_only_after_routing_and_authorization(docker_network, tmp_path):  # noqa: F811
+    a = GuardedNode("a", docker_network, tmp_path)
+    a.run("init", "--config", a.config)
+    a.start().wait_ready()
+    viewer, admin = a.token("viewer", "viewer"), a.token("admin", "admin")
+
+    def send(route, token=admin, body=DEEP):
+        return a.call(*route.split(), token, data=body, headers=JSON_TYPE)
+
+    assert send("POST /ready", None).status_code == 405
+    assert [send("PUT /v1/nodes/a", token).status_code for token in (None, viewer)] == [401, 403]
+    assert send("GET /v1/registries", viewer).status_code == 200
+    for route in "POST /v1/nothing", "PUT /v1/rebalance", "POST /v1/images/x/y", "POST /v1/registries/x":
+        assert send(route).status_code == 404, route
+    for route in ("PUT /v1/nodes/a", "PUT /v1/stacks/s", "POST /v1/secrets/s", "PUT /v1/settings/network", "POST /v1/access",
+                  "PUT /v1/registries/x", "POST /v1/images/x/uploads", "DELETE /v1/volumes/v", "POST /v1/services/s.web/run"):
+        assert send(route).status_code == 400, route
+    assert "nested more than 128 levels" in send("PUT /v1/backup").text
+    assert send("PUT /v1/nodes/a", body=WIDE).status_code == 400
+    assert send("PUT /v1/stacks/s", body=json.dumps({"compose": "services: " + "[" * 100_000})).status_code == 400
+    assert a.call("GET", "/v1/nodes", viewer).status_code == 200
+
+
+def test_revoking_a_token_ends_its_exec_sessions_and_followed_logs(docker_network, tmp_path):  # noqa: F811
+    a = GuardedNode("a", docker_network, tmp_path)
+    a.run("init", "--config", a.config)
+    a.start().wait_ready()
+    compose = tmp_path / "compose.yaml"
+    compose.write_text(f"services:\n  idle:\n    image: {IMAGE}\n    command: [sh, -c, 'echo ready; sleep 9000']\n{NO_PULL}")
+    a.run("stack", "deploy", "-c", compose, "box")
+    for name in "kept", "revoked":
+        (tmp_path / name).write_text(a.token(name, "admin"))
+
+    with contextlib.ExitStack() as clients:
+        def start(token, command, *words):
+            line = [BINARY, "instance", command, "--api", a.url, "--tls-ca", a.ca, "--token-file", tmp_path / token, "box.idle.1", *words]
+            client = clients.enter_context(subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            clients.callback(client.kill)
+            assert b"ready" in client.stdout.readline()
+            return client
+
+        other = start("kept", "exec", "-i", "--", "sh", "-c", "echo ready; cat")
+        ending = [start("revoked", "exec", "--", "sh", "-c", "echo ready; exec sleep 7010"), start("revoked", "logs", "-f")]
+        # A client that revokes its own token still gets the response.
+        assert a.call("DELETE", "/v1/access/revoked", (tmp_path / "revoked").read_text()).status_code == 200
+        deadline = time.monotonic() + 5
+        for client in ending:
+            assert client.wait(deadline - time.monotonic()) != 0
+        wait_for("the command to end", lambda: not a.host.run("sh", "-c", "pgrep -xf 'sleep 7010' || true"), PATIENCE_SEC)
+        assert other.communicate(b"still open", PATIENCE_SEC)[0] == b"still open"

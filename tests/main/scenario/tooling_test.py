@@ -14,6 +14,7 @@ import clang_tidy
 import layout
 import lint
 import mutants
+import tidy
 
 FAILS_ONCE = """
 import pathlib
@@ -116,6 +117,13 @@ def test_each_linter_reports_a_fault_in_a_new_file(request, check, name, text, f
     (ROOT / file).parent.mkdir(parents=True, exist_ok=True)
     (ROOT / file).write_text(text)
     assert finding in lint.checks([file])[check]()
+
+
+@pytest.mark.parametrize("code", ["ApiJson::parse(body);", "nlohmann::json::from_cbor(body);", "simdjson::dom::parser parser;",
+                                  "#include <yaml-cpp/yaml.h>", "#include <cbor.h>", "document.load_buffer(data, size);"])
+def test_only_the_readers_may_call_a_parser(code):
+    assert "limits size and depth" in "".join(tidy.breaches_of_code(Path("src/streams/http/a.cc"), code))
+    assert list(tidy.breaches_of_code(Path("tests/streams/http/a_test.cc"), code)) == []
 
 
 def test_the_flags_in_the_lint_cache_key_do_not_name_the_clone():

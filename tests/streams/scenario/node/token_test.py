@@ -4,6 +4,7 @@ import ssl
 import stat
 import struct
 import subprocess
+import time
 
 import kafka
 import pytest
@@ -278,3 +279,32 @@ def test_an_old_client_says_who_it_is_in_bare_words(guarded):
     stranger = BareWords(guarded)
     stranger.send(f"\0{name}\0wrong".encode())
     assert stranger.receive() is None
+
+
+def test_revoking_a_token_ends_its_live_reads_and_fetches(guarded):
+    kept, revoked = guarded.token("kept", "admin"), guarded.token("revoked", "read:")
+    assert guarded.call("PUT", "s", kept).status_code == 201
+
+    def live_read(token, mode):
+        context = ssl.create_default_context(cafile=guarded.ca)
+        wire = context.wrap_socket(socket.create_connection(("localhost", guarded.node.port), timeout=60), server_hostname="localhost")
+        wire.sendall(f"GET /v1/stream/s?offset=-1&live={mode} HTTP/1.1\r\nHost: localhost\r\n"
+                     f"Authorization: Bearer {token}\r\n\r\n".encode())
+        return wire
+
+    consumer = BareWords(guarded)
+    consumer.send(("\0" + revoked.replace(".", "\0", 1)).encode())
+    assert consumer.receive() == b""
+    # Fetch version 4 of partition s/0, which waits ten minutes for a record.
+    consumer.send(struct.pack(">hhih iiiib ih1s iiqi", 1, 4, 2, 0, -1, 600_000, 1, 1000, 0, 1, 1, b"s", 1, 0, 0, 1000))
+    with live_read(revoked, "long-poll") as poll, live_read(revoked, "sse") as events, live_read(kept, "sse") as other:
+        assert events.recv(4096).startswith(b"HTTP/1.1 200") and other.recv(4096).startswith(b"HTTP/1.1 200")
+        guarded.node.cli("token", "rm", "revoked", "--admin-endpoint", guarded.node.admin_url)
+        deadline = time.monotonic() + 5
+        for wire in poll, events, consumer.wire:
+            wire.settimeout(max(deadline - time.monotonic(), 0.01))
+            rest = wire.makefile("rb").read()
+            assert wire is events or rest == b""
+        assert guarded.call("POST", "s", kept, data="later").status_code == 204
+        assert any(b"later" in line for line in other.makefile("rb"))
+    assert "access token 'revoked' was revoked" in guarded.node.output()
