@@ -28,11 +28,12 @@ clouduler_component(streams_ports PCH async DEPS base_ports
   DIRS src/streams/ports)
 clouduler_component(base_adapters PCH async FUZZED DEPS base_ports
   DIRS src/base/adapters)
-clouduler_component(base_drivers PCH async SMALL DEPS base_ports
+clouduler_component(base_drivers PCH async SMALL FUZZED DEPS base_ports
   DIRS src/base/drivers)
 clouduler_component(streams_adapters PCH async FUZZED DEPS base_adapters streams_ports streams_model
   DIRS src/streams/adapters)
-clouduler_component(streams_drivers PCH async SMALL DEPS base_drivers streams_ports streams_model
+clouduler_component(streams_drivers PCH async SMALL FUZZED
+  DEPS base_drivers streams_ports streams_model
   DIRS src/streams/engine src/streams/http src/streams/kafka src/streams/node)
 
 clouduler_component(containers_model PCH pure COLD FUZZED DEPS base_model
@@ -40,7 +41,7 @@ clouduler_component(containers_model PCH pure COLD FUZZED DEPS base_model
 clouduler_component(containers_adapters PCH async COLD FUZZED DEPS base_adapters containers_model
   DIRS src/containers/guard src/containers/adapters)
 target_include_directories(containers_adapters SYSTEM PRIVATE ${RAFT_INCLUDES})
-clouduler_component(containers_drivers PCH async COLD SMALL DEPS base_drivers containers_model
+clouduler_component(containers_drivers PCH async COLD SMALL FUZZED DEPS base_drivers containers_model
   DIRS src/containers/service)
 
 clouduler_component(base_cli PCH async COLD DEPS base_drivers base_adapters

@@ -72,7 +72,13 @@ if(CLOUDULER_FUZZERS)
     string(REGEX MATCH "([a-z]+)/([a-z_]+)_fuzz.cc$" match ${source})
     set(service ${CMAKE_MATCH_1})
     set(name ${CMAKE_MATCH_2})
-    clouduler_executable(${name}_fuzz SOURCES ${source} LIBS fuzzed)
+    if(name MATCHES "^(stream_admin|container_api)$")  # These run whole simulated nodes.
+      clouduler_executable(${name}_fuzz
+        SOURCES ${source} fuzz/base/api_script.cc tests/base/support/leaks.cc
+        DEPS ${service}_sim ${service}_cli)
+    else()
+      clouduler_executable(${name}_fuzz SOURCES ${source} LIBS fuzzed)
+    endif()
     target_link_libraries(${name}_fuzz_main PRIVATE coverage)
     target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
     add_dependencies(fuzzers ${name}_fuzz)

@@ -51,6 +51,8 @@ class SimImages final : public ports::LocalImages,
   }
 
   ports::Task<core::Result<ports::ImageArchivePtr>> create(std::uint64_t size) override {
+    constexpr std::uint64_t kFreeBytes = 64 << 20;  // The archive is held in memory.
+    if (size > kFreeBytes) co_return core::fail(core::Errc::full, "no space left on device");
     co_return ports::ImageArchivePtr(std::make_shared<Archive>(*this, std::string(size, '\0')));
   }
   ports::Task<core::Result<ports::ImageArchivePtr>> save(std::string name) override {
