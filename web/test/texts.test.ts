@@ -48,6 +48,7 @@ test("an edit is shown with the lines around it", () => {
 
 test("a variable's value may have anything in it", () => {
   assert.deepEqual(parseVariables("# a note\n\nA=1\nB = x=y #z"), { A: "1", B: " x=y #z" })
+  assert.deepEqual(parseVariables("unset A\nB="), { A: null, B: "" })
   assert.equal(parseVariables("A"), undefined)
 })
 

@@ -48,6 +48,6 @@ export function ScaleDialog({ stack, service, replicas, onDone, onClose }: Props
         aria-invalid={wanted === undefined} onInput={event => setText(event.currentTarget.value)} />
     </div>
     <p id="scale-effect">{wanted === undefined ? "Enter a whole number, 0 or more." : scaleEffect(replicas, wanted)}</p>
-    <p class="hint">The next deploy sets the number of replicas from the compose file again.</p>
+    <p class="hint">The next <code>clouduler stack deploy</code> sets the number of replicas from the compose file again.</p>
   </Dialog>
 }

@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks"
+import { useEffect, useState } from "preact/hooks"
 import { AskError, change } from "../net/ask.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
@@ -11,8 +11,12 @@ import { parseMessages, parseVariables } from "./messages.ts"
 export function DeployForm({ name, compose, variables, onDeployed }: {
   name: string, compose: string, variables: string[], onDeployed: () => void
 }) {
-  const [text, setText] = useState(compose)
-  const [values, setValues] = useState(variables.map(variable => `${variable}=\n`).join(""))
+  const [edited, setText] = useState<string>()
+  const text = edited ?? compose // An unedited file follows deploys and rollbacks by other clients.
+  useEffect(() => {
+    if (edited === compose) setText(undefined)
+  }, [edited, compose])
+  const [values, setValues] = useState("")
   const [messages, setMessages] = useState<ComposeMessage[]>([])
   const [isDone, setDone] = useState(false)
   const doing = useDoing()
@@ -26,16 +30,17 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
       setDone(false)
       setMessages([])
       const given = parseVariables(values)
-      if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE.")
+      if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE or unset NAME.")
       try {
         const answer = await change<{ warnings: string[] }>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
-          { compose: text, variables: given })
+          { compose: text, variables: given, keep_inputs: true })
         setMessages(parseMessages(answer.warnings.join("\n")))
       } catch (error) {
         if (!(error instanceof AskError) || error.status !== 400) throw error
         setMessages(parseMessages(error.message))
         return
       }
+      setValues("")
       setDone(true)
       onDeployed()
     })
@@ -45,9 +50,10 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
     <Difference before={compose} after={text} />
     <details open={variables.length > 0}>
       <summary>Variables</summary>
-      <p class="hint">Values for <code>{"${NAME}"}</code> in the compose file, one NAME=VALUE per line. Stored values are never shown, so enter
-        them again for each deploy.</p>
-      <textarea aria-label="Variables, one NAME=VALUE per line" class="variables" rows={Math.max(3, variables.length)} value={values}
+      <p class="hint">Values for <code>{"${NAME}"}</code> in the compose file, one NAME=VALUE per line.</p>
+      {variables.length > 0 && <p class="hint variable-names">These variables keep their stored values unless you enter a new value
+        or <code>unset NAME</code>: {variables.join(", ")}</p>}
+      <textarea aria-label="Variables, one NAME=VALUE per line" class="variables" rows={3} value={values}
         spellcheck={false} onInput={event => setValues(event.currentTarget.value)} />
     </details>
     {doing.error && <Notice tone="bad">{doing.error}</Notice>}

@@ -17,11 +17,16 @@ export function parseMessages(text: string): ComposeMessage[] {
   })
 }
 
-/** `KEY=VALUE` lines; what is empty or begins with # says nothing. Undefined: a line is none of them. */
-export function parseVariables(text: string): Record<string, string> | undefined {
-  const variables: Record<string, string> = {}
+/** Parses lines of `NAME=VALUE` or `unset NAME` (null), skipping blank lines and comments. Undefined: a line is malformed. */
+export function parseVariables(text: string): Record<string, string | null> | undefined {
+  const variables: Record<string, string | null> = {}
   for (const line of text.split("\n")) {
     if (/^\s*(#|$)/.test(line)) continue
+    const unset = /^\s*unset\s+([^\s=]+)\s*$/.exec(line)?.[1]
+    if (unset !== undefined) {
+      variables[unset] = null
+      continue
+    }
     const equals = line.indexOf("=")
     if (equals < 1) return undefined
     variables[line.slice(0, equals).trim()] = line.slice(equals + 1)

@@ -39,7 +39,7 @@ function Overview({ stack, onChanged }: { stack: Stack, onChanged: () => void })
     <Services stack={stack} onChanged={onChanged} />
     <Updates stack={stack} />
     <h2>Compose file</h2>
-    <DeployForm name={stack.name} compose={stack.compose} variables={stack.variables} onDeployed={onChanged} />
+    <DeployForm key={stack.name} name={stack.name} compose={stack.compose} variables={stack.variables} onDeployed={onChanged} />
   </>
 }
 

@@ -19,6 +19,7 @@
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
 #include "containers/service/api/deploy/deploy_options.h"
+#include "containers/service/api/deploy/request_inputs.h"
 #include "containers/service/api/discovery/discovery.h"
 #include "containers/service/api/redeploy.h"
 
@@ -31,64 +32,6 @@ using container::compose::kVolumesVariable;
 using container::compose::NearbyFile;
 using core::Errc;
 using core::fail;
-
-core::Result<container::Texts> variables_in(const ApiJson& asked) {
-  container::Texts variables;
-  const ApiJson given = asked.value("variables", ApiJson::object());
-  if (!given.is_object()) {
-    return fail(Errc::invalid, "'variables' must be an object with string values");
-  }
-  for (const auto& [name, value] : given.items()) {
-    if (!value.is_string()) {
-      return fail(Errc::invalid, fmt::format("the variable '{}' must be a string", name));
-    }
-    variables[name] = value.get<std::string>();
-  }
-  return variables;
-}
-
-core::Result<std::map<std::string, NearbyFile>> files_in(const ApiJson& asked) {
-  std::map<std::string, NearbyFile> files;
-  const ApiJson given = asked.value("files", ApiJson::object());
-  if (!given.is_object()) return fail(Errc::invalid, "'files' must be an object");
-  for (const auto& [path, file] : given.items()) {
-    const bool is_sound = file.is_object() && file.contains("base64") && file["base64"].is_string();
-    auto content = is_sound ? core::decode_base64(file["base64"].get<std::string>())
-                            : std::optional<std::string>();
-    if (!content) {
-      return fail(Errc::invalid, fmt::format("the file '{}' must be {{\"base64\": ...}}", path));
-    }
-    const ApiJson executable = file.value("executable", ApiJson(false));
-    files[path] = {.content = std::move(*content), .is_executable = executable == true};
-  }
-  return files;
-}
-
-/// A path that lies below another one that is a file: no folder, and no backup, could hold both.
-core::Result<void> check_paths(const std::map<std::string, NearbyFile>& files) {
-  for (const auto& [path, file] : files) {
-    for (std::size_t slash = path.find('/'); slash != std::string::npos;
-         slash = path.find('/', slash + 1)) {
-      const std::string above = path.substr(0, slash);
-      if (!files.contains(above)) continue;
-      return fail(Errc::invalid, fmt::format("'{}' and '{}' cannot both be files", above, path));
-    }
-  }
-  return {};
-}
-
-/// Where the stack has its named volumes, unless it says so; empty: on a node. They stay where they
-/// were, whatever has become of the setting since (rule Q13).
-core::Result<std::string> volumes_folder(const container::State& state, const std::string& stack,
-                                         const container::SecretBox& secrets) {
-  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
-    const auto& inputs = row->second.inputs;
-    if (!inputs || !inputs->variables.contains(kVolumesVariable)) return "";
-    return secrets.open(container::place_of_variable(stack, kVolumesVariable),
-                        inputs->variables.at(kVolumesVariable));
-  }
-  return state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
-}
 
 /// A stack that was removed has left something on a node, and nobody knows any more whether its
 /// named volumes are among that.
@@ -325,11 +268,7 @@ std::string error_lines(const container::compose::ParsedStack& parsed) {
   return errors;
 }
 
-}  // namespace
-
-core::Result<DeployRequest> read_deploy_request(const container::State& state,
-                                                const std::string& name, const ApiJson& asked,
-                                                const container::SecretBox& secrets) {
+core::Result<std::string> requested_stack_name(const std::string& name, const ApiJson& asked) {
   const ApiJson own_name = asked.value("name", ApiJson(name));
   if (!own_name.is_string() || own_name.get<std::string>().empty()) {
     return fail(Errc::invalid, "the request must include the stack's 'name'");
@@ -338,39 +277,51 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     return fail(Errc::invalid, fmt::format("the stack name is '{}' in the URL but '{}' in the body",
                                            name, own_name.get<std::string>()));
   }
+  return own_name.get<std::string>();
+}
+
+}  // namespace
+
+core::Result<DeployRequest> read_deploy_request(const container::State& state,
+                                                const std::string& name, const ApiJson& asked,
+                                                const container::SecretBox& secrets) {
+  TRY(const std::string stack, requested_stack_name(name, asked));
   const ApiJson text = asked.value("compose", ApiJson());
   if (!text.is_string()) {
     return fail(Errc::invalid, "'compose' must be a string that contains the compose file");
   }
-  const auto stack = own_name.get<std::string>();
-  TRY(container::Texts variables, variables_in(asked));
-  const bool is_new = !variables.contains(kVolumesVariable) && !state.stacks.contains(stack);
-  TRY(const std::string folder, volumes_folder(state, stack, secrets));
-  if (variables.try_emplace(kVolumesVariable, folder).first->second.empty()) {
-    variables.erase(kVolumesVariable);
-  }
-  TRY(const auto files, files_in(asked));
-  TRY_VOID(check_paths(files));
+  TRY(RequestInputs inputs, read_request_inputs(state, stack, asked, secrets));
+  container::Texts& variables = inputs.plain.variables;
+  const bool is_new = inputs.is_new;
+  const auto row = state.stacks.find(stack);
+  const container::StackRow* before = row == state.stacks.end() ? nullptr : &row->second;
 
   std::map<std::string, NearbyFile> used;
-  const auto read_file = [&](const std::string& path) -> core::Result<NearbyFile> {
-    const auto found = files.find(path);
-    if (found == files.end()) {
-      return fail(Errc::not_found, path + " was not included in the request");
-    }
-    used.insert(*found);
-    return found->second;
+  const auto read_file = [&](const std::string& path) {
+    auto file = inputs.plain.read(path);
+    if (file) used.try_emplace(path, *file);
+    return file;
   };
   auto source = text.get<std::string>();
-  const std::string project = default_project_name(state, stack, secrets, variables);
+  std::string project = default_project_name(state, stack, secrets, variables);
+  // A kept COMPOSE_PROJECT_NAME may have been the default, which also names built images.
+  if (inputs.kept && variables.contains(kProjectVariable) &&
+      has_image_named_after_stack(stack, *before, *inputs.kept)) {
+    project = stack;
+  }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed));
   DeployRequest request;
   container::StackInputs scaled;
+  if (inputs.kept) {
+    const ApiJson kept{{"replicas", kept_replicas(*before, *inputs.kept, parsed.spec)}};
+    TRY_VOID(set_requested_replicas(kept, parsed.spec, scaled));
+    const bool stores_base = state.cluster.format_level >= container::kFormatOfOperations;
+    if (stores_base) request.command.base = before->version;
+  }
   TRY_VOID(set_requested_replicas(asked, parsed.spec, scaled));
   TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed));
-  const auto row = state.stacks.find(stack);
-  const container::StackRow* before = row == state.stacks.end() ? nullptr : &row->second;
+  request.warnings.insert(request.warnings.end(), inputs.warnings.begin(), inputs.warnings.end());
   TRY_VOID(set_image_ids(asked, variables, before, parsed, request.warnings));
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;

@@ -59,6 +59,13 @@ TEST_F(DefaultDriveTest, ANodeThatHasNotHeardOfAStackDoesNotChooseAnewForIt) {
               HasSubstr("409 "));
 }
 
+TEST_F(DefaultDriveTest, AnEmptyValueDoesNotMoveVolumesOffTheDrive) {
+  set("shared");
+  EXPECT_EQ(deploy("db"), "shared/db/data");
+  EXPECT_EQ(deploy("db", {{"CLOUDULER_VOLUMES", ""}}), "shared/db/data");
+  EXPECT_EQ(deploy("db"), "shared/db/data");
+}
+
 TEST_F(DefaultDriveTest, AStackMaySayItself) {
   set("shared");
   EXPECT_EQ(deploy("one", {{"CLOUDULER_VOLUMES", ""}}), "a node");

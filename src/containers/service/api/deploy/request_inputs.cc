@@ -1,0 +1,118 @@
+#include "containers/service/api/deploy/request_inputs.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/core/encoding/base64.h"
+#include "containers/model/compose/compose.h"
+
+namespace drivers {
+namespace {
+
+using container::compose::kVolumesVariable;
+using container::compose::NearbyFile;
+using core::Errc;
+using core::fail;
+
+core::Result<bool> deploy_flag_in(const ApiJson& asked, const char* name) {
+  const ApiJson given = asked.value(name, ApiJson(false));
+  if (given.is_boolean()) return given.get<bool>();
+  return fail(Errc::invalid, fmt::format("'{}' must be true or false", name));
+}
+
+core::Result<void> add_request_variables(const ApiJson& asked, bool may_unset,
+                                         container::Texts& variables) {
+  const ApiJson given = asked.value("variables", ApiJson::object());
+  if (!given.is_object()) {
+    return fail(Errc::invalid, "'variables' must be an object with string values");
+  }
+  for (const auto& [name, value] : given.items()) {
+    if (may_unset && value.is_null()) {
+      variables.erase(name);
+      continue;
+    }
+    if (!value.is_string()) {
+      return fail(Errc::invalid, fmt::format("the variable '{}' must be a string", name));
+    }
+    variables[name] = value.get<std::string>();
+  }
+  return {};
+}
+
+core::Result<void> add_request_files(const ApiJson& asked,
+                                     std::map<std::string, NearbyFile>& files) {
+  const ApiJson given = asked.value("files", ApiJson::object());
+  if (!given.is_object()) return fail(Errc::invalid, "'files' must be an object");
+  for (const auto& [path, file] : given.items()) {
+    const bool is_sound = file.is_object() && file.contains("base64") && file["base64"].is_string();
+    auto content = is_sound ? core::decode_base64(file["base64"].get<std::string>())
+                            : std::optional<std::string>();
+    if (!content) {
+      return fail(Errc::invalid, fmt::format("the file '{}' must be {{\"base64\": ...}}", path));
+    }
+    const ApiJson executable = file.value("executable", ApiJson(false));
+    files[path] = {.content = std::move(*content), .is_executable = executable == true};
+  }
+  return {};
+}
+
+/// Refuses a path below another file, because no directory or backup could hold both.
+core::Result<void> check_paths(const std::map<std::string, NearbyFile>& files) {
+  for (const auto& [path, file] : files) {
+    for (std::size_t slash = path.find('/'); slash != std::string::npos;
+         slash = path.find('/', slash + 1)) {
+      const std::string above = path.substr(0, slash);
+      if (!files.contains(above)) continue;
+      return fail(Errc::invalid, fmt::format("'{}' and '{}' cannot both be files", above, path));
+    }
+  }
+  return {};
+}
+
+/// The default location of the stack's named volumes; empty for Docker volumes. An existing stack
+/// keeps its location, even if the cluster's setting has changed.
+core::Result<std::string> volumes_folder(const container::State& state, const std::string& stack,
+                                         const container::SecretBox& secrets) {
+  if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
+    const auto& inputs = row->second.inputs;
+    if (!inputs || !inputs->variables.contains(kVolumesVariable)) return "";
+    return secrets.open(container::place_of_variable(stack, kVolumesVariable),
+                        inputs->variables.at(kVolumesVariable));
+  }
+  return state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
+}
+
+}  // namespace
+
+core::Result<RequestInputs> read_request_inputs(const container::State& state,
+                                                const std::string& stack, const ApiJson& asked,
+                                                const container::SecretBox& secrets) {
+  RequestInputs inputs;
+  const auto row = state.stacks.find(stack);
+  const bool exists = row != state.stacks.end();
+  TRY(const bool keeps, deploy_flag_in(asked, "keep_inputs"));
+  if (keeps && exists) {
+    TRY(inputs.plain, stored_inputs(stack, row->second, secrets));
+    inputs.kept = inputs.plain;
+  }
+  container::Texts& variables = inputs.plain.variables;
+  TRY_VOID(add_request_variables(asked, keeps, variables));
+  TRY_VOID(add_request_files(asked, inputs.plain.files));
+  TRY_VOID(check_paths(inputs.plain.files));
+
+  inputs.is_new = !exists && !variables.contains(kVolumesVariable);
+  TRY(const std::string folder, volumes_folder(state, stack, secrets));
+  std::string& location = variables.try_emplace(kVolumesVariable, folder).first->second;
+  if (exists && location.empty() && !folder.empty()) {
+    location = folder;
+    inputs.warnings.push_back(fmt::format(
+        "warning: the empty value of {} is ignored, and the named volumes stay in {}; to use "
+        "Docker volumes instead, run `clouduler stack rm {}` first",
+        kVolumesVariable, folder, stack));
+  }
+  if (location.empty()) variables.erase(kVolumesVariable);
+  return inputs;
+}
+
+}  // namespace drivers

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "containers/service/api/deploy/stored_inputs.h"
+#include "containers/service/api/json/view_json.h"
+
+namespace drivers {
+
+struct RequestInputs {
+  PlainInputs plain;
+  std::optional<PlainInputs> kept;  // The deployed stack's, if the request has `keep_inputs`.
+  bool is_new = false;  // The stack is new, and the cluster's settings locate its volumes.
+  std::vector<std::string> warnings;
+};
+
+/// Reads `variables`, `files` and `keep_inputs` of a deploy request, and sets the variable that
+/// locates the stack's named volumes.
+core::Result<RequestInputs> read_request_inputs(const container::State& state,
+                                                const std::string& stack, const ApiJson& asked,
+                                                const container::SecretBox& secrets);
+
+}  // namespace drivers
