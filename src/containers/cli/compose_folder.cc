@@ -100,6 +100,92 @@ void warn_of_unmerged_files(const std::string& file, ComposeProject& project) {
   }
 }
 
+core::Result<ComposeProject> load_named_files(ComposeOptions options,
+                                              const std::string& stack_name) {
+  const std::string first = options.files.front();
+  options.files.erase(options.files.begin());
+  TRY(std::string text, read_named_file(first));
+  ComposeProject project{
+      first,
+      std::move(text),
+      ProjectFiles(fs::path(first).parent_path(), options.allows_outside, options.find_deployed),
+      {}};
+  container::Texts variables = own_variables();
+  TRY_VOID(add_named_files(options.files, container::compose::kMoreFilesVariable, project.files,
+                           variables));
+  TRY_VOID(add_named_files(options.env_files, container::compose::kEnvFilesVariable, project.files,
+                           variables));
+  if (options.is_swarm) variables[container::compose::kSwarmVariable] = "true";
+  if (!options.profiles.empty()) {
+    variables["COMPOSE_PROFILES"] = fmt::format("{}", fmt::join(options.profiles, ","));
+  }
+  const auto read = [&project](const std::string& name) { return project.files.read(name); };
+  project.parsed = container::compose::parse_compose(project.text, variables, read, stack_name);
+  if (project.parsed.is_project_default) {
+    project.parsed.variables.erase(container::compose::kProjectVariable);
+    project.parsed.secret_variables.erase(container::compose::kProjectVariable);
+  }
+  return project;
+}
+
+/// The files that a deploy without -c uses.
+struct FileChoice {
+  std::vector<std::string> files;
+  std::string alternative = {};  // The latest deploy may have used only this file instead.
+};
+
+/// Earlier releases deployed only compose.yaml, despite an override file or COMPOSE_FILE. `found`
+/// are the files that `docker compose` uses, and `is_listed` is set if COMPOSE_FILE names them.
+core::Result<FileChoice> choose_default_files(const std::vector<std::string>& found, bool is_listed,
+                                              const FindDeployed& find_deployed) {
+  const std::string usual = "compose.yaml";
+  const std::string& first = found.front();
+  std::error_code ignored;
+  const bool skips_usual =
+      fs::is_regular_file(usual, ignored) && !fs::equivalent(usual, first, ignored);
+  if (!find_deployed || (found.size() == 1 && !skips_usual)) return FileChoice{found};
+  TRY(const DeployedStack* deployed, find_deployed());
+  if (deployed == nullptr || (is_listed && deployed->has_merged)) return FileChoice{found};
+  if (!is_listed) {
+    const auto merged = has_merged_override(*deployed, found.back());
+    if (!merged) return FileChoice{found, first};
+    return *merged ? FileChoice{found} : FileChoice{{first}};
+  }
+  if (!skips_usual || first == "-" || read_named_file(first) == deployed->source)
+    return FileChoice{{first}};
+  if (read_named_file(usual) == deployed->source) return FileChoice{{usual}};
+  return FileChoice{{first}, usual};
+}
+
+core::Result<ComposeProject> load_default_files(ComposeOptions options, const std::string& stack) {
+  const std::vector<std::string> dot_env{".env"};
+  const std::string listed = listed_files(options.env_files.empty() ? dot_env : options.env_files);
+  TRY(const auto found, find_default_files(listed));
+  TRY(const FileChoice choice, choose_default_files(found, !listed.empty(), options.find_deployed));
+  options.files = choice.files;
+  TRY(ComposeProject project, load_named_files(options, stack));
+  project.is_merged_by_default = choice.files.size() > 1;
+  if (choice.files != found) {
+    project.notice = fmt::format(
+        "note: using only {}, because the latest deploy of stack {} did not use {}; to change "
+        "that, pass `-c {}`\n",
+        project.file, stack, found.back(), fmt::join(found, " -c "));
+  } else if (project.is_merged_by_default) {
+    project.notice = fmt::format("note: merging {}\n", fmt::join(found, ", "));
+  }
+  if (choice.alternative.empty() || project.parsed.has_errors()) return project;
+  options.files = {choice.alternative};
+  TRY(const ComposeProject other, load_named_files(options, stack));
+  const auto service = find_volume_difference(stack, project.parsed.spec, other.parsed.spec);
+  if (!service) return project;
+  return core::fail(
+      core::Errc::invalid,
+      fmt::format("it is unknown whether the latest deploy of stack {} used {}, which changes the "
+                  "volumes of service {}; pass either `-c {}` or `-c {}`",
+                  stack, choice.files.back(), *service, choice.alternative,
+                  fmt::join(found, " -c ")));
+}
+
 }  // namespace
 
 std::vector<FlagSpec> compose_flags() {
@@ -144,36 +230,10 @@ std::string ComposeProject::line_of(container::compose::Message message) const {
 
 core::Result<ComposeProject> load_compose_project(ComposeOptions options,
                                                   const std::string& stack_name) {
-  const bool is_one_named = options.files.size() == 1 && options.files.front() != "-";
-  if (options.files.empty()) {
-    const std::vector<std::string> dot_env{".env"};
-    const std::string listed =
-        listed_files(options.env_files.empty() ? dot_env : options.env_files);
-    TRY(options.files, find_default_files(listed));
-  }
-  const std::string first = options.files.front();
-  options.files.erase(options.files.begin());
-  TRY(std::string text, read_named_file(first));
-  ComposeProject project{first,
-                         std::move(text),
-                         ProjectFiles(fs::path(first).parent_path(), options.allows_outside),
-                         {}};
-  container::Texts variables = own_variables();
-  TRY_VOID(add_named_files(options.files, container::compose::kMoreFilesVariable, project.files,
-                           variables));
-  TRY_VOID(add_named_files(options.env_files, container::compose::kEnvFilesVariable, project.files,
-                           variables));
-  if (options.is_swarm) variables[container::compose::kSwarmVariable] = "true";
-  if (!options.profiles.empty()) {
-    variables["COMPOSE_PROFILES"] = fmt::format("{}", fmt::join(options.profiles, ","));
-  }
-  const auto read = [&project](const std::string& name) { return project.files.read(name); };
-  project.parsed = container::compose::parse_compose(project.text, variables, read, stack_name);
-  if (project.parsed.is_project_default) {
-    project.parsed.variables.erase(container::compose::kProjectVariable);
-    project.parsed.secret_variables.erase(container::compose::kProjectVariable);
-  }
-  if (is_one_named) warn_of_unmerged_files(first, project);
+  if (options.files.empty()) return load_default_files(std::move(options), stack_name);
+  TRY(ComposeProject project, load_named_files(options, stack_name));
+  if (options.files.size() == 1 && project.file != "-")
+    warn_of_unmerged_files(project.file, project);
   return project;
 }
 

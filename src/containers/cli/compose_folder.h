@@ -22,6 +22,8 @@ struct ComposeOptions {
   std::vector<std::string> profiles;
   bool is_swarm = false;
   bool allows_outside = false;
+  /// Called only if the choice of files depends on the deployed stack. Empty: the stack is new.
+  FindDeployed find_deployed = {};
 };
 
 /// Reads the flags of compose_flags().
@@ -35,6 +37,8 @@ struct ComposeProject {
   /// Its variables do not include a COMPOSE_PROJECT_NAME that was taken from the stack's name: the
   /// cluster decides that default.
   container::compose::ParsedStack parsed;
+  std::string notice = {};  // A line about files that were selected or skipped without -c.
+  bool is_merged_by_default = false;
 
   /// The path of the file that a message is about, from the working directory.
   std::string file_of(const container::compose::Message& message) const;
@@ -42,7 +46,8 @@ struct ComposeProject {
   std::string line_of(container::compose::Message message) const;
 };
 
-/// Fails only if a file that the options name cannot be read. Other errors are in `parsed`.
+/// Fails if the files cannot be selected, or one of them cannot be read. Other errors are in
+/// `parsed`.
 core::Result<ComposeProject> load_compose_project(ComposeOptions options,
                                                   const std::string& stack_name);
 

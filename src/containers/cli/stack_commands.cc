@@ -150,6 +150,28 @@ core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::st
   return ApiJson{{"compose", project.text}, {"variables", variables}, {"files", std::move(files)}};
 }
 
+ports::Task<int> fetch_stack(ports::asio::any_io_executor executor, Endpoints nodes,
+                             std::string name, core::Result<ApiJson>& response) {
+  ApiClient client(std::move(executor), std::move(nodes));
+  response = co_await client.get(stack_target(name));
+  co_return kDone;
+}
+
+core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const std::string& name) {
+  core::Result<ApiJson> response;
+  run_client([&](auto executor) { return fetch_stack(executor, nodes, name, response); });
+  if (!response) return tl::unexpected(response.error());
+  using Names = std::set<std::string>;
+  DeployedStack stack;
+  stack.source = response->value("compose", "");
+  stack.has_merged =
+      response->value("variables", Names()).contains(container::compose::kMoreFilesVariable);
+  const ApiJson files = response->value("files", ApiJson());
+  stack.are_files_listed = files.is_array();
+  stack.files = files.is_array() ? files.get<Names>() : files_named_in(stack.source);
+  return stack;
+}
+
 core::Result<DeployWish> deploy_wish(const std::string& command, const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   DeployWish deploying;
@@ -160,8 +182,20 @@ core::Result<DeployWish> deploy_wish(const std::string& command, const Invocatio
   TRY(deploying.is_dry_run, flags.on("dry-run"));
   TRY(ComposeOptions options, compose_options(flags));
   TRY(options.allows_outside, flags.on("allow-outside"));
+  std::optional<core::Result<DeployedStack>> deployed;
+  options.find_deployed = [&]() -> core::Result<const DeployedStack*> {
+    if (!deployed) deployed = read_deployed_stack(deploying.wish.nodes, deploying.name);
+    if (*deployed) return &**deployed;
+    if (deployed->error().code == core::Errc::not_found) return nullptr;
+    return tl::unexpected(deployed->error());
+  };
   TRY(const ComposeProject project, load_compose_project(std::move(options), deploying.name));
+  if (deployed && !*deployed && deployed->error().code != core::Errc::not_found) {
+    return tl::unexpected(deployed->error());  // The parser would report it as an invalid file.
+  }
+  say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));
+  if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
   deploying.images = DeployImages{.stack = deploying.name,
                                   .project_directory = project.files.directory().string(),
                                   .spec = project.parsed.spec,

@@ -29,8 +29,9 @@ std::string listed_path(const std::string& path) {
 
 }  // namespace
 
-ProjectFiles::ProjectFiles(const fs::path& directory, bool allows_outside)
-    : allows_outside_(allows_outside) {
+ProjectFiles::ProjectFiles(const fs::path& directory, bool allows_outside,
+                           FindDeployed find_deployed)
+    : allows_outside_(allows_outside), find_deployed_(std::move(find_deployed)) {
   std::error_code error;
   directory_ = fs::canonical(directory.empty() ? "." : directory, error);
   if (error) directory_ = directory;  // Reading its files reports the cause.
@@ -46,7 +47,7 @@ std::string ProjectFiles::add_named(const std::string& file, std::string content
   return path;
 }
 
-core::Result<fs::path> ProjectFiles::locate(const std::string& path) {
+core::Result<fs::path> ProjectFiles::locate(const std::string& path, const std::string& name) {
   fs::path full = directory_ / path;
   if (path == "~" || path.starts_with("~/")) {
     const auto home = process_variable("HOME");
@@ -63,12 +64,18 @@ core::Result<fs::path> ProjectFiles::locate(const std::string& path) {
   // `.env` is often a link to a shared file, and only its variables reach the stack.
   if (is_within(real, directory_) || path == ".env") return real;
   if (is_within(full, directory_)) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("a symbolic link leads out of the project directory, to {}: "
-                                  "write that path instead and pass --allow-outside",
-                                  real.string()));
-  }
-  if (!allows_outside_) {
+    const DeployedStack* deployed = nullptr;
+    if (!allows_outside_ && find_deployed_) {
+      TRY(deployed, find_deployed_());
+    }
+    if (!allows_outside_ && (deployed == nullptr || !deployed->files.contains(name))) {
+      return core::fail(core::Errc::invalid,
+                        fmt::format("a symbolic link leads out of the project directory, to {}: "
+                                    "pass --allow-outside to upload it",
+                                    real.string()));
+    }
+    links_[path] = real.string();
+  } else if (!allows_outside_) {
     return core::fail(
         core::Errc::invalid,
         real.string() + " is outside the project directory: pass --allow-outside to upload it");
@@ -81,7 +88,7 @@ core::Result<NearbyFile> ProjectFiles::read_single(const std::string& path) {
   if (const auto named = named_.find(path); named != named_.end()) {
     return NearbyFile{.content = named->second};
   }
-  TRY(const fs::path full, locate(path));
+  TRY(const fs::path full, locate(path, container::compose::file_upload_name(path)));
   std::error_code error;
   const fs::file_status status = fs::status(full, error);
   if (!fs::is_regular_file(status)) {
@@ -96,7 +103,7 @@ core::Result<NearbyFile> ProjectFiles::read_single(const std::string& path) {
 }
 
 core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
-  const auto full = locate(path);
+  const auto full = locate(path, container::compose::tree_upload_name(path));
   if (!full && full.error().code == core::Errc::not_found) {
     return NearbyFile{.content = core::encoded(container::Upload())};
   }
@@ -123,6 +130,9 @@ core::Result<NearbyFile> ProjectFiles::read(const std::string& name) {
   TRY(NearbyFile file, source.is_tree ? read_tree(source.path) : read_single(source.path));
   if (!source.is_tree) {
     listing_.push_back(fmt::format("{} ({} bytes)", listed_path(source.path), file.content.size()));
+  }
+  if (const auto link = links_.find(source.path); link != links_.end()) {
+    listing_.back() += " from " + link->second;
   }
   uploads_[name] = file;
   return file;

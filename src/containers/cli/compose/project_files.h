@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "containers/cli/compose/deployed_stack.h"
 #include "containers/model/compose/syntax/place.h"
 
 namespace app {
@@ -15,8 +16,10 @@ namespace app {
 /// only place where `..` and `~` are resolved.
 class ProjectFiles {
  public:
-  /// `allows_outside`: existing files outside `directory` may be read.
-  ProjectFiles(const std::filesystem::path& directory, bool allows_outside);
+  /// `allows_outside`: existing files outside `directory` may be read. Otherwise a symbolic link
+  /// that leads there is followed only if the deployed stack has a file with the name of the link.
+  ProjectFiles(const std::filesystem::path& directory, bool allows_outside,
+               FindDeployed find_deployed = {});
 
   /// Registers a file that the user named on the command line, and returns its project path.
   std::string add_named(const std::string& file, std::string content);
@@ -33,16 +36,18 @@ class ProjectFiles {
   const std::set<std::string>& outside() const { return outside_; }
 
  private:
-  core::Result<std::filesystem::path> locate(const std::string& path);
+  core::Result<std::filesystem::path> locate(const std::string& path, const std::string& name);
   core::Result<container::compose::NearbyFile> read_single(const std::string& path);
   core::Result<container::compose::NearbyFile> read_tree(const std::string& path);
 
   std::filesystem::path directory_;  // Absolute, without symbolic links.
   bool allows_outside_;
+  FindDeployed find_deployed_;
   std::map<std::string, std::string> named_;  // Contents by project path.
   std::map<std::string, container::compose::NearbyFile> uploads_;
   std::vector<std::string> listing_;
   std::set<std::string> outside_;
+  std::map<std::string, std::string> links_;  // Targets outside the project, by project path.
   std::size_t tree_bytes_ = 0;
 };
 

@@ -170,7 +170,7 @@ def app(*volumes):
                                             "stop_grace_period": "100ms", "volumes": volumes}}})
 
 
-def test_check_warns_of_outside_sources_and_rejects_links_and_large_directories(project):
+def test_check_warns_of_outside_sources_and_links_and_rejects_large_directories(project):
     write(project.parent, {"files/x": "x", "home/y": "y", "shop/big/file": "x" * (5 << 20)})
     (project / "link").symlink_to("../files")
     def check(volume, *flags, status=0):
@@ -181,7 +181,8 @@ def test_check_warns_of_outside_sources_and_rejects_links_and_large_directories(
     assert ": warning: ../files/x is outside" in check("../files/x:/x:ro")
     assert "--allow-outside" not in check("../missing:/x")
     for volume in ("./link:/x:ro", "./link/x:/x:ro", "./link:/x"):
-        assert "symbolic link leads out" in check(volume, "--allow-outside", status=1)
+        assert "needs --allow-outside" in check(volume)
+        assert "--allow-outside" not in check(volume, "--allow-outside")
     assert "more than 4 MiB" in check("./big:/x:ro", status=1)
 
 

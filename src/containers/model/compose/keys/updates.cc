@@ -2,7 +2,9 @@
 
 #include <charconv>
 #include <cmath>
+#include <optional>
 #include <system_error>
+#include <utility>
 
 #include "base/core/encoding/duration.h"
 #include "containers/model/compose/keys/keys.h"
@@ -12,7 +14,27 @@
 namespace container::compose {
 namespace {
 
-// Unknown words are only warnings, because earlier releases accepted every word.
+// Invalid values are only warnings where earlier releases accepted every value.
+
+/// Calls `Read`. If that reports errors, they become warnings and `pace` keeps its value.
+template <auto Read, class Pace>
+void read_or_ignore(const Place& place, Pace& pace) {
+  Reading& reading = place.reading();
+  const std::size_t errors = reading.errors;
+  const std::size_t warnings = reading.warnings;
+  auto earlier = std::exchange(reading.messages, {});
+  Pace changed = pace;
+  Read(place, changed);
+  if (reading.errors == errors) pace = changed;
+  reading.errors = errors;
+  reading.warnings = warnings;
+  for (Message& message : std::exchange(reading.messages, std::move(earlier))) {
+    if (std::exchange(message.severity, Severity::warning) == Severity::error) {
+      message.text = fmt::format("`{}` is ignored: {}", place.key(), message.text);
+    }
+    reading.say(std::move(message));
+  }
+}
 
 void read_update_order(const Place& place, UpdatePace& pace) {
   const std::string order = read_text(place);
@@ -46,6 +68,14 @@ void read_failure_ratio(const Place& place, UpdatePace& pace) {
   pace.policy.max_failure_ratio = static_cast<std::uint32_t>(std::lround(ratio * kWholeRatio));
 }
 
+void read_update_delay(const Place& place, UpdatePace& pace) {
+  pace.policy.delay_ms = read_limited_duration_ms(place, kMaxUpdateWaitMs);
+}
+
+void read_update_monitor(const Place& place, UpdatePace& pace) {
+  pace.policy.monitor_ms = read_limited_duration_ms(place, kMaxUpdateWaitMs);
+}
+
 constexpr Key<UpdatePace> kPaceKeys[] = {
     {"parallelism",
      [](const Place& at, UpdatePace& to) {
@@ -53,16 +83,14 @@ constexpr Key<UpdatePace> kPaceKeys[] = {
      }},
     {"order", read_update_order},
     {"failure_action", read_failure_action},
-    {"delay",
-     [](const Place& at, UpdatePace& to) {
-       to.policy.delay_ms = read_limited_duration_ms(at, kMaxUpdateWaitMs);
-     }},
-    {"monitor",
-     [](const Place& at, UpdatePace& to) {
-       to.policy.monitor_ms = read_limited_duration_ms(at, kMaxUpdateWaitMs);
-     }},
-    {"max_failure_ratio", read_failure_ratio},
+    {"delay", read_or_ignore<read_update_delay>},
+    {"monitor", read_or_ignore<read_update_monitor>},
+    {"max_failure_ratio", read_or_ignore<read_failure_ratio>},
 };
+
+void read_rollback_pace(const Place& place, std::optional<UpdatePace>& pace) {
+  read_map(place, kPaceKeys, pace.emplace());
+}
 
 }  // namespace
 
@@ -84,8 +112,9 @@ void read_update_config(const Place& place, ServiceDraft& service) {
 
 void read_rollback_config(const Place& place, ServiceDraft& service) {
   if (place.kind() == Kind::null) return;
-  UpdatePace& pace = service.spec.rollback.emplace();
-  read_map(place, kPaceKeys, pace);
+  read_or_ignore<read_rollback_pace>(place, service.spec.rollback);
+  if (!service.spec.rollback) return;
+  UpdatePace& pace = *service.spec.rollback;
   if (pace.policy.on_failure != OnUpdateFailure::roll_back) return;
   pace.policy.on_failure = OnUpdateFailure::pause;
   place.find("failure_action")

@@ -83,6 +83,16 @@ core::Result<std::string> volumes_folder(const container::State& state, const st
   return state.default_drive.empty() ? "" : state.default_drive + "/" + stack;
 }
 
+/// The client may have looked for the stack on a node that had not applied its deploy yet.
+core::Result<void> check_default_merge(const std::string& stack, const container::StackRow& row) {
+  const container::Texts& variables = row.inputs ? row.inputs->variables : row.variables;
+  if (variables.contains(container::compose::kMoreFilesVariable)) return {};
+  return fail(Errc::conflict,
+              fmt::format("stack {} already exists, and its latest deploy merged no override file; "
+                          "repeat the deploy, or name the files with -c",
+                          stack));
+}
+
 }  // namespace
 
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
@@ -91,6 +101,8 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
   RequestInputs inputs;
   const auto row = state.stacks.find(stack);
   const bool exists = row != state.stacks.end();
+  TRY(const bool is_default_merge, deploy_flag_in(asked, "merged_by_default"));
+  if (is_default_merge && exists) TRY_VOID(check_default_merge(stack, row->second));
   TRY(const bool keeps, deploy_flag_in(asked, "keep_inputs"));
   if (keeps && exists) {
     TRY(inputs.plain, stored_inputs(stack, row->second, secrets));

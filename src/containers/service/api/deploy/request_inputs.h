@@ -16,8 +16,8 @@ struct RequestInputs {
   std::vector<std::string> warnings;
 };
 
-/// Reads `variables`, `files` and `keep_inputs` of a deploy request, and sets the variable that
-/// locates the stack's named volumes.
+/// Reads `variables`, `files`, `keep_inputs` and `merged_by_default` of a deploy request, and sets
+/// the variable that locates the stack's named volumes.
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
                                                 const std::string& stack, const ApiJson& asked,
                                                 const container::SecretBox& secrets);

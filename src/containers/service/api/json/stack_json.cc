@@ -242,6 +242,10 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
     variables.push_back(name_of_one);
   }
   json["variables"] = std::move(variables);
+  json["files"] = row.inputs ? ApiJson::array() : ApiJson(nullptr);
+  if (row.inputs) {
+    for (const auto& [path, file] : row.inputs->files) json["files"].push_back(path);
+  }
   return json;
 }
 
