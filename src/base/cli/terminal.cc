@@ -5,10 +5,9 @@
 #include <unistd.h>
 
 #include <iostream>
-#include <iterator>
 #include <utility>
 
-#include "base/adapters/files/whole_file.h"
+#include "base/adapters/files/file_start.h"
 #include "base/cli/tell.h"
 
 namespace app {
@@ -28,11 +27,19 @@ core::Result<std::string> ask(const std::string& question) {
 }  // namespace
 
 core::Result<std::string> read_text(const std::string& path) {
+  constexpr std::size_t kMaxBytes = 16 << 20;  // More than any key, token, config or secret.
+  std::optional<std::string> text;
   if (path == "-") {
-    return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
+    TRY(text, adapters::read_input_start(kMaxBytes + 1));
+  } else {
+    TRY(text, adapters::read_file_start(path, kMaxBytes + 1));
   }
-  TRY(auto text, adapters::read_file(path));
   if (!text) return core::fail(core::Errc::invalid, path + ": no such file");
+  if (text->size() > kMaxBytes) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("{} is larger than {} MiB; check that it is the intended file",
+                                  path == "-" ? "standard input" : path, kMaxBytes >> 20));
+  }
   return std::move(*text);
 }
 

@@ -5,11 +5,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <iostream>
 #include <string_view>
 #include <utility>
 
-#include "base/adapters/files/whole_file.h"
+#include "base/adapters/files/file_start.h"
 #include "containers/cli/compose_search.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/compose/syntax/env_file.h"
@@ -18,6 +17,9 @@ namespace app {
 namespace {
 
 namespace fs = std::filesystem;
+
+/// The parser rejects a file of this size, so the rest is never read.
+constexpr std::size_t kComposeReadBytes = container::compose::kMostText + 1;
 
 container::Texts own_variables() {
   container::Texts variables;
@@ -47,7 +49,7 @@ std::string listed_files(const std::vector<std::string>& env_files) {
   for (const std::string& file : env_files) {  // parse_compose() reports their errors.
     std::error_code ignored;
     if (!fs::is_regular_file(file, ignored)) continue;
-    const auto text = adapters::read_file(file);
+    const auto text = adapters::read_file_start(file, kComposeReadBytes);
     if (text && *text) (void)read_env_file(**text, outer, from_files);
   }
   variables.merge(from_files);
@@ -55,18 +57,13 @@ std::string listed_files(const std::vector<std::string>& env_files) {
 }
 
 core::Result<std::string> read_named_file(const std::string& file) {
-  if (file == "-") {
-    std::string text(container::compose::kMostText + 1, '\0');  // The parser rejects that size.
-    std::cin.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(std::cin.gcount()));
-    return text;
-  }
+  if (file == "-") return adapters::read_input_start(kComposeReadBytes);
   std::error_code error;
   if (fs::is_directory(file, error)) {
     return core::fail(core::Errc::invalid,
                       file + " is a directory; specify the compose file inside it");
   }
-  TRY(auto text, adapters::read_file(file));
+  TRY(auto text, adapters::read_file_start(file, kComposeReadBytes));
   if (!text) return core::fail(core::Errc::invalid, file + ": no such file");
   return std::move(*text);
 }

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -142,7 +143,7 @@ core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::st
   if (parsed.has_errors()) {
     return core::fail(core::Errc::invalid, project.file + " has errors and cannot be deployed");
   }
-  ApiJson files = ApiJson::object();
+  std::map<std::string, ApiJson> files;
   for (const auto& [path, file] : project.files.uploads()) files[path] = drivers::file_json(file);
   for (const std::string& line : project.files.listing()) say("uploading " + line + "\n");
   container::Texts variables = parsed.variables;

@@ -4,28 +4,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 
 #include "base/adapters/files/file.h"
+#include "base/adapters/files/file_start.h"
 
 namespace adapters {
-namespace {
-
-/// Whatever its size is said to be: that of a pipe, or of what the kernel tells, is 0.
-int read_to_end(int fd, std::string& bytes) {
-  constexpr std::size_t kAtOnce = 64u << 10;
-  for (std::size_t length = 0;;) {
-    bytes.resize(length + kAtOnce);
-    const ssize_t got = ::read(fd, &bytes[length], kAtOnce);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return errno;
-    length += static_cast<std::size_t>(got);
-    bytes.resize(length);
-    if (got == 0) return 0;
-  }
-}
-
-}  // namespace
 
 core::Result<void> replace_file(const std::string& directory, const std::string& name,
                                 std::string_view bytes, unsigned mode) {
@@ -47,13 +32,7 @@ core::Result<void> replace_file(const std::string& directory, const std::string&
 }
 
 core::Result<std::optional<std::string>> read_file(const std::string& path) {
-  const File file = File::open(path, O_RDONLY);
-  if (!file && errno == ENOENT) return std::optional<std::string>();
-  std::string bytes;
-  if (const int error = file ? read_to_end(file.fd(), bytes) : errno; error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot read", path, error));
-  }
-  return std::optional(std::move(bytes));
+  return read_file_start(path, SIZE_MAX);
 }
 
 core::Result<void> remove_file(const std::string& path) {

@@ -6,7 +6,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/adapters/files/whole_file.h"
+#include "base/adapters/files/file_start.h"
 #include "base/cli/flags.h"
 #include "base/core/encoding/codec.h"
 #include "containers/cli/compose/read_upload.h"
@@ -97,7 +97,8 @@ core::Result<NearbyFile> ProjectFiles::read_single(const std::string& path) {
   if (fs::file_size(full, error) > container::compose::kMostFileBytes) {
     return core::fail(core::Errc::limit, full.string() + " is larger than 1 MiB");
   }
-  TRY(auto content, adapters::read_file(full.string()));
+  TRY(auto content,
+      adapters::read_file_start(full.string(), container::compose::kMostFileBytes + 1));
   const bool is_executable = (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
   return NearbyFile{.content = std::move(content).value_or(""), .is_executable = is_executable};
 }
@@ -111,7 +112,12 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
   if (tree_bytes_ > container::compose::kMaxUploadBytes) {
     return core::fail(core::Errc::limit, "the other relative bind mounts exceed the size limit");
   }
-  TRY(const container::Upload upload, read_upload(*full));
+  if (const auto failed = failed_trees_.find(path); failed != failed_trees_.end()) {
+    return tl::unexpected(failed->second);
+  }
+  auto tree = read_upload(*full);
+  if (!tree) failed_trees_.emplace(path, tree.error());
+  TRY(const container::Upload upload, std::move(tree));
   std::size_t files = 0;
   std::size_t bytes = 0;
   for (const auto& [name, entry] : upload.entries) {

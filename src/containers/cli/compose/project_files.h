@@ -48,6 +48,7 @@ class ProjectFiles {
   std::vector<std::string> listing_;
   std::set<std::string> outside_;
   std::map<std::string, std::string> links_;  // Targets outside the project, by project path.
+  std::map<std::string, core::Error> failed_trees_;  // Each directory is scanned only once.
   std::size_t tree_bytes_ = 0;
 };
 

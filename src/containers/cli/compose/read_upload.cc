@@ -7,8 +7,9 @@
 #include <string>
 #include <system_error>
 #include <utility>
+#include <vector>
 
-#include "base/adapters/files/whole_file.h"
+#include "base/adapters/files/file_start.h"
 #include "containers/model/compose/limits.h"
 
 namespace app {
@@ -33,8 +34,7 @@ class UploadReader {
       entry.kind = Kind::symlink;
       entry.content = std::filesystem::read_symlink(path, error).string();
     } else if (S_ISREG(status.st_mode)) {
-      TRY(auto content, adapters::read_file(path.string()));
-      entry.content = std::move(content).value_or("");
+      unread_.emplace_back(path.string(), &entry);
     } else {
       return core::fail(core::Errc::invalid,
                         path.string() +
@@ -45,7 +45,19 @@ class UploadReader {
     return {};
   }
 
-  container::Upload take() { return std::move(upload_); }
+  /// Reads the contents, after add() has checked the limits for all entries.
+  core::Result<container::Upload> take() {
+    std::size_t left = container::compose::kMaxUploadBytes;
+    for (const auto& [path, entry] : unread_) {
+      TRY(auto content, adapters::read_file_start(path, left + 1));
+      entry->content = std::move(content).value_or("");
+      if (entry->content.size() > left) {
+        return core::fail(core::Errc::limit, path + " grew while it was read; retry");
+      }
+      left -= entry->content.size();
+    }
+    return std::move(upload_);
+  }
 
   static tl::unexpected<core::Error> unreadable(const std::filesystem::path& path,
                                                 std::error_code error) {
@@ -64,6 +76,7 @@ class UploadReader {
   }
 
   container::Upload upload_;
+  std::vector<std::pair<std::string, container::UploadEntry*>> unread_;
   std::size_t bytes_ = 0;
 };
 

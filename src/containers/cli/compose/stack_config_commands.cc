@@ -59,7 +59,8 @@ ApiJson tree_json(const Node& node) {
   ApiJson json = node.kind == Kind::map ? ApiJson::object() : ApiJson::array();
   for (const Node& item : node.items) {
     if (node.kind == Kind::map) {
-      json[item.key] = tree_json(item);
+      // The keys are unique, and operator[] would search all earlier ones.
+      json.get_ref<ApiJson::object_t&>().emplace_back(item.key, tree_json(item));
     } else {
       json.push_back(tree_json(item));
     }

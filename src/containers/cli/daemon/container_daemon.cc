@@ -396,6 +396,7 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   api.new_token = [this] { return new_token(); };
   api.seal_keys = [this](const std::string& key) { return seal_keys(peers_->identity(), key); };
   api.rotate_keys = [this] { return keys_->rotate(*node_); };
+  api.compose_parser = compose_parser_.get_executor();
   api.secrets = keys_->secrets();
   api.process_samples = [this] {
     auto samples = process_samples();

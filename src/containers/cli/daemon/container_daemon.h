@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,7 +44,7 @@ struct DaemonOptions {
 ///     stop: no more requests ──> loops end ──> the process ends; containers go on, unless the
 ///           machine goes off: then others get what runs here first (rule Q39)
 ///
-/// `run` blocks; its thread is the logic thread. The API has one of its own, which also reads
+/// `run` blocks; its thread is the logic thread. The API has one of its own, and another for
 /// compose files. Whatever must not go on ends the process at once: the next start adopts what
 /// runs.
 class ContainerDaemon {
@@ -101,6 +102,7 @@ class ContainerDaemon {
   std::unique_ptr<drivers::ContainerNode> node_;
   std::vector<ModulePtr> modules_;
   std::unique_ptr<drivers::ContainerApi> api_;
+  boost::asio::thread_pool compose_parser_{1};
   std::unique_ptr<ApiDoor> door_;  // Last: its thread calls all of the above.
 };
 

@@ -141,6 +141,24 @@ void read_stack(const Place& root) {
   leave_out_unused(root.reading().stack);
 }
 
+/// Bounds the work for files that many services refer to, even if they expand to nothing.
+constexpr std::size_t kMaxReadBytes = 64 << 20;
+
+Files with_read_limit(const Files& files) {
+  return [&files,
+          bytes = std::size_t{0}](const std::string& name) mutable -> core::Result<NearbyFile> {
+    if (bytes > kMaxReadBytes) {
+      return core::fail(core::Errc::limit,
+                        fmt::format("the stack's files exceed {} MiB, counting each reference to a "
+                                    "file; shorten them or split the stack",
+                                    kMaxReadBytes >> 20));
+    }
+    auto file = files(name);
+    if (file) bytes += file->content.size();
+    return file;
+  };
+}
+
 ParsedStack conclude(Reading reading) {
   ParsedStack parsed;
   parsed.spec = std::move(reading.stack);
@@ -176,7 +194,7 @@ bool ParsedStack::has_errors() const {
 ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,
                           const std::string& stack_name) {
   Reading reading;
-  reading.files = files;
+  reading.files = with_read_limit(files);
   reading.variables = variables;
   bool is_project_default = false;
   reading.stack_name = stack_name;

@@ -138,7 +138,10 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
   const bool is_stack = path.size() >= 2 && path[0] == "v1" && path[1] == "stacks";
   if (is_stack && method != HttpMethod::remove && path.size() <= 3) {
     std::string name = path.size() == 3 ? path[2] : "";
-    co_return co_await deploy(std::move(name), std::move(asked), is_dry);
+    auto deploying = deploy(std::move(name), std::move(asked), is_dry);
+    const auto& parser = options_.compose_parser;
+    if (!parser) co_return co_await std::move(deploying);
+    co_return co_await asio::co_spawn(parser, std::move(deploying), asio::use_awaitable);
   }
   if (const auto file = file_at(path); file && method != HttpMethod::remove) {
     co_return co_await put_file(*file, std::move(asked), method == HttpMethod::post, is_dry);
@@ -298,7 +301,7 @@ ports::Task<core::HttpResponse> ContainerApi::rehearse(std::string node) {
   co_return found(rehearsal_json(now, node), "node", node);
 }
 
-/// On the connection's thread: a compose file may take its time to read (rule Q45).
+/// Runs on `compose_parser`, so that a large compose file does not delay other requests.
 ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson asked, bool is_dry) {
   auto looking = look_when_registered();
   const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);

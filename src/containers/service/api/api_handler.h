@@ -23,14 +23,15 @@ struct ContainerApiOptions {
   std::function<ports::Task<core::Result<void>>()> rotate_keys;  // Begins it.
   container::SecretBox secrets{std::string_view()};
   std::function<std::vector<Sample>()> process_samples;  // Of the process, for /metrics.
-  std::vector<Module*> modules;  // They get each request first, and outlive the API.
+  std::vector<Module*> modules;                 // They get each request first, and outlive the API.
+  ports::asio::any_io_executor compose_parser;  // Empty: the connection's executor.
 };
 
 /// What a container node's API answers (docs/reference/container-api.md). Reads come from the
 /// node's own view; changes go through the log from whatever node was asked.
 ///
-/// Requests are judged and compose files read on the connection's thread; all else happens on the
-/// logic thread.
+/// Requests are validated on the connection's thread, and compose files are parsed on
+/// `compose_parser`. All else happens on the logic thread.
 class ContainerApi final : public ports::HttpHandler {
  public:
   ContainerApi(ContainerService& service, ports::Timers& timers, ports::asio::any_io_executor logic,

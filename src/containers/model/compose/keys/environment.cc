@@ -33,6 +33,7 @@ void read_env_file(const Place& place, ServiceDraft& service) {
     return;
   }
   Reading& reading = place.reading();
+  if (reading.brought > kMostExpanded) return;  // The error is already reported.
   const auto file = reading.files(file_upload_name(path));
   if (!file && file.error().code == core::Errc::not_found && !draft.is_required) return;
   if (!file) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -61,7 +62,7 @@ void set_build_contexts(Node& root, const std::string& directory) {
 /// that lead to the file.
 struct Scope {
   std::string directory;
-  Texts variables;
+  std::shared_ptr<const Texts> variables = std::make_shared<const Texts>();
 };
 
 class Loader {
@@ -132,7 +133,7 @@ class Loader {
     if (tree->kind == Kind::null) tree->kind = Kind::map;
     if (tree->kind != Kind::map) reject(*tree, "not a compose file: it must be a map of keys");
     if (tree->kind != Kind::map || !fits(from, *tree)) return std::nullopt;
-    fill_in_variables(*tree, reading_, scope.variables);
+    fill_in_variables(*tree, reading_, *scope.variables);
     return std::move(*tree);
   }
 
@@ -188,7 +189,7 @@ class Loader {
   void read_project_variables(Node& entry, const std::string& outer_directory, Scope& scope) {
     Interpolation outer;
     outer.find = [&](const std::string& name) {
-      return find_scoped_variable(reading_, scope.variables, name);
+      return find_scoped_variable(reading_, *scope.variables, name);
     };
     Words paths = paths_in(find_item(entry, "env_file"), outer_directory);
     if (const std::string dot_env = project_path(scope.directory, ".env"); paths.empty()) {
@@ -204,7 +205,9 @@ class Loader {
       bytes_ += bytes.value_or(0);
       if (!fits(entry, Node())) return;
     }
-    scope.variables.merge(own);
+    if (own.empty()) return;
+    for (const auto& [name, value] : *scope.variables) own[name] = value;
+    scope.variables = std::make_shared<const Texts>(std::move(own));
   }
 
   void include(Node& entry, const Scope& outer, std::optional<Node>& all) {

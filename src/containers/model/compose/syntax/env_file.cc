@@ -121,9 +121,8 @@ class EnvReader {
     if (quote == '"') {
       TRY(value, expand(unescape(inside)));
     } else {
-      value = std::string(inside);
-      for (auto at = value.find("\\'"); at != std::string::npos; at = value.find("\\'", at + 1)) {
-        value.erase(at, 1);
+      for (std::size_t at = 0; at < inside.size(); ++at) {
+        if (inside.substr(at, 2) != "\\'") value += inside[at];
       }
     }
     line_ += std::count(inside.begin(), inside.end(), '\n');
