@@ -11,7 +11,7 @@ import { SettingsForm } from "./settings_form.tsx"
 /** Claim C16, word for word as the daemon logs it. */
 function Warnings({ warnings }: { warnings: string[] }) {
   if (warnings.length === 0) return null
-  return <Notice tone="wait" title="Failover timing warnings">
+  return <Notice tone="wait" title="Failover warnings">
     <ul>{warnings.map(warning => <li>{warning}</li>)}</ul>
   </Notice>
 }

@@ -3,9 +3,10 @@ import { durationText, parseDuration } from "../text/duration.ts"
 
 export const DURATIONS = ["probe_interval", "fence_timeout", "node_timeout", "stop_grace"] as const
 export type DurationName = typeof DURATIONS[number]
+export type FieldName = DurationName | "drive_timeout" // The timing chart does not use drive_timeout.
 
 /** The settings as somebody edits them. */
-export type Draft = Pick<Settings, DurationName | "handover">
+export type Draft = Pick<Settings, FieldName | "handover">
 export type Times = Record<DurationName, number>
 
 const MOST_GRACE_MS = 600_000
@@ -18,10 +19,11 @@ export function timesOf(draft: Draft): Times | undefined {
 }
 
 /** The rule that each value breaks (claim C14). The node judges again; this only says it earlier. */
-export function brokenRules(draft: Draft): Partial<Record<DurationName, string>> {
-  const broken: Partial<Record<DurationName, string>> = {}
-  for (const name of DURATIONS) {
-    if (parseDuration(draft[name]) === undefined) broken[name] = "Must be a duration such as 250ms, 30s, 10m or 1h30m."
+export function brokenRules(draft: Draft): Partial<Record<FieldName, string>> {
+  const broken: Partial<Record<FieldName, string>> = {}
+  for (const name of [...DURATIONS, "drive_timeout"] as const) {
+    const text = draft[name]
+    if (text !== undefined && parseDuration(text) === undefined) broken[name] = "Must be a duration such as 250ms, 30s, 10m or 1h30m."
   }
   const ms = (name: DurationName) => parseDuration(draft[name]) ?? NaN
   const below = (name: DurationName, other: DurationName) => {

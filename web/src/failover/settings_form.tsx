@@ -3,19 +3,20 @@ import { change } from "../net/ask.ts"
 import type { Settings } from "../net/container.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
-import type { Draft, DurationName } from "./rules.ts"
+import type { Draft, FieldName } from "./rules.ts"
 import { brokenRules, DURATIONS } from "./rules.ts"
 import { TimingChart } from "./timing_chart.tsx"
 
-const MEANINGS: Record<DurationName, string> = {
+const MEANINGS: Record<FieldName, string> = {
   probe_interval: "How often the leader probes each node",
   fence_timeout: "Time without quorum before a node stops its containers",
   node_timeout: "Time without a probe response before a node's instances move",
   stop_grace: "Default time for a container to stop before it is killed",
+  drive_timeout: "How long containers keep running while a drive stalls on all nodes",
 }
 
 function DurationField({ name, value, broken, onInput }: {
-  name: DurationName, value: string, broken: string | undefined, onInput: (value: string) => void
+  name: FieldName, value: string, broken: string | undefined, onInput: (value: string) => void
 }) {
   return <div class="field">
     <label for={name}>{name}</label>
@@ -25,8 +26,8 @@ function DurationField({ name, value, broken, onInput }: {
   </div>
 }
 
-function draftOf({ probe_interval, fence_timeout, node_timeout, stop_grace, handover }: Settings): Draft {
-  return { probe_interval, fence_timeout, node_timeout, stop_grace, handover }
+function draftOf({ probe_interval, fence_timeout, node_timeout, stop_grace, drive_timeout, handover }: Settings): Draft {
+  return { probe_interval, fence_timeout, node_timeout, stop_grace, handover, ...drive_timeout !== undefined && { drive_timeout } }
 }
 
 /** The settings in force, to be edited; the drawing below shows what is typed before it is saved. */
@@ -53,6 +54,9 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
       {DURATIONS.map(name =>
         <DurationField name={name} value={draft[name]} broken={broken[name]}
           onInput={value => setEdited({ ...edited, [name]: value })} />)}
+      {draft.drive_timeout !== undefined &&
+        <DurationField name="drive_timeout" value={draft.drive_timeout} broken={broken.drive_timeout}
+          onInput={drive_timeout => setEdited({ ...edited, drive_timeout })} />}
       <div class="field">
         <label for="handover">handover</label>
         <select id="handover" value={draft.handover} aria-describedby="handover-tells"

@@ -87,11 +87,29 @@ export interface Stack extends StackRow, Instances {
   variables: string[]
 }
 
+export interface DriveOnNode {
+  node: string
+  state: "mounted" | "full" | "hung" | "unmounted" | "fencing" | "fenced" | "unknown"
+  free_bytes: number | null
+  total_bytes: number | null
+  client: string
+  problem: string
+}
+
+export interface Drive {
+  name: string
+  replicated: boolean
+  default: boolean
+  fence: "cephfs" | "command" | "none"
+  nodes: DriveOnNode[]
+}
+
 export interface Settings {
   node_timeout: string
   fence_timeout: string
   probe_interval: string
   stop_grace: string
+  drive_timeout?: string // Earlier releases do not have this setting.
   handover: "safe" | "prompt"
   version: number
   warnings: string[]

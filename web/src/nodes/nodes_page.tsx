@@ -6,6 +6,7 @@ import { Empty, Notice } from "../parts/notice.tsx"
 import { Table } from "../parts/table.tsx"
 import { NodeUsage } from "../stats/usage.tsx"
 import { agoText } from "../text/time.ts"
+import { DriveTable } from "./drive_table.tsx"
 import { drivesText } from "./drives.ts"
 import { NodeState } from "./node_state.tsx"
 import { takeRemovalWarnings } from "./removal.ts"
@@ -28,6 +29,7 @@ export function NodesPage() {
         { title: "drives", show: node => drivesText(node.drives) },
         { title: "problem", kind: "wide", show: node => node.problem },
       ]} /> : <Empty error={error} />}
+    {data && <DriveTable />}
     {data && <NodeUsage />}
   </>
 }
