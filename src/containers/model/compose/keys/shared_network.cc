@@ -3,16 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "containers/model/spec/parts.h"
 
 namespace container::compose {
 namespace {
 
-void add_link_alias(const ServiceSpec& from, const std::string& alias, ServiceSpec& target) {
+/// The aliases of each network of each service, for lookups in logarithmic time.
+using KnownAliases = std::map<const NetworkUse*, std::set<std::string>>;
+
+void add_link_alias(const ServiceSpec& from, const std::string& alias, ServiceSpec& target,
+                    KnownAliases& known) {
   for (NetworkUse& use : target.networks) {
-    const bool is_shared = std::ranges::count(from.networks, use.network, &NetworkUse::network) > 0;
-    if (is_shared && std::ranges::count(use.aliases, alias) == 0) use.aliases.push_back(alias);
+    if (std::ranges::count(from.networks, use.network, &NetworkUse::network) == 0) continue;
+    auto& aliases = known.try_emplace(&use, use.aliases.begin(), use.aliases.end()).first->second;
+    if (aliases.insert(alias).second) use.aliases.push_back(alias);
   }
 }
 
@@ -27,11 +33,12 @@ void check_single_instance(const Place& mode, const ServiceSpec& service) {
 }  // namespace
 
 void add_link_aliases(std::map<std::string, ReadService>& services) {
+  KnownAliases known;
   for (const auto& [name, service] : services) {
     for (const auto& [linked, alias] : service.draft.link_aliases) {
       const auto target = services.find(linked);
       if (target == services.end()) continue;  // Reported as a missing dependency.
-      add_link_alias(service.draft.spec, alias, target->second.draft.spec);
+      add_link_alias(service.draft.spec, alias, target->second.draft.spec, known);
     }
   }
 }
