@@ -168,3 +168,16 @@ def test_the_page_says_what_the_removal_of_a_node_asks_for(docker_network, tmp_p
 def test_the_page_shows_the_cluster_network(docker_network, tmp_path):  # noqa: F811
     cluster = ContainerCluster(docker_network, tmp_path / "shared", names="a")
     run("test/network_page.mjs", cluster.first.url, IMAGE, f"{docker_network.prefix}.50")
+
+
+def test_deploy_in_the_web_ui_keeps_unedited_inputs(docker_network, tmp_path):  # noqa: F811
+    node = ContainerCluster(docker_network, tmp_path / "shared", names="a").first
+    node.put("/v1/settings/volumes", {"default_drive": "shared"})
+    compose = "services: {db: {image: '${NAME}:${TAG}', pull_policy: never, scale: 0, volumes: ['data:/data']}}\nvolumes: {data: }\n"
+    node.put("/v1/stacks/shop", {"compose": compose, "variables": {"NAME": "app", "TAG": "1"}})
+    run("test/redeploy_page.mjs", node.url)
+
+
+@pytest.mark.parametrize("mode", ["real", "mocked"])
+def test_the_web_ui_shows_drives(docker_network, tmp_path, mode):  # noqa: F811
+    run("test/drive_pages.mjs", ContainerCluster(docker_network, tmp_path / "shared", names="a").first.url, mode)
