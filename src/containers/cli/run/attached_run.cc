@@ -88,7 +88,7 @@ bool AttachedRun::print_entries(const std::vector<LogEntry>& entries) {
       const ApiJson json{{"time", entry.time}, {"stream", entry.stream}, {"text", text}};
       text = json.dump(-1, ' ', false, ApiJson::error_handler_t::replace) + "\n";
     } else if (entry.stream == "stderr") {
-      tell("{}", text);
+      tell_raw(text);
       continue;
     }
     is_stdout_closed_ = is_stdout_closed_ || !print(text);

@@ -30,7 +30,7 @@ std::string binary_size_text(std::uint64_t bytes) {
 }
 
 void ProgressLine::clear() {
-  if (is_stderr_a_terminal()) tell("\r\033[K");
+  if (is_stderr_a_terminal()) tell_raw("\r\033[K");
 }
 
 void ProgressLine::operator()(const drivers::TransferProgress& progress) {
