@@ -76,6 +76,10 @@ Findings check_container_node(const std::string& config_file, bool is_wanted) {
   for (const std::string& mistake : config->mistakes) {
     findings.push_back({check, Status::warn, mistake, "correct " + config_file});
   }
+  if (is_configured && config->loopback == LoopbackAccess::open) {
+    findings.push_back({"local access", Status::warn, kOpenLoopbackRisk,
+                        fmt::format("{} in {}", kOpenLoopbackRemedy, config_file)});
+  }
   run_client([&](const ports::asio::any_io_executor& executor) {
     return check_docker(executor, config->docker_socket, is_wanted || is_configured, findings);
   });

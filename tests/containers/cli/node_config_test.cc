@@ -37,7 +37,7 @@ drives:
       .api_listen = {"0.0.0.0", 8420},
       .api_certificate = "/etc/c/cert.pem",
       .api_key = "/k/key.pem",
-      .asks_loopback = true,
+      .loopback = LoopbackAccess::token,
       .docker_socket = "/run/docker.sock",
       .watchdog = "/dev/watchdog",
       .drives = {{"fast", {"/srv/fast", false, {}}},
@@ -77,7 +77,7 @@ TEST(NodeConfigTest, ACertificateThatWouldProtectNothingIsRefused) {
   EXPECT_THAT(refusal(node + "api: {tls_cert: a, tls_key: b}"),
               HasSubstr("TLS is not used on a loopback address"));
   EXPECT_EQ(refusal(node + "api: {loopback: closed}"),
-            "dir/c.yaml:2: api.loopback: \"closed\" must be open or token");
+            "dir/c.yaml:2: api.loopback: \"closed\" must be docker-users, open or token");
 }
 
 TEST(NodeConfigTest, DrivesThatOverlapAreRefused) {

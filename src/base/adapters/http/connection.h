@@ -40,6 +40,9 @@ class Connection final : public ports::HttpExchange,
   void end_soon();
   void cut();
 
+  /// -1 after cut().
+  int native_handle() const { return socket_.native_handle(); }
+
   ports::HttpRequest& request() override { return request_; }
   std::size_t thread() const override { return thread_.index; }
   void respond(ports::HttpResponse response) override;

@@ -30,8 +30,9 @@ bool is_every_address(const std::string& host) {
 }  // namespace
 
 ApiDoor::Way::Way(ports::HttpHandler& api, const drivers::TokenBook& book,
-                  const ports::Timers& clock, bool asks, bool is_local)
-    : access(api, book, drivers::api_needs, clock, {.asks = asks}),
+                  const ports::Timers& clock, drivers::AccessHandler::Needs needs,
+                  drivers::AccessHandler::Options options, bool is_local)
+    : access(api, book, std::move(needs), clock, options),
       strangers(access, is_local),
       page(strangers) {}
 
@@ -40,7 +41,9 @@ ApiDoor::ApiDoor(const NodeConfig& config, bool trusts_everybody, const ports::T
       trusts_everybody_(trusts_everybody),
       clock_(clock),
       remote_gate_(closed),
-      local_gate_(closed) {}
+      local_gate_(closed),
+      restricted_gate_(closed),
+      local_users_(local_gate_, restricted_gate_, config.docker_socket) {}
 
 core::Result<void> ApiDoor::listen() {
   if (!config_.api_certificate.empty()) {
@@ -58,8 +61,10 @@ core::Result<void> ApiDoor::listen() {
 core::Result<std::uint16_t> ApiDoor::take(const std::string& host, std::uint16_t port) {
   adapters::HttpLimits limits;
   limits.max_body = kMostBody;
+  ports::HttpHandler* local = &local_gate_;
+  if (config_.loopback == LoopbackAccess::docker_users) local = &local_users_;
   return take_port([&] {
-    return server_.listen(host, port, remote_gate_, limits, {}, certificate_.get(), &local_gate_);
+    return server_.listen(host, port, remote_gate_, limits, {}, certificate_.get(), local);
   });
 }
 
@@ -73,9 +78,14 @@ void ApiDoor::open(ports::HttpHandler& api, drivers::ContainerNode& node,
   keeper_ = std::make_unique<drivers::AccessKeeper>(node, clock_);
   token_handler_ = std::make_unique<drivers::TokenHandler>(std::string(drivers::kAccessPath), api,
                                                            *keeper_, book_, std::move(logic));
-  from_elsewhere_ =
-      std::make_unique<Way>(*token_handler_, book_, clock_, !trusts_everybody_, false);
-  from_here_ = std::make_unique<Way>(*token_handler_, book_, clock_, config_.asks_loopback, true);
+  const auto way = [this](auto needs, drivers::AccessHandler::Options options, bool is_local) {
+    return std::make_unique<Way>(*token_handler_, book_, clock_, needs, options, is_local);
+  };
+  from_elsewhere_ = way(drivers::api_needs, {.asks = !trusts_everybody_}, false);
+  from_here_ = way(drivers::api_needs, {.asks = config_.loopback == LoopbackAccess::token}, true);
+  from_restricted_user_ =
+      way(restricted_user_needs, {.rejection = restricted_user_rejection}, true);
+  restricted_gate_.open(from_restricted_user_->page);
   remote_gate_.open(from_elsewhere_->page);
   local_gate_.open(from_here_->page);
 }

@@ -15,6 +15,7 @@
 #include "base/drivers/metrics_text.h"
 #include "base/ports/timers.h"
 #include "base/web/page_handler.h"
+#include "containers/cli/daemon/local_users.h"
 #include "containers/cli/daemon/node_config.h"
 #include "containers/service/access_tokens.h"
 #include "containers/service/node.h"
@@ -22,8 +23,8 @@
 namespace app {
 
 /// Where a container node's API and its web page are reached, and by whom. On its own machine that
-/// is always 127.0.0.1, without TLS; nobody is asked there for a token, unless `api.loopback` says
-/// so. Others speak TLS and show one, or are trusted all alike (--insecure-allow-remote).
+/// is always 127.0.0.1, without TLS; `api.loopback` selects the local users who need a
+/// token. Others speak TLS and show one, or are trusted all alike (--insecure-allow-remote).
 class ApiDoor {
  public:
   ApiDoor(const NodeConfig& config, bool trusts_everybody, const ports::Timers& clock);
@@ -53,7 +54,8 @@ class ApiDoor {
   /// What stands before the API, for who comes from one side.
   struct Way {
     Way(ports::HttpHandler& api, const drivers::TokenBook& book, const ports::Timers& clock,
-        bool asks, bool is_local);
+        drivers::AccessHandler::Needs needs, drivers::AccessHandler::Options options,
+        bool is_local);
     drivers::AccessHandler access;
     drivers::StrangerHandler strangers;
     PageHandler page;
@@ -71,8 +73,11 @@ class ApiDoor {
   std::unique_ptr<drivers::TokenHandler> token_handler_;
   std::unique_ptr<Way> from_elsewhere_;
   std::unique_ptr<Way> from_here_;
+  std::unique_ptr<Way> from_restricted_user_;
   Gate remote_gate_;
   Gate local_gate_;
+  Gate restricted_gate_;
+  LocalUserHandler local_users_;
   std::uint16_t port_ = 0;
   adapters::HttpServer server_{std::size_t{1}};  // Last: its thread calls all of the above.
 };

@@ -159,6 +159,9 @@ core::Result<std::string> new_config_text(const Flags& flags, const MachineDefau
   for (const auto& [name, value] : labels) {
     text += fmt::format("    {}: {}\n", yaml_string(name), yaml_string(value));
   }
+  text +=
+      "api:\n"
+      "  loopback: docker-users  # Local users who may not use Docker need an access token.\n";
 
   const auto parsed = parse_node_config(text, "");
   if (parsed && parsed->mistakes.empty()) return text;

@@ -41,7 +41,7 @@ core::Result<DaemonOptions> daemon_options(const Flags& flags) {
   TRY(options.config, read_node_config(find_config(flags)));
   TRY(options.trusts_everybody, flags.on("insecure-allow-remote"));
   const NodeConfig& config = options.config;
-  if (options.trusts_everybody && config.asks_loopback) {
+  if (options.trusts_everybody && config.loopback == LoopbackAccess::token) {
     return flags.refuse("insecure-allow-remote",
                         "cannot be combined with `api.loopback: token` in the configuration file");
   }
@@ -66,6 +66,10 @@ int run_daemon(const Invocation& invocation) {
   if (!options) return complain("daemon", options.error());
   start_log(options->log_level);
   for (const std::string& mistake : options->config.mistakes) spdlog::warn("{}", mistake);
+  if (options->config.loopback == LoopbackAccess::open) {
+    spdlog::warn("{}; {} in {}", kOpenLoopbackRisk, kOpenLoopbackRemedy,
+                 find_config(invocation.flags));
+  }
   ContainerDaemon daemon(std::move(*options));
   return daemon.run();
 }

@@ -32,7 +32,7 @@ struct Written {
   HostPort api_listen{"127.0.0.1", 8420};
   std::string api_certificate;
   std::string api_key;
-  bool asks_loopback = false;
+  LoopbackAccess loopback = LoopbackAccess::open;
   std::string docker_socket = "/var/run/docker.sock";
   std::string watchdog;
   std::map<std::string, DriveConfig> drives;
@@ -164,8 +164,13 @@ constexpr yaml::Key<Written> kNodeKeys[] = {
 
 void read_loopback(const yaml::Place& place, Written& into) {
   const std::string text = yaml::read_text(place);
-  into.asks_loopback = text == "token";
-  if (text != "token" && text != "open") place.refuse(yaml::shown(text) + " must be open or token");
+  if (text == "docker-users") {
+    into.loopback = LoopbackAccess::docker_users;
+  } else if (text == "token") {
+    into.loopback = LoopbackAccess::token;
+  } else if (text != "open") {
+    place.refuse(yaml::shown(text) + " must be docker-users, open or token");
+  }
 }
 
 constexpr yaml::Key<Written> kApiKeys[] = {
@@ -302,7 +307,7 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
                     .api_listen = written.api_listen,
                     .api_certificate = written.api_certificate,
                     .api_key = written.api_key,
-                    .asks_loopback = written.asks_loopback,
+                    .loopback = written.loopback,
                     .docker_socket = beside(written.docker_socket),
                     .watchdog = written.watchdog,
                     .drives = written.drives,

@@ -21,6 +21,13 @@ struct DriveConfig {
   bool operator==(const DriveConfig&) const = default;
 };
 
+/// The local clients that have full access without a token: all, Docker's users, or none.
+enum class LoopbackAccess { open, docker_users, token };
+
+constexpr const char* kOpenLoopbackRisk =
+    "api.loopback is open, so every local user can read all secrets and run containers as root";
+constexpr const char* kOpenLoopbackRemedy = "set api.loopback to docker-users";
+
 /// What clouduler.yaml says of a node, checked. Paths are absolute, or relative to where the
 /// process was started.
 struct NodeConfig {
@@ -32,7 +39,7 @@ struct NodeConfig {
   HostPort api_listen;
   std::string api_certificate;  // PEM files, for who comes from elsewhere. Empty: no TLS.
   std::string api_key;
-  bool asks_loopback = false;  // Whether this machine has to show tokens, too.
+  LoopbackAccess loopback = LoopbackAccess::open;
   std::string docker_socket;
   std::string watchdog;  // The machine's, for the guard; empty: none.
   std::map<std::string, DriveConfig> drives;
