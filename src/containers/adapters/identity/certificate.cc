@@ -140,6 +140,7 @@ core::Result<CertificateFacts> read_certificate(std::string_view certificate) {
 }
 
 bool is_renewal_due(const CertificateFacts& facts, core::WallMs now) {
+  if (now < facts.begins_ms) return true;
   return now >= facts.begins_ms + (facts.ends_ms - facts.begins_ms) / 3 * 2;
 }
 

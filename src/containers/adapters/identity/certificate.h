@@ -48,7 +48,7 @@ core::Result<std::string> issue_certificate(const Authority& authority, Certific
 /// invalid: no certificate of a node. Says nothing of who signed it.
 core::Result<CertificateFacts> read_certificate(std::string_view certificate);
 
-/// Two thirds of its life are over (rule Q17).
+/// Two thirds of its lifetime are over, or it is not valid yet because a clock was wrong.
 bool is_renewal_due(const CertificateFacts& facts, core::WallMs now);
 
 }  // namespace adapters

@@ -146,6 +146,10 @@ core::Result<void> PeerHub::check(const PeerHello& hello,
         Errc::invalid,
         name + " presented a certificate for a different key than the one it joined with");
   }
+  if (proof->is_not_yet_valid && hello.wish != PeerWish::renew) {
+    return core::fail(Errc::invalid,
+                      name + "'s certificate is not valid yet; check the clocks of both nodes");
+  }
   if (proof->is_expired && hello.wish != PeerWish::renew) {
     return core::fail(Errc::invalid, name + "'s certificate has expired and must be renewed first");
   }

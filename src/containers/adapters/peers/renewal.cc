@@ -92,7 +92,13 @@ ports::Task<core::Result<NodeIdentity>> renew(PeerHubPtr hub, NodeIdentity own) 
            issue_certificate(*signer, subject, public_key, hub->timers.wall_now()));
     co_return own;
   }
-  const Take take = [own](const NodeIdentity& given) { return certified(own, given); };
+  const Take take = [own, hub](const NodeIdentity& given) -> core::Result<NodeIdentity> {
+    if (hub->is_stopped) return core::fail(Errc::unavailable, "this node is stopping");
+    TRY(const CertificateFacts facts, read_certificate(given.certificate));
+    if (!is_renewal_due(facts, hub->timers.wall_now())) return certified(own, given);
+    return core::fail(Errc::invalid,
+                      "the voter's clock and this node's clock differ by more than an hour");
+  };
   co_return co_await ask_voters(hub, take);
 }
 

@@ -24,10 +24,23 @@ std::shared_ptr<TlsContext> make_context() {
   return context;
 }
 
-int let_expired_pass(int is_good, X509_STORE_CTX* context) {
-  const bool is_node = X509_STORE_CTX_get_error_depth(context) == 0;
-  const bool is_expired = X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_HAS_EXPIRED;
-  return is_good == 1 || (is_node && is_expired) ? 1 : 0;
+bool is_date_error(int error) {
+  return error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
+/// A CA is trusted for its key. Its dates may come from a wrong clock, and replacing it needs
+/// working connections. OpenSSL checks the node's dates after the CA's.
+int ignore_ca_dates(int is_good, X509_STORE_CTX* context) {
+  const bool is_ca = X509_STORE_CTX_get_error_depth(context) > 0;
+  if (!is_ca || !is_date_error(X509_STORE_CTX_get_error(context))) return is_good;
+  X509_STORE_CTX_set_error(context, X509_V_OK);
+  return 1;
+}
+
+/// An error in the node's dates remains as the result of the verification, for proof_of().
+int defer_date_errors(int is_good, X509_STORE_CTX* context) {
+  if (ignore_ca_dates(is_good, context) == 1) return 1;
+  return is_date_error(X509_STORE_CTX_get_error(context)) ? 1 : 0;
 }
 
 }  // namespace
@@ -50,7 +63,7 @@ core::Result<std::shared_ptr<TlsContext>> make_member_context(const NodeIdentity
     TRY(const OpensslPtr<X509> believed, read_x509(other));
     CHECK(X509_STORE_add_cert(SSL_CTX_get_cert_store(native), believed.get()) == 1);
   }
-  SSL_CTX_set_verify(native, SSL_VERIFY_PEER, let_expired_pass);
+  SSL_CTX_set_verify(native, SSL_VERIFY_PEER, defer_date_errors);
   return context;
 }
 
@@ -70,7 +83,9 @@ core::Result<std::optional<PeerProof>> proof_of(TlsStream& stream) {
   if (certificate == nullptr) return std::optional<PeerProof>();
   PeerProof proof;
   TRY(proof.certificate, read_certificate(pem_of(certificate)));
-  proof.is_expired = SSL_get_verify_result(stream.native_handle()) != X509_V_OK;
+  const long result = SSL_get_verify_result(stream.native_handle());
+  proof.is_not_yet_valid = result == X509_V_ERR_CERT_NOT_YET_VALID;
+  proof.is_expired = result != X509_V_OK && !proof.is_not_yet_valid;
   return std::optional(std::move(proof));
 }
 
@@ -94,13 +109,15 @@ core::Result<void> check_authority(TlsStream& stream, const std::string& fingerp
   CHECK(store && judge && X509_STORE_add_cert(store.get(), authority) == 1);
   CHECK(X509_STORE_CTX_init(judge.get(), store.get(), shown, nullptr) == 1);
   X509_STORE_CTX_set_time(judge.get(), 0, static_cast<std::time_t>(now / 1000));
+  X509_STORE_CTX_set_verify_cb(judge.get(), ignore_ca_dates);
   const bool is_good = X509_verify_cert(judge.get()) == 1;
   ERR_clear_error();
   if (is_good) return {};
+  const int error = X509_STORE_CTX_get_error(judge.get());
   return core::fail(
       Errc::invalid,
-      fmt::format("the peer's certificate is invalid: {}",
-                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(judge.get()))));
+      fmt::format("the peer's certificate is invalid: {}{}", X509_verify_cert_error_string(error),
+                  is_date_error(error) ? "; check the clocks of both machines" : ""));
 }
 
 }  // namespace adapters

@@ -17,8 +17,9 @@ namespace adapters {
 using TlsStream = boost::asio::ssl::stream<boost::asio::ip::tcp::socket>;
 
 /// For both sides of a connection between members: TLS 1.3, this node's certificate, and of others
-/// only what the same authority signed. One that has expired is let through the handshake, so that
-/// it can be told, and renewed: ask proof_of. invalid: the identity's parts are of no use.
+/// only what the same authority signed. A certificate that has expired or is not valid yet passes
+/// the handshake, so that it can be renewed: see proof_of. invalid: the identity's parts are of no
+/// use.
 core::Result<std::shared_ptr<TlsContext>> make_member_context(const NodeIdentity& identity);
 
 /// For who joins: no certificate, and nobody is believed before check_authority.
@@ -32,6 +33,7 @@ void set_time(TlsStream& stream, core::WallMs now);
 struct PeerProof {
   CertificateFacts certificate;
   bool is_expired = false;
+  bool is_not_yet_valid = false;
 };
 
 /// None: it showed no certificate.
