@@ -162,6 +162,17 @@ TEST_P(LeaseContract, OfSeveralThatAskAtOnceOneHasItAndAllHearOfThatOne) {
   EXPECT_EQ(told, std::vector<Life>(kNodes, *holder()));
 }
 
+TEST(PostgresLeaseTest, ALeaseFromAClockThatWasAheadEndsWithinAMinute) {
+  const std::unique_ptr<Twin> twin = make_postgres();
+  const auto acquire = [&twin](Life self, core::Time ttl) {
+    return twin->place().run(twin->lease().acquire(self, ttl));
+  };
+  ASSERT_TRUE(acquire(life(1, 1), 90 * 24h));  // Stores the same row as such a clock.
+  EXPECT_EQ(acquire(life(2, 1), 10s), life(1, 1));
+  twin->pass(41s);
+  EXPECT_EQ(acquire(life(2, 1), 10s), life(2, 1));
+}
+
 INSTANTIATE_TEST_SUITE_P(Leases, LeaseContract,
                          testing::Values(std::pair("memory", &make_twin<MemoryTwin>),
                                          std::pair("sim", &make_twin<SimTwin>),

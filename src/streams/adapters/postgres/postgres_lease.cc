@@ -30,6 +30,9 @@ core::Result<SqlRows> PostgresLease::run(SqlUse use, const std::string& statemen
 /// $1 node, $2 epoch, $3 microseconds. The row is written in any case: only so does the statement
 /// see what another one made of it a moment ago. clock_timestamp() and not now(), which is of
 /// before it waited.
+///
+/// Another node's lease is shortened to `ttl` plus a margin for nodes with a longer TTL. Otherwise
+/// a dead node would keep a lease that it renewed while the database's clock was ahead.
 Task<core::Result<core::Life>> PostgresLease::acquire(core::Life self, core::Time ttl) {
   const std::string free =
       "(held.expires <= clock_timestamp() OR held.node = $1 AND held.epoch <= $2)";
@@ -39,7 +42,8 @@ Task<core::Result<core::Life>> PostgresLease::acquire(core::Life self, core::Tim
       "ON CONFLICT (id) DO UPDATE SET "
       "node = CASE WHEN {1} THEN excluded.node ELSE held.node END, "
       "epoch = CASE WHEN {1} THEN excluded.epoch ELSE held.epoch END, "
-      "expires = CASE WHEN {1} THEN excluded.expires ELSE held.expires END "
+      "expires = CASE WHEN {1} THEN excluded.expires ELSE LEAST(held.expires, "
+      "clock_timestamp() + $3 * interval '1 microsecond' + interval '30 seconds') END "
       "RETURNING node, epoch",
       session_.place().table("lease"), free, safely_written());
   auto work = [this, statement = std::move(statement), self, ttl]() -> core::Result<core::Life> {

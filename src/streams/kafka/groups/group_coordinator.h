@@ -167,7 +167,8 @@ class GroupCoordinator {
   };
 
   core::Time now() const { return engine_.context().ports.timers.now(); }
-  core::WallMs wall_now() const { return engine_.context().ports.timers.wall_now(); }
+  /// The expiry clock, so that a jump of the wall clock deletes no committed offsets.
+  core::WallMs wall_now() const { return engine_.context().now_ms(); }
   std::string fresh_id(const std::string& client);
 
   // Shards, group_shards.cc.

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/core/future_time.h"
+
 namespace stream {
 
 const RunningBackup* find_running_backup(const View& view, core::Index backup) {
@@ -54,7 +56,11 @@ std::optional<core::WallMs> backup_age_ms(const View& view, core::WallMs now_ms)
   const auto& completed = view.backups.completed;
   if (completed.empty()) return std::nullopt;
   core::WallMs newest_ms = 0;
-  for (const CompletedBackup& one : completed) newest_ms = std::max(newest_ms, one.began_ms);
+  for (const CompletedBackup& one : completed) {
+    // A backup with a wrong date must not hide that later backups are missing.
+    if (core::is_from_the_future(one.began_ms, now_ms)) continue;
+    newest_ms = std::max(newest_ms, one.began_ms);
+  }
   // The coordinator's clock may be ahead of this node's.
   return now_ms > newest_ms ? now_ms - newest_ms : 0;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/core/future_time.h"
 #include "streams/model/topic.h"
 
 namespace stream {
@@ -35,6 +36,11 @@ CleanerBacklog backlog_of(const StreamRow& row, const CleanerProgress& progress,
   return {.clean_bytes = clean, .dirty_bytes = total - clean};
 }
 
+/// A time from a wrong clock must not postpone compaction until that date.
+core::WallMs zero_if_future(core::WallMs stored_ms, core::WallMs now) {
+  return core::is_from_the_future(stored_ms, now) ? 0 : stored_ms;
+}
+
 core::Offset expired_end_of(const std::vector<CleanerPass>& passes, core::WallMs retention_ms,
                             core::WallMs now) {
   core::Offset end = 0;
@@ -52,6 +58,9 @@ bool has_expired_tombstones(const CleanerPlan& plan, const CleanerProgress& prog
 
 /// Dropping a pass attributes its records to a later one, which only delays their expiry.
 void add_pass(std::vector<CleanerPass>& passes, CleanerPass pass, core::WallMs retention_ms) {
+  std::erase_if(passes, [&pass](const CleanerPass& one) {
+    return core::is_from_the_future(one.at_ms, pass.at_ms);
+  });
   const core::Offset expired = expired_end_of(passes, retention_ms, pass.at_ms);
   const auto is_needed = [expired](const CleanerPass& one) { return one.end >= expired; };
   passes.erase(passes.begin(), std::find_if(passes.begin(), passes.end(), is_needed));
@@ -100,7 +109,8 @@ std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, co
   }
 
   const bool is_dirty = plan.dirty_from < row.end;
-  const core::WallMs waited = now - std::max(progress.dirty_since_ms, row.created_ms);
+  const core::WallMs waited = now - std::max(zero_if_future(progress.dirty_since_ms, now),
+                                             zero_if_future(row.created_ms, now));
   const bool is_requested = plan.seen.request != core::Index{};
   plan.may_expire =
       plan.expired_end > plan.from && (is_requested || has_expired_tombstones(plan, progress));
@@ -136,7 +146,8 @@ FinishCleaning finish_cleaning(const CleanerPlan& plan, const PassResult& result
   if (!result.is_partial) {
     // The pass left the records alone that min.compaction.lag.ms protects.
     const core::WallMs lag = result.end < plan.end ? plan.rules.min_lag_ms : 0;
-    progress.dirty_since_ms = std::max(progress.dirty_since_ms, plan.now_ms - lag);
+    progress.dirty_since_ms =
+        std::max(zero_if_future(progress.dirty_since_ms, now), plan.now_ms - lag);
   }
   return {.life = {},
           .stream = plan.stream,

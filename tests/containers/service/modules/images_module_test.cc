@@ -149,6 +149,17 @@ TEST_F(ImagesModuleTest, AfterARestartOldUnusedImagesAreRemovedUntilTheDiskHasSp
   EXPECT_THAT(a.machine.images, ElementsAre("busybox", "foreign", "running"));
 }
 
+TEST_F(ImagesModuleTest, AnImageThatWasPulledWhileTheClockWasAheadIsRemoved) {
+  const core::WallMs correct = timers.wall_now();
+  timers.set_wall(correct + 86'400'000);
+  pull("old");
+  timers.set_wall(correct);
+  a.images->percent_per_image = 100;
+  world.spawn(NodeId{1}, a.module->run());
+  world.run_for(minutes(70));
+  EXPECT_TRUE(a.machine.images.empty());
+}
+
 TEST_F(ImagesModuleTest, ACorruptRecordIsReportedAndNothingIsRemoved) {
   pull("old");
   a.images->record->back() ^= 1;

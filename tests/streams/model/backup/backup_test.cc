@@ -103,6 +103,12 @@ TEST_F(BackupApplyTest, OnlyTheCoordinatorCompletesABackupAndOnlyAfterAllReports
   EXPECT_EQ(backup_age_ms(state, 0), 0);
 }
 
+TEST_F(BackupApplyTest, ABackupFromTheFutureDoesNotCountForTheAge) {
+  state.backups.completed = {completed("a"), completed("b")};
+  state.backups.completed.front().began_ms = 86'400'000;
+  EXPECT_EQ(backup_age_ms(state, 3'000), 2'000);
+}
+
 TEST_F(BackupApplyTest, OnlyTheNewestCompletedBackupsAreRemembered) {
   for (std::size_t i = 0; i <= kMaxCompletedBackups; ++i) {
     const core::Index backup = begin();

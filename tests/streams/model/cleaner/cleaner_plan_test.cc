@@ -25,6 +25,19 @@ TEST_F(CleanerPlanTest, DirtyRecordsWaitForTheSegmentTime) {
   EXPECT_FALSE(plan(id, 1'000).is_forced);
 }
 
+TEST_F(CleanerPlanTest, APassWithAClockThatWasAheadPostponesNoLaterPass) {
+  const StreamId id = create_compacted("t", {{"max.compaction.lag.ms", "1000"}});
+  write(id, 10);
+  finish(id, {.end = 10, .bytes = 10}, 86'400'000);
+  write(id, 20);
+  EXPECT_TRUE(plan(id, 5'000).is_due);
+  finish(id, {.end = 20, .bytes = 20}, 5'000);
+  EXPECT_EQ(cleaner(id).progress.passes.size(), 1U);
+  write(id, 30);
+  EXPECT_FALSE(plan(id, 5'999).is_due);
+  EXPECT_TRUE(plan(id, 6'000).is_due);
+}
+
 TEST_F(CleanerPlanTest, AFullSegmentDoesNotWait) {
   const StreamId id = create_compacted("t", {{"segment.bytes", "20"}});
   write(id, 10);

@@ -100,7 +100,7 @@ def test_a_paused_node_acknowledges_nothing_more_and_exits(cluster, who):
 # S05: its clock is its own heartbeats, which stood still as well. The others are told to be patient, or they would fence it.
 def test_a_lease_holder_that_stood_still_fences_nobody(cluster):
     holder = cluster.add(1, lease_ttl_sec=600)
-    others = [cluster.add(id, node_timeout_sec=600) for id in (2, 3)]
+    others = [cluster.add(id, node_timeout_sec=600, lease_ttl_sec=600) for id in (2, 3)]
     wait_for("the lease", lambda: cluster.rows(holder)[1]["lease_holder"])
     holder.pause()
     time.sleep(2 * NODE_TIMEOUT_SEC)

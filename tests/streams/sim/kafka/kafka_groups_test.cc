@@ -155,6 +155,17 @@ TEST_F(KafkaTest, APositionIsForgottenOnceNoMemberNeedsIt) {
   EXPECT_EQ(committed(), -1);
 }
 
+TEST_F(KafkaTest, AJumpOfTheClockDeletesNoCommittedOffsets) {
+  find();
+  ASSERT_EQ(create("t"), ErrorCode::none);
+  ASSERT_EQ(commit("a", consume("a", 0).epoch, 42), ErrorCode::none);
+  ASSERT_EQ(consume("a", -1).error, ErrorCode::none);
+  world.run_for(std::chrono::seconds(20));
+  timers.set_wall(timers.wall_now() + core::WallMs{90} * 86'400'000);
+  world.run_for(std::chrono::seconds(20));
+  EXPECT_EQ(committed(), 42);
+}
+
 /// P25, for groups whose partitions the server shares out.
 TEST_F(KafkaTest, ConsumersKeepTheirSharesWhoeverCoordinates) {
   find();

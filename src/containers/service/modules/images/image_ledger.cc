@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/future_time.h"
+
 namespace drivers {
 
 using core::Result;
@@ -90,6 +92,7 @@ Task<Result<void>> ImageLedger::refresh() {
   });
   const core::WallMs now_ms = context_.timers.wall_now();
   for (auto& [id, image] : owned_) {
+    if (core::is_from_the_future(image.used_ms, now_ms)) image.used_ms = now_ms;
     if (in_use.contains(id) && now_ms > image.used_ms + kUseResolutionMs) image.used_ms = now_ms;
   }
   co_return co_await save();
