@@ -6,6 +6,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
+#include "base/cli/printable.h"
 
 namespace app {
 namespace {
@@ -86,7 +87,8 @@ core::Result<ApiWish> api_wish(const std::string& command, const Flags& flags) {
 
 int show(const ApiWish& wish, const ApiJson& answer,
          const std::function<std::string(const ApiJson&)>& for_people) {
-  return finish(wish.command, print(wish.json ? answer.dump(2) + "\n" : for_people(answer)));
+  return finish(wish.command,
+                print(wish.json ? answer.dump(2) + "\n" : printable(for_people(answer))));
 }
 
 std::string warnings_text(const ApiJson& answer) {

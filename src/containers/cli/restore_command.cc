@@ -7,6 +7,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
+#include "base/cli/printable.h"
 #include "base/cli/terminal.h"
 #include "containers/adapters/git/git_branch.h"
 #include "containers/adapters/identity/recovery_key.h"
@@ -121,7 +122,7 @@ ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
   CO_TRY_VOID(co_await compare(client, wish.steps));
   const std::string found =
       wish.wish.json ? steps_json(wish.steps).dump(2) + "\n" : describe(wish.steps);
-  CO_TRY_VOID(print(found));
+  CO_TRY_VOID(print(printable(found)));
   if (wish.is_dry || !changes_anything(wish.steps)) co_return core::Result<void>();
   if (!wish.is_agreed) {
     CO_TRY(const bool agrees, ask_consent("Apply these changes to the cluster?"));

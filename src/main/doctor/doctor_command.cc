@@ -5,6 +5,7 @@
 
 #include "base/adapters/files/whole_file.h"
 #include "base/cli/client/client_flags.h"
+#include "base/cli/printable.h"
 #include "base/cli/server/log_lines.h"
 #include "containers/cli/daemon/config_file.h"
 #include "main/command_line.h"
@@ -94,8 +95,8 @@ int run_doctor(const Invocation& invocation) {
   if (service != "streams") {
     add(doctor::check_container_node(find_config(flags), service == "containers"));
   }
-  const int status =
-      finish("doctor", print(*is_json ? doctor::as_json(findings) : doctor::as_text(findings)));
+  const int status = finish(
+      "doctor", print(*is_json ? doctor::as_json(findings) : printable(doctor::as_text(findings))));
   return doctor::has_failure(findings) ? kFailed : status;
 }
 

@@ -5,16 +5,18 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/cli/printable.h"
+
 namespace app {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
 std::string cell(const Json& value) {
-  if (value.is_string()) return value.get<std::string>();
+  if (value.is_string()) return printable_line(value.get<std::string>());
   if (value.is_boolean()) return value.get<bool>() ? "yes" : "no";
   if (value.is_null() || (value.is_array() && value.empty())) return "-";
-  if (!value.is_array()) return value.dump();
+  if (!value.is_array()) return printable(value.dump());
   std::vector<std::string> items;
   for (const Json& item : value) items.push_back(cell(item));
   return fmt::format("{}", fmt::join(items, ","));
@@ -59,7 +61,7 @@ std::string lines_of(const std::string& name, const Json& list) {
 void flatten(const std::string& prefix, const Json& object,
              std::vector<std::pair<std::string, std::string>>& facts, std::string& tables) {
   for (const auto& [name, value] : object.items()) {
-    const std::string full = prefix.empty() ? name : prefix + "." + name;
+    const std::string full = printable_line(prefix.empty() ? name : prefix + "." + name);
     if (value.is_object()) {
       flatten(full, value, facts, tables);
     } else if (is_table(value)) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/cli/client/admin_table.h"
+#include "base/cli/printable.h"
 
 namespace app {
 namespace {
@@ -30,14 +31,9 @@ ApiJson with_usage_cells(ApiJson rows) {
 
 std::string indented_output(std::string_view output) {
   std::string text;
-  for (const char letter : output) {
+  for (const char letter : printable(output)) {
     if (text.empty() || text.back() == '\n') text += "  ";
-    const auto byte = static_cast<unsigned char>(letter);
-    if ((byte < 0x20 && letter != '\n' && letter != '\t') || byte == 0x7f) {
-      text += fmt::format("\\x{:02x}", byte);
-    } else {
-      text += letter;
-    }
+    text += letter;
   }
   return text.empty() || text.back() == '\n' ? text : text + "\n";
 }
