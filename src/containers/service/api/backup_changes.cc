@@ -45,6 +45,7 @@ ApiJson backup_json(const container::State& state) {
   const bool is_off = row.place.url.empty();
   ApiJson incomplete = ApiJson::array();
   for (const auto& [name, stack] : state.stacks) {
+    if (stack.cause.kind == container::DeployCause::Kind::run) continue;  // Never backed up.
     if (!stack.inputs) incomplete.push_back(name);
   }
   return ApiJson{{"state", state_of(row)},
