@@ -138,6 +138,8 @@ std::string explain(const Board& board, const InstanceKey& instance) {
   for (std::uint32_t at = 0; at < board.seats().size(); ++at) {
     if (unit.seat != kNowhere && at != unit.seat) continue;
     const Seat& seat = board.seats()[at];
+    // Other nodes are no candidates for a global instance, so their problems do not matter.
+    if (service.spec->is_global && core::raw(seat.id) != instance.slot) continue;
     if (!failures.try_node(need, seat, !spread || spread->has_room(at))) continue;
     const std::string writer = explain_writer(state, *service.spec, seat);
     return writer.empty() ? "waiting for the leader to assign a node" : writer;
