@@ -258,6 +258,43 @@ TEST_F(PeersJoinTest, AnExpiredCertificateIsGoodForNothingButItsRenewal) {
                           std::string::npos);
 }
 
+TEST_F(PeersJoinTest, ALearnerRenewsAFutureCertificateAtAVoterWithACorrectClock) {
+  const NodeIdentity voter = join(issue(), "b").value();
+  roster.makes_voters = false;
+  NodeIdentity learner = join(issue(), "c").value();
+  timers.moved_ms = 30 * kDayMs;  // Only node 1 uses this clock.
+  learner.certificate = issue_certificate(*voter.signer(), {learner.node, kCluster, 1},
+                                          *public_key_of(learner.key), timers.wall_now())
+                            .value();
+  AsioTimers correct;
+  TlsPeers second(place.executor(), correct, voter, roster.asked());
+  TlsPeers third(place.executor(), correct, learner, roster.asked());
+  addresses[voter.node] = "127.0.0.1:" + std::to_string(second.listen("127.0.0.1", 0).value());
+  addresses[learner.node] = "c:1";
+  second.serve();
+  for (TlsPeers* peers : {first.get(), &second, &third}) peers->set_members(addresses);
+  asio::co_spawn(place.executor(), third.run_renewal(scratch.path() + "/c"), asio::detached);
+  ASSERT_TRUE(place.run_until([&] { return third.identity().certificate != learner.certificate; }));
+  EXPECT_LT(read_certificate(third.identity().certificate)->begins_ms, correct.wall_now());
+}
+
+TEST_F(PeersJoinTest, AClusterThatWasCreatedWithAWrongClockAdmitsNodes) {
+  for (const core::WallMs days : {-100, 4000}) {  // The CA is not valid yet, or has expired.
+    timers.moved_ms = days * kDayMs;
+    const std::string name = "n" + std::to_string(days);
+    const auto refused = join(issue(), name);
+    ASSERT_FALSE(refused);
+    EXPECT_NE(refused.error().context.find("check the clocks"), std::string::npos);
+    const NodeIdentity stored = first->identity();
+    first = begin(stored);
+    asio::co_spawn(place.executor(), first->run_renewal(scratch.path() + "/1"), asio::detached);
+    ASSERT_TRUE(place.run_until([&] { return first->identity() != stored; }));
+    const auto joined = join(issue(), name);
+    EXPECT_TRUE(joined) << joined.error().context;
+    first = begin(first->identity());  // Ends the renewals.
+  }
+}
+
 /// An emergency has made node 2 the first of a later generation.
 class PeersAfterEmergencyTest : public PeersJoinTest {
  protected:

@@ -1,0 +1,43 @@
+"""A cluster recovers after wrong wall clocks are corrected. docs/internals/wall-clock.md"""
+import os
+
+import pytest
+
+from conftest import ROOT, SANITIZED, wait_for
+from container_cluster import PATIENCE_SEC, ContainerCluster
+from docker_host import docker_network, run  # noqa: F401
+
+RECOVERY_SEC = 60
+
+
+def restart(nodes):
+    """Certificates are checked only for new connections."""
+    for node in nodes:
+        node.terminate()
+    for node in nodes:
+        node.start()
+    wait_for("all nodes to be ready", lambda: all(node.ready().get("ready") for node in nodes), RECOVERY_SEC)
+
+
+def identity_files(nodes, name):
+    return {(node.dir / "data/identity" / name).read_text() for node in nodes}
+
+
+@pytest.mark.skipif(SANITIZED, reason="a sanitizer's library must be loaded first")
+def test_certificates_and_cas_from_wrong_clocks_lock_no_node_out(docker_network, tmp_path):  # noqa: F811
+    library, offset = tmp_path / "clock_shim.so", tmp_path / "offset"
+    run("g++", "-x", "c", "-shared", "-fPIC", "-o", library, ROOT / "tests/base/scenario/faults/clock_shim.c")
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", learners="c")
+    nodes = list(cluster.nodes.values())
+    for node in nodes:
+        node.env = os.environ | {"LD_PRELOAD": str(library), "CLOCK_SHIM_OFFSET": str(offset)}
+    restart(nodes)
+
+    for days in (100, -4000):  # A CA is valid for 3653 days.
+        certificates, ca = identity_files(nodes, "node.crt"), identity_files(nodes, "authority.crt")
+        offset.symlink_to(str(days * 86400))
+        wait_for("certificates with wrong dates", lambda old=certificates: not old & identity_files(nodes, "node.crt"), PATIENCE_SEC)
+        cluster.first.run("node", "rotate-keys", "--api", cluster.first.url)
+        assert not ca & identity_files(nodes, "authority.crt")
+        offset.unlink()
+        restart(nodes)
