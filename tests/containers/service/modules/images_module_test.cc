@@ -37,7 +37,8 @@ struct Node {
                 .engine = engine,
                 .secrets = container::SecretBox(std::string(64, '5')),
                 .containers = {},
-                .log_line = [this](const std::string& line) { log += line; }} {
+                .log_line = [](const std::string&) {},
+                .log_warning = [this](const std::string& line) { log += line; }} {
     service.world.upgrade();
     service.now.self = id;
     service.now.has_quorum = true;
