@@ -37,7 +37,8 @@ struct Node {
                 .engine = engine,
                 .secrets = container::SecretBox(std::string(64, '5')),
                 .containers = {},
-                .log_line = [this](const std::string& line) { log += line; }} {
+                .log_line = [](const std::string&) {},
+                .log_warning = [this](const std::string& line) { log += line; }} {
     service.world.upgrade();
     service.now.self = id;
     service.now.has_quorum = true;
@@ -147,6 +148,17 @@ TEST_F(ImagesModuleTest, AfterARestartOldUnusedImagesAreRemovedUntilTheDiskHasSp
   a.images->percent_per_image = 100;
   world.run_for(minutes(5));
   EXPECT_THAT(a.machine.images, ElementsAre("busybox", "foreign", "running"));
+}
+
+TEST_F(ImagesModuleTest, AnImageThatWasPulledWhileTheClockWasAheadIsRemoved) {
+  const core::WallMs correct = timers.wall_now();
+  timers.set_wall(correct + 86'400'000);
+  pull("old");
+  timers.set_wall(correct);
+  a.images->percent_per_image = 100;
+  world.spawn(NodeId{1}, a.module->run());
+  world.run_for(minutes(70));
+  EXPECT_TRUE(a.machine.images.empty());
 }
 
 TEST_F(ImagesModuleTest, ACorruptRecordIsReportedAndNothingIsRemoved) {

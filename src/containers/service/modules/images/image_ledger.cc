@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/future_time.h"
+
 namespace drivers {
 
 using core::Result;
@@ -42,8 +44,8 @@ Task<Result<void>> ImageLedger::add(std::string name, Download download) {
     recorded = tl::unexpected(before.error());
   }
   if (!recorded) {
-    context_.log_line(fmt::format("cannot record image {} for the image clean-up: {}", name,
-                                  recorded.error().context));
+    context_.log_warning(fmt::format("cannot record image {} for the image clean-up: {}", name,
+                                     recorded.error().context));
   }
   co_return Result<void>();
 }
@@ -90,6 +92,7 @@ Task<Result<void>> ImageLedger::refresh() {
   });
   const core::WallMs now_ms = context_.timers.wall_now();
   for (auto& [id, image] : owned_) {
+    if (core::is_from_the_future(image.used_ms, now_ms)) image.used_ms = now_ms;
     if (in_use.contains(id) && now_ms > image.used_ms + kUseResolutionMs) image.used_ms = now_ms;
   }
   co_return co_await save();
@@ -105,7 +108,7 @@ Task<void> ImageLedger::load() {
   if (stored) {
     owned_ = std::move(*stored);
   } else {
-    context_.log_line(fmt::format(
+    context_.log_warning(fmt::format(
         "cannot read the file owned-images in the data directory ({}); the image clean-up will not "
         "remove images that were pulled earlier",
         stored.error().context));
