@@ -91,15 +91,15 @@ void ContainerNode::wire() {
   network_.log_line = tell;
   floating_ip_.log_line = tell;
   leader_.log_line = tell;
-  reconciler_.log_warning = warn;
-  leader_.log_warning = warn;
-  fences_.log_warning = warn;
   fences_.on_fenced = [this] { leader_.wake(); };
   pulse_.on_quorum = [this](const container::Quorum& quorum) {
     reconciler_.see(quorum);
     network_.see(quorum);
   };
   const auto warn = [this](const std::string& line) { log_warning(line); };
+  reconciler_.log_warning = warn;
+  leader_.log_warning = warn;
+  fences_.log_warning = warn;
   network_.log_warning = warn;
   floating_ip_.log_warning = warn;
   backup_keeper_.log_warning = warn;
