@@ -28,6 +28,7 @@ NOTICED_BY = {
     "cluster_rare": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 5000),
     "recovery": ("streams_sim_test", "RecoveryInvariantTest.*:RecoveryTransactionTest.*:RecoverySimTest.No*:KafkaRecoverySimTest.*", 100),
     "containers": ("containers_sim_test", "ContainerFoundingTest.*:ContainerNetworkTest.*:ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
+    "drives": ("containers_sim_test", "DriveHandoverTest.*", 1),
     "raft": ("containers_sim_test", "RaftSimTest.*", 100),
     "transactions": ("streams_sim_test", "TransactionSimTest.*", 60),
     "kafka": ("streams_sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*:LeaderEpochTest.*:ClusterRacesTest.*", 150),

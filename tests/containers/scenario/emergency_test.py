@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from container_cluster import PATIENCE_SEC, ContainerCluster
+from container_cluster import FAST, PATIENCE_SEC, ContainerCluster
 from conftest import BINARY, wait_for
 from docker_host import IMAGE, Network
 
@@ -28,7 +28,7 @@ def make_cluster(tmp_path_factory, request):
 
     def make(**options):
         networks.append(Network())
-        cluster = ContainerCluster(networks[-1], tmp_path_factory.mktemp("shared"), **options)
+        cluster = ContainerCluster(networks[-1], tmp_path_factory.mktemp("shared"), settings=FAST | {"drive_timeout": "5s"}, **options)
         request.node.nodes = list(cluster.nodes.values())
         return cluster
     yield make

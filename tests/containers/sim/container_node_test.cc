@@ -309,6 +309,7 @@ TEST_F(ContainerNodeTest, WhereTheStorageCanShutANodeOutItDoesBeforeOthersWrite)
 // Q30: it could not know whether the storage keeps the silent node out.
 TEST_F(ContainerNodeTest, ALeaderWithoutTheFenceCommandOfOthersHandsNoWriterOver) {
   storage_.drives = {"shared"};
+  founding_level_ = container::kFormatOfStorageFencing - 1;  // It cannot delegate the fence.
   make_host(1, true);
   start_all();
   const std::uint32_t before = deploy_writer();

@@ -99,7 +99,8 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
   }
   for (const char* what : {"restart", "scale", "bad image", "serving run", "update rolled_back",
                            "update completed", "two containers of an instance", "one-off completed",
-                           "one-off failed", "instance-unhealthy"}) {
+                           "one-off failed", "instance-unhealthy", "drive hangs",
+                           "drive stalls everywhere", "drive-fenced", "drive-attached"}) {
     EXPECT_GT(reached[what], 0u) << "no run reached this: " << what;
   }
 }

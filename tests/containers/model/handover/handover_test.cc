@@ -118,7 +118,8 @@ TEST(HandoverTest, ANodeThatAnswersIsWaitedForHoweverLongItTakes) {
   silence.world.set_reachable(2, true);
   const HandoverPlan plan = silence.plan(kHeard + seconds(100'000));
   EXPECT_TRUE(plan.commands.empty());
-  EXPECT_EQ(plan.waits.at(silence.run).why, "node b is stopping the old container");
+  EXPECT_EQ(plan.waits.at(silence.run).why,
+            "node b is stopping the old container and flushing its writes");
 }
 
 TEST(HandoverTest, WhatHoldsNobodyUpIsLeftAlone) {

@@ -19,7 +19,7 @@ TEST(ReclaimTest, ADriveIsReclaimedOnceAllWhoHadItMustHaveStopped) {
   EXPECT_TRUE(watch.look(world.state(), seconds(1), 0).empty());  // No emergency, nothing to do.
   world.fall_back_to(2);
   const core::Time marked = seconds(100);
-  const core::Time hold = kMarkSeen + seconds(45) + longest_afterlife(seconds(15), seconds(30));
+  const core::Time hold = kMarkSeen + seconds(330) + longest_afterlife(seconds(15), seconds(30));
   EXPECT_EQ(longest_hold(world.state()), hold);
   EXPECT_TRUE(watch.look(world.state(), marked, 0).empty());
   EXPECT_TRUE(watch.look(world.state(), marked + hold, 0).empty());
@@ -39,7 +39,7 @@ TEST(ReclaimTest, TheLongestGraceCounts) {
   world.deploy("web", tests::stack({slow}));
   world.fall_back_to(2);
   EXPECT_EQ(longest_hold(world.state()),
-            kMarkSeen + seconds(105) + longest_afterlife(seconds(15), seconds(90)));
+            kMarkSeen + seconds(390) + longest_afterlife(seconds(15), seconds(90)));
 }
 
 }  // namespace

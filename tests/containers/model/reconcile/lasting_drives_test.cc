@@ -9,15 +9,33 @@ namespace {
 
 using std::chrono::seconds;
 
+constexpr DriveTimeouts kDriveTimeouts{seconds(15), seconds(300)};
+
 TEST(LastingDrivesTest, ADriveThatStandsStillForAMomentIsNotLost) {
   const std::map<std::string, Drive> all{{"shared", {.is_replicated = true, .id = "s"}}};
   LastingDrives drives(seconds(100));
-  drives.look(all, seconds(110));
-  drives.look({}, seconds(113));
-  EXPECT_EQ(drives.within(seconds(15), seconds(125)), all);
-  EXPECT_TRUE(drives.within(seconds(15), seconds(126)).empty());
-  drives.look(all, seconds(130));
-  EXPECT_EQ(drives.within(seconds(15), seconds(130)), all);
+  drives.look(all, {}, seconds(110));
+  drives.look({}, {}, seconds(113));
+  EXPECT_EQ(drives.within(kDriveTimeouts, seconds(125)), all);
+  EXPECT_TRUE(drives.within(kDriveTimeouts, seconds(126)).empty());
+  drives.look(all, {}, seconds(130));
+  EXPECT_EQ(drives.within(kDriveTimeouts, seconds(130)), all);
+}
+
+TEST(LastingDrivesTest, OnlyAnUninterruptedWitnessOfTheSameStorageShowsALocalFault) {
+  LastingDrives drives(seconds(0));
+  drives.look({{"shared", {.is_replicated = true, .id = "s"}}}, {}, seconds(0));
+  drives.look({}, {{"shared", {.state = DriveState::hung}}}, seconds(1));
+  const auto lost_after = [&](int second, DriveState state, const char* id) {
+    drives.witness(core::NodeId{2}, {{"shared", {.state = state, .id = id}}}, seconds(second));
+    return drives.lost_at("shared", kDriveTimeouts);
+  };
+  EXPECT_EQ(lost_after(1, DriveState::mounted, "other"), seconds(300));
+  EXPECT_EQ(lost_after(9, DriveState::mounted, "s"), seconds(300));
+  EXPECT_EQ(lost_after(12, DriveState::hung, "s"), seconds(300));
+  EXPECT_EQ(lost_after(20, DriveState::mounted, "s"), seconds(300));
+  EXPECT_EQ(lost_after(29, DriveState::mounted, "s"), seconds(300));
+  EXPECT_EQ(lost_after(30, DriveState::mounted, "s"), seconds(30));
 }
 
 TEST(LastingDrivesTest, OneThatWasNeverSeenIsLostOnceThereWasTimeToSeeIt) {

@@ -17,7 +17,7 @@ namespace {
 using cmdlog::Outcome;
 using cmdlog::Verdict;
 
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kSeeds = 40;
 constexpr int kCommands = 1'000;
 
 /// Who may be writing where, told from the commands and their outcomes alone: from a placement to
@@ -37,6 +37,12 @@ class Writers {
       runs_.erase(given_up->run);
     } else if (const auto* down = std::get_if<ConfirmDown>(&command)) {
       std::erase_if(runs_, [down](const auto& run) { return run.second.node == down->node; });
+    } else if (const auto* fenced = std::get_if<CompleteFence>(&command)) {
+      for (auto& [run, place] : runs_) {
+        if (place.node != fenced->node) continue;
+        std::erase_if(place.claims,
+                      [&](const Claim& claim) { return claim.drive == fenced->drive; });
+      }
     }
   }
 

@@ -69,7 +69,7 @@ TEST_F(DrivesTest, ADriveThatNodesHaveForThemselvesIsNotTakenFromThem) {
 
 // Q30.
 TEST_F(DrivesTest, WhoCannotFenceADriveThatOthersCanIsKnown) {
-  world_.upgrade();
+  world_.upgrade(kFormatOfStorageFencing - 1);
   EXPECT_EQ(find_missing_fence(world_.state(), NodeId{1}), nullptr);
   DescribeNode able = with_drive(2, "7");
   able.facts.fences = {"shared"};

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <string>
 
+#include "tests/containers/model/state/random_mount_commands.h"
 #include "tests/containers/support/container_world.h"
 
 namespace tests {
@@ -23,6 +24,9 @@ class Proposer {
 
   Command draw() {
     if (!state_.cluster.identity.is_known()) return found();
+    if (state_.cluster.format_level >= container::kFormatOfStorageFencing && random_.chance(15)) {
+      return random_mount_command(random_, state_);
+    }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
       case 0:
@@ -83,7 +87,7 @@ class Proposer {
   Command found() {
     container::FoundCluster found{
         .identity = {1, 2}, .label = "test", .node = "n1", .address = "n1:1", .key = "k1"};
-    if (random_.chance(40)) found.format_level = container::kFormatOfOperations;
+    if (random_.chance(40)) found.format_level = container::kNewestFormat;
     return found;
   }
 

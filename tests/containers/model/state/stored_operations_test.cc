@@ -20,6 +20,7 @@ using tests::file_of;
 using tests::snapshot_of;
 
 constexpr std::size_t kFirstOperationsCommand = 42;
+constexpr std::size_t kEndOfOperationsCommands = 47;
 constexpr UpdatePolicy kPolicy{true, 2'000, 9'000, OnUpdateFailure::roll_back, 250'000};
 constexpr UpdatePace kPace{3, {true, 1, 2, OnUpdateFailure::proceed, 4}};
 const InstanceKey kKey{"shop", "web", 1};
@@ -117,7 +118,7 @@ State full_state() {
 
 TEST(StoredOperationsTest, TheCommandsOfLevel7KeepTheirEncoding) {
   const std::vector<Command> commands = commands_of_level_7();
-  for (std::size_t kind = kFirstOperationsCommand; kind < std::variant_size_v<Command>; ++kind) {
+  for (std::size_t kind = kFirstOperationsCommand; kind < kEndOfOperationsCommands; ++kind) {
     ASSERT_EQ(commands.at(kind - kFirstOperationsCommand).index(), kind);
   }
   Words written;

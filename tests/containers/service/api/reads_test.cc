@@ -51,7 +51,8 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
 }
 
 TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30
-  upgrade();
+  upgrade_nodes();
+  service.world.apply(container::SetFormatLevel{.level = container::kFormatOfStorageFencing - 1});
   EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), R"(["shared"])");
   EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr);
   container::NodeFacts facts = service.view()->nodes.at(core::NodeId{2}).facts;
@@ -61,6 +62,8 @@ TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q
               HasSubstr("no fence_command for drive shared"));
   EXPECT_EQ(get("/v1/nodes/b")["problem"], nullptr);
   EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), "[]");
+  service.world.apply(container::SetFormatLevel{.level = container::kFormatOfStorageFencing});
+  EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr) << "it can delegate the fence";
 }
 
 TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
