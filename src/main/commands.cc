@@ -91,7 +91,8 @@ std::vector<CommandSpec> all_commands() {
   commands.push_back(verify_command());
   for (const auto& command :
        {daemon_command(), init_command(), join_command(), mark_drive_command(), emergency_command(),
-        restore_command(), guard_command(), git_worker_command(), stack_check_command()}) {
+        restore_command(), guard_command(), git_worker_command(), drive_worker_command(),
+        stack_check_command()}) {
     commands.push_back(command);
   }
   for (const auto& group :

@@ -34,6 +34,7 @@ std::vector<CommandSpec> release_commands();
 std::vector<CommandSpec> stack_config_commands();
 CommandSpec restore_command();
 CommandSpec git_worker_command();
+CommandSpec drive_worker_command();
 CommandSpec guard_command();
 CommandSpec stack_check_command();
 

@@ -5,12 +5,12 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
 #include "containers/adapters/docker/docker_engine.h"
-#include "containers/adapters/drives/drive_marker.h"
 #include "containers/adapters/network/host_check.h"
 #include "containers/adapters/raft/raft_directory.h"
 #include "containers/cli/daemon/node_config.h"
 #include "containers/cli/daemon/peer_address.h"
 #include "main/doctor/checks.h"
+#include "main/doctor/drive_checks.h"
 #include "main/doctor/machine.h"
 
 namespace app::doctor {
@@ -44,22 +44,6 @@ Finding check_data_dir(const std::string& path) {
   return {"node data", Status::fail, usable.error().context, "change node.data_dir"};
 }
 
-Finding check_drive(const std::string& name, const DriveConfig& drive) {
-  const std::string check = "drive " + name;
-  const DirectoryFacts facts = inspect_directory(drive.path);
-  if (facts.existing != facts.path) {
-    return {check, Status::fail, drive.path + " does not exist", "create it and mount the drive"};
-  }
-  Finding finding = judge_directory(check, facts, fmt::format("drives.{}.path", name));
-  const auto mark = adapters::read_drive_mark(drive.path);
-  if (finding.status == Status::fail || mark) return finding;
-  return {
-      check, Status::warn, mark.error().context,
-      fmt::format("mount the drive; if it is new, `clouduler init` or `clouduler mark-drive {}` "
-                  "marks it",
-                  name)};
-}
-
 }  // namespace
 
 Findings check_container_node(const std::string& config_file, bool is_wanted) {
@@ -88,10 +72,7 @@ Findings check_container_node(const std::string& config_file, bool is_wanted) {
   if (!is_configured) return findings;
   findings.push_back(unless_hung("node data", config->data_dir,
                                  [path = config->data_dir] { return check_data_dir(path); }));
-  for (const auto& drive : config->drives) {
-    findings.push_back(unless_hung("drive " + drive.first, drive.second.path,
-                                   [drive] { return check_drive(drive.first, drive.second); }));
-  }
+  check_node_drives(*config, findings);
   return findings;
 }
 

@@ -19,11 +19,13 @@ namespace fs = std::filesystem;
 
 class DriveFilesTest : public testing::Test {
  protected:
+  static constexpr core::Time kWait = std::chrono::seconds(60);
+
   DriveFilesTest() {
     fs::create_directory(scratch.path("shared"));
     fs::create_directory(scratch.path("empty"));
     id = mark_drive(scratch.path("shared")).value();
-    wait(files.try_all());
+    wait(files.probe_all(kWait));
   }
 
   template <class T>
@@ -42,8 +44,13 @@ class DriveFilesTest : public testing::Test {
   boost::asio::io_context loop;
   AsioTimers timers;
   DriveFiles files{
+      loop.get_executor(),
       timers,
-      {.node = "a", .generation = 1, .keep_dir = scratch.path("kept")},
+      {.node = "a",
+       .generation = 1,
+       .keep_dir = scratch.path("kept"),
+       .run_dir = scratch.path("run"),
+       .hung_after = kWait},
       {{"shared", scratch.path("shared"), true}, {"lost", scratch.path("empty"), false}}};
 };
 
@@ -59,15 +66,20 @@ TEST_F(DriveFilesTest,
 // Q33: whoever of an earlier generation still has the drive finds it with the next look.
 TEST_F(DriveFilesTest, AReplicatedDriveBearsTheLatestGenerationThatHadIt) {
   const auto generation_seen_by = [&](std::uint64_t generation) {
-    DriveFiles other{timers,
-                     {.node = "b", .generation = generation, .keep_dir = scratch.path("kept")},
+    DriveFiles other{loop.get_executor(),
+                     timers,
+                     {.node = "b",
+                      .generation = generation,
+                      .keep_dir = scratch.path("kept"),
+                      .run_dir = scratch.path("run"),
+                      .hung_after = kWait},
                      {{"shared", scratch.path("shared"), true}}};
-    wait(other.try_all());
+    wait(other.probe_all(kWait));
     return other.drives().at("shared").generation;
   };
   EXPECT_EQ(files.drives().at("shared").generation, 1u);
   EXPECT_EQ(generation_seen_by(2'000'003), 2'000'003u);
-  wait(files.try_all());
+  wait(files.probe_all(kWait));
   EXPECT_EQ(files.drives().at("shared").generation, 2'000'003u);
   EXPECT_EQ(files.drives().at("shared").id, id);
   EXPECT_EQ(generation_seen_by(1'000'002), 2'000'003u);
@@ -81,11 +93,11 @@ TEST_F(DriveFilesTest, ADriveIsMarkedOnce) {
 TEST_F(DriveFilesTest, ADriveThatGoesAwayIsNoticed) {
   fs::rename(scratch.path("shared"), scratch.path("away"));
   fs::create_directory(scratch.path("shared"));
-  wait(files.try_all());
+  wait(files.probe_all(kWait));
   EXPECT_TRUE(files.drives().empty());
   fs::remove(scratch.path("shared"));
   fs::rename(scratch.path("away"), scratch.path("shared"));
-  wait(files.try_all());
+  wait(files.probe_all(kWait));
   EXPECT_EQ(files.drives().size(), 1u);
 }
 

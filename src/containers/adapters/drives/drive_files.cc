@@ -3,58 +3,21 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include <atomic>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <chrono>
-#include <filesystem>
 #include <utility>
-#include <variant>
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/shared_folder.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/tls/keys.h"
 #include "base/core/encoding/codec.h"
-#include "containers/adapters/drives/drive_marker.h"
-#include "containers/adapters/drives/seed_directory.h"
 #include "containers/adapters/drives/upload_files.h"
+#include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
 namespace {
 
-namespace fs = std::filesystem;
-
-constexpr core::Time kBetweenTries = std::chrono::seconds(2);
-/// A drive that takes longer hangs.
-constexpr core::Time kPatience = std::chrono::seconds(3);
-/// Seeding syncs all files that it copied from an image.
-constexpr core::Time kSeedTimeout = std::chrono::minutes(2);
-
-/// A folder or file at `path` on the drive that is mounted at `root`.
-core::Result<std::string> prepare_path(const std::string& root, const std::string& path) {
-  TRY_VOID(read_drive_id(root));  // Nothing is made in the folder that it is mounted on.
-  if (path.empty()) return root;
-  const std::string whole = root + "/" + path;
-  TRY(const bool is_there, exists(whole));
-  if (!is_there) {
-    if (const int error = make_shared_directories(whole); error != 0) {
-      return tl::unexpected<core::Error>(disk_error("cannot create", whole, error));
-    }
-  }
-  // A link would lead out of the drive, or to where another service writes (rule Q28).
-  std::error_code error;
-  const fs::path real_root = fs::canonical(root, error);
-  const fs::path real = fs::canonical(whole, error);
-  if (error || real != real_root / path) {
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format("{} goes through a symbolic link, which is not allowed on a drive", whole));
-  }
-  return whole;
-}
+constexpr core::Time kProbeInterval = std::chrono::seconds(2);
 
 core::Result<std::string> keep_file(const std::string& folder, const std::string& content,
                                     bool is_executable) {
@@ -69,182 +32,105 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
   return path;
 }
 
-/// The absolute path of `path`, whose parent exists on return.
-core::Result<std::string> prepare_parent(const std::string& root, const std::string& path) {
-  TRY_VOID(prepare_path(root, fs::path(path).parent_path().string()));
-  return root + "/" + path;
-}
-
-core::Result<void> create_directory(const std::string& path) {
-  TRY(const bool is_there, exists(path));
-  const int error = is_there ? 0 : make_shared_directories(path);
-  if (error != 0) return tl::unexpected<core::Error>(disk_error("cannot create", path, error));
-  return {};
-}
-
-core::Result<void> finish_seed_of_volume(const std::string& folder, const std::string& token,
-                                         const std::string& directory,
-                                         const ports::SharedUpload& upload) {
-  const std::string name = fingerprint_of(token);  // The token comes from a label.
-  TRY(const bool is_incomplete, exists(folder + "/" + name));
-  if (!is_incomplete) return {};
-  if (!upload) {
-    return core::fail(core::Errc::invalid,
-                      "its seeding was interrupted; deploy again with the bind's source present");
-  }
-  TRY_VOID(fill_from_upload(directory, *upload, name));
-  TRY_VOID(remove_file(folder + "/" + name));
-  sync_directory_or_die(folder);
-  return {};
-}
-
-std::string hang_text(const DriveMount& mount) {
-  return fmt::format("drive {} hangs: {} is not responding", mount.name, mount.path);
-}
-
 }  // namespace
 
-struct DriveFiles::Drive {
-  DriveMount mount;
-  bool is_being_tried = false;
-  /// Whether the last try has come to its end: one that hangs is not followed by others.
-  std::shared_ptr<std::atomic<bool>> has_ended = std::make_shared<std::atomic<bool>>(true);
-  DriveMark mark;       // Without an id: it cannot be used now.
-  std::string problem;  // Why.
-  WorkerPool worker{1};
-  WorkerPool seeder{1};  // On `worker`, a long seeding would make the drive look as if it hung.
-};
-
-DriveFiles::DriveFiles(ports::Timers& timers, Options options, std::vector<DriveMount> mounts)
-    : timers_(timers), options_(std::move(options)) {
-  for (DriveMount& mount : mounts) {
-    auto drive = std::make_unique<Drive>();
-    drive->mount = std::move(mount);
-    drives_.emplace(drive->mount.name, std::move(drive));
+DriveFiles::DriveFiles(const ports::asio::any_io_executor& executor, ports::Timers& timers,
+                       DriveOptions options, const std::vector<DriveMount>& mounts)
+    : executor_(executor), timers_(timers), options_(std::move(options)) {
+  // Only managed mounts need the directory, and they report its absence.
+  if (!mounts.empty()) (void)make_directories(options_.run_dir);
+  for (const DriveMount& mount : mounts) {
+    drives_.try_emplace(mount.name, executor_, timers_, mount_table_, options_, mount);
   }
 }
 
 DriveFiles::~DriveFiles() = default;
 
-/// Runs `work` on `pool`. unknown: it has not ended in time; it goes on.
-template <class Work>
-auto DriveFiles::within_limit(WorkerPool& pool, core::Time limit, std::string timeout_text,
-                              Work work) -> ports::Task<std::invoke_result_t<Work&>> {
-  using namespace boost::asio::experimental::awaitable_operators;
-  auto done = co_await (pool.run(std::move(work)) || timers_.sleep_until(timers_.now() + limit));
-  if (done.index() == 0) co_return std::get<0>(std::move(done));
-  co_return core::fail(core::Errc::unknown, std::move(timeout_text));
+ports::Task<void> DriveFiles::probe_all(core::Time wait) {
+  const core::Time deadline = timers_.now() + wait;
+  for (auto& [name, drive] : drives_) drive.poll();
+  for (auto& [name, drive] : drives_) co_await drive.wait_for_probe(deadline);
 }
 
-template <class Work>
-auto DriveFiles::within_limit(Drive& drive, Work work) -> ports::Task<std::invoke_result_t<Work&>> {
-  return within_limit(drive.worker, kPatience, hang_text(drive.mount), std::move(work));
-}
-
-ports::Task<void> DriveFiles::try_one(Drive& drive) {
-  if (drive.is_being_tried || !*drive.has_ended) co_return;
-  drive.is_being_tried = true;
-  *drive.has_ended = false;
-  const std::uint64_t generation = drive.mount.is_replicated ? options_.generation : 1;
-  const auto look = [path = drive.mount.path, who = options_.node, generation,
-                     has_ended = drive.has_ended]() -> core::Result<DriveMark> {
-    const std::shared_ptr<void> end(nullptr, [&](void*) { *has_ended = true; });
-    TRY(DriveMark mark, read_drive_mark(path));
-    TRY_VOID(try_drive(path, who));
-    if (mark.generation >= generation) return mark;
-    mark.generation = generation;
-    TRY_VOID(write_drive_mark(path, mark));
-    return mark;
-  };
-  auto trying = within_limit(drive, look);
-  const auto mark = co_await std::move(trying);
-  drive.is_being_tried = false;
-  const std::string problem = mark ? "" : mark.error().context;
-  drive.mark = mark.value_or(DriveMark{});
-  if (problem == drive.problem) co_return;
-  log_line(problem.empty() ? fmt::format("drive {} is available again", drive.mount.name)
-                           : fmt::format("drive {} is unavailable: {}", drive.mount.name, problem));
-  drive.problem = problem;
-}
-
-ports::Task<void> DriveFiles::try_all() {
-  // One after the other: those that hang do so on threads of their own, and are few.
-  for (auto& [name, drive] : drives_) co_await try_one(*drive);
-}
-
-/// Side by side: marks have to be seen in time, however many others hang (container::kMarkSeen).
 ports::Task<void> DriveFiles::run() {
-  const auto executor = co_await ports::asio::this_coro::executor;
   for (;;) {
-    co_await timers_.sleep_until(timers_.now() + kBetweenTries);
-    for (auto& [name, drive] : drives_) {
-      ports::asio::co_spawn(executor, try_one(*drive), ports::asio::detached);
-    }
+    co_await timers_.sleep_until(timers_.now() + kProbeInterval);
+    reap_abandoned_children();
+    for (auto& [name, drive] : drives_) drive.poll();
+    for (auto& [mount, binder] : binders_) binder.stop_if_idle();
+    volume_seeder_.stop_if_idle();
   }
+}
+
+container::DriveStatuses DriveFiles::statuses() const {
+  container::DriveStatuses statuses;
+  for (const auto& [name, drive] : drives_) statuses[name] = drive.status();
+  return statuses;
 }
 
 std::map<std::string, ports::HostDrive> DriveFiles::drives() const {
   std::map<std::string, ports::HostDrive> usable;
   for (const auto& [name, drive] : drives_) {
-    if (drive->mark.id.empty()) continue;
-    usable[name] = {.path = drive->mount.path,
-                    .is_replicated = drive->mount.is_replicated,
-                    .id = drive->mark.id,
-                    .generation = drive->mark.generation};
+    if (auto found = drive.host_drive()) usable[name] = std::move(*found);
   }
   return usable;
 }
 
-core::Result<DriveFiles::Drive*> DriveFiles::usable_drive(const std::string& name) const {
-  const auto found = drives_.find(name);
-  if (found != drives_.end() && !found->second->mark.id.empty()) return found->second.get();
+core::Result<DriveMonitor*> DriveFiles::find(const std::string& drive) {
+  if (const auto found = drives_.find(drive); found != drives_.end()) return &found->second;
   return core::fail(core::Errc::unavailable,
-                    fmt::format("drive {} is currently unavailable on this node", name));
+                    fmt::format("drive {} is not configured on this node", drive));
+}
+
+ports::Task<core::Result<void>> DriveFiles::flush(std::string drive,
+                                                  std::vector<std::string> paths) {
+  CO_TRY(DriveMonitor* const found, find(drive));
+  co_return co_await found->flush(std::move(paths));
+}
+
+ports::Task<core::Result<void>> DriveFiles::mount(std::string drive) {
+  CO_TRY(DriveMonitor* const found, find(drive));
+  co_return co_await found->mount();
+}
+
+ports::Task<core::Result<void>> DriveFiles::unmount(std::string drive) {
+  CO_TRY(DriveMonitor* const found, find(drive));
+  co_return co_await found->unmount();
+}
+
+ports::Task<core::Result<DriveResponse>> DriveFiles::access(std::string drive,
+                                                            DriveRequest request) {
+  CO_TRY(DriveMonitor* const found, find(drive));
+  co_return co_await found->access(std::move(request));
+}
+
+ports::Task<core::Result<void>> DriveFiles::seed(std::string drive, DriveRequest request) {
+  const auto response = co_await access(std::move(drive), std::move(request));
+  co_return without_value(response);
 }
 
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {
-  CO_TRY(Drive* const found, usable_drive(drive));
-  const auto work = [root = found->mount.path, path = std::move(path)] {
-    return prepare_path(root, path);
-  };
-  auto preparing = within_limit(*found, work);
-  co_return co_await std::move(preparing);
+  const DriveRequest request{.operation = DriveOperation::prepare, .path = path};
+  CO_TRY(const DriveResponse response, co_await access(drive, request));
+  co_return response.text.value_or("");
 }
 
 ports::Task<core::Result<std::optional<std::string>>> DriveFiles::begin_seed(std::string drive,
                                                                              std::string path,
                                                                              std::string token) {
-  CO_TRY(Drive* const found, usable_drive(drive));
-  const auto work = [root = found->mount.path, path,
-                     token]() -> core::Result<std::optional<std::string>> {
-    if (path.empty()) return std::nullopt;
-    TRY(const std::string directory, prepare_parent(root, path));
-    return begin_seeding(directory, token);
-  };
-  // Not on the seeder: every start calls this, and must not wait for another instance's seeding.
-  auto beginning = within_limit(*found, work);
-  co_return co_await std::move(beginning);
-}
-
-ports::Task<core::Result<void>> DriveFiles::end_seed(SeedEnd end, std::string drive,
-                                                     std::string path, std::string token) {
-  CO_TRY(Drive* const found, usable_drive(drive));
-  const auto work = [end, root = found->mount.path, path, token]() -> core::Result<void> {
-    TRY(const std::string directory, prepare_parent(root, path));
-    return end(directory, token);
-  };
-  auto ending = within_limit(found->seeder, kSeedTimeout, hang_text(found->mount), work);
-  co_return co_await std::move(ending);
+  const DriveRequest request{.operation = DriveOperation::begin_seed, .path = path, .token = token};
+  CO_TRY(const DriveResponse response, co_await access(drive, request));
+  co_return response.text;
 }
 
 ports::Task<core::Result<void>> DriveFiles::commit_seed(std::string drive, std::string path,
                                                         std::string token) {
-  return end_seed(commit_seeding, std::move(drive), std::move(path), std::move(token));
+  return seed(drive, {.operation = DriveOperation::commit_seed, .path = path, .token = token});
 }
 
 ports::Task<core::Result<void>> DriveFiles::abort_seed(std::string drive, std::string path,
                                                        std::string token) {
-  return end_seed(abort_seeding, std::move(drive), std::move(path), std::move(token));
+  return seed(drive, {.operation = DriveOperation::abort_seed, .path = path, .token = token});
 }
 
 ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::string owner,
@@ -257,11 +143,12 @@ ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::s
   CO_TRY(const auto stored, co_await std::move(reading));
   if (stored == record) co_return core::Result<void>();
 
-  const auto create = [path] { return create_directory(path); };
-  auto creating = within_limit(binder_, kPatience, "timeout while creating " + path, create);
-  CO_TRY_VOID(co_await std::move(creating));
+  const DriveRequest request{.operation = DriveOperation::create_directory, .root = path};
+  const auto binder =
+      binders_.try_emplace(mount_table_.containing(path).id, executor_, timers_).first;
+  CO_TRY_VOID(co_await binder->second.call(request, options_.hung_after));
   const auto write = [folder, name, record]() -> core::Result<void> {
-    TRY_VOID(create_directory(folder));
+    TRY_VOID(create_if_missing(folder));
     return replace_file(folder, name, record);
   };
   auto writing = keeper_.run(write);
@@ -280,7 +167,7 @@ ports::Task<core::Result<std::string>> DriveFiles::keep_directory(ports::SharedU
                                                                   std::string token) {
   const auto work = [folder = options_.keep_dir + "/uploads", upload,
                      token]() -> core::Result<std::string> {
-    TRY_VOID(create_directory(folder));
+    TRY_VOID(create_if_missing(folder));
     // Uploads may hold credentials. Docker binds a directory without passing through its parent.
     if (::chmod(folder.c_str(), 0700) != 0) return disk_failure("cannot restrict", folder);
     std::string path = folder + "/" + fingerprint_of(core::encoded(*upload));
@@ -294,19 +181,14 @@ ports::Task<core::Result<std::string>> DriveFiles::keep_directory(ports::SharedU
 ports::Task<core::Result<void>> DriveFiles::seed_path(std::string drive, std::string path,
                                                       ports::SharedUpload upload,
                                                       std::string token) {
-  CO_TRY(Drive* const found, usable_drive(drive));
-  const auto work = [root = found->mount.path, path, upload, token]() -> core::Result<void> {
-    if (path.empty()) return {};
-    TRY(const std::string whole, prepare_parent(root, path));
-    return create_from_upload(whole, *upload, token);
-  };
-  auto seeding = within_limit(found->seeder, kSeedTimeout, hang_text(found->mount), work);
-  co_return co_await std::move(seeding);
+  return seed(
+      drive,
+      {.operation = DriveOperation::seed_path, .path = path, .token = token, .upload = upload});
 }
 
 ports::Task<core::Result<void>> DriveFiles::begin_volume_seed(std::string token) {
   const auto work = [folder = options_.keep_dir + "/seeding", token]() -> core::Result<void> {
-    TRY_VOID(create_directory(folder));
+    TRY_VOID(create_if_missing(folder));
     return replace_file(folder, fingerprint_of(token), token + "\n");
   };
   auto beginning = uploader_.run(work);
@@ -316,11 +198,17 @@ ports::Task<core::Result<void>> DriveFiles::begin_volume_seed(std::string token)
 ports::Task<core::Result<void>> DriveFiles::finish_volume_seed(std::string token,
                                                                std::string directory,
                                                                ports::SharedUpload upload) {
-  const auto work = [folder = options_.keep_dir + "/seeding", token, directory, upload] {
-    return finish_seed_of_volume(folder, token, directory, upload);
-  };
-  auto finishing = uploader_.run(work);
-  co_return co_await std::move(finishing);
+  const std::string name = fingerprint_of(token);  // The token comes from a label.
+  const DriveRequest request{.operation = DriveOperation::finish_volume_seed,
+                             .root = directory,
+                             .token = name,
+                             .upload = upload,
+                             .record = options_.keep_dir + "/seeding/" + name};
+  const auto look = [record = request.record] { return exists(record); };
+  auto looking = uploader_.run(look);
+  CO_TRY(const bool is_incomplete, co_await std::move(looking));
+  if (is_incomplete) CO_TRY_VOID(co_await volume_seeder_.call(request, kSeedTimeout));
+  co_return core::Result<void>();
 }
 
 }  // namespace adapters

@@ -8,39 +8,29 @@
 
 #include "base/adapters/files/worker_pool.h"
 #include "base/ports/timers.h"
+#include "containers/adapters/drives/drive_monitor.h"
 #include "containers/ports/host_files.h"
 
 namespace adapters {
 
-/// A drive as this machine's configuration has it.
-struct DriveMount {
-  std::string name;
-  std::string path;
-  bool is_replicated = false;
-};
-
-/// Drives that are mounted on this machine, and files that come with specs. Each drive has a thread
-/// of its own: one that hangs, as a network file system may, holds up nobody else.
-///
-/// Its destructor waits for calls under way, those to a drive that hangs included: a process that
-/// ends does not run it.
-class DriveFiles final : public ports::HostFiles {
+/// The drives of this machine, and the files that come with specs. Every call that can reach a
+/// drive runs in a DriveWorker. The executor must not run after this object is destroyed.
+class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
  public:
-  struct Options {
-    std::string node;              // This node's name.
-    std::uint64_t generation = 1;  // Replicated drives of an earlier one are marked with it.
-    std::string keep_dir;          // Where files of specs go; made if need be.
-  };
-
-  DriveFiles(ports::Timers& timers, Options options, std::vector<DriveMount> mounts);
+  DriveFiles(const ports::asio::any_io_executor& executor, ports::Timers& timers,
+             DriveOptions options, const std::vector<DriveMount>& mounts);
   ~DriveFiles() override;
 
-  /// Tries all drives, and returns when each has answered or has had its time.
-  ports::Task<void> try_all();
+  /// Starts a probe of each drive that has none running, and waits at most `wait` for the results.
+  ports::Task<void> probe_all(core::Time wait);
 
-  /// Does so now and then, for ever. Tells of what became usable or unusable.
+  /// Probes the drives every two seconds, forever.
   ports::Task<void> run();
-  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+
+  container::DriveStatuses statuses() const override;
+  ports::Task<core::Result<void>> flush(std::string drive, std::vector<std::string> paths) override;
+  ports::Task<core::Result<void>> mount(std::string drive) override;
+  ports::Task<core::Result<void>> unmount(std::string drive) override;
 
   std::map<std::string, ports::HostDrive> drives() const override;
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override;
@@ -63,25 +53,21 @@ class DriveFiles final : public ports::HostFiles {
                                                      ports::SharedUpload upload) override;
 
  private:
-  struct Drive;
+  core::Result<DriveMonitor*> find(const std::string& drive);
+  ports::Task<core::Result<DriveResponse>> access(std::string drive, DriveRequest request);
+  ports::Task<core::Result<void>> seed(std::string drive, DriveRequest request);
 
-  core::Result<Drive*> usable_drive(const std::string& name) const;
-  using SeedEnd = core::Result<void> (*)(const std::string& directory, const std::string& token);
-  ports::Task<core::Result<void>> end_seed(SeedEnd end, std::string drive, std::string path,
-                                           std::string token);
-  ports::Task<void> try_one(Drive& drive);
-  template <class Work>
-  auto within_limit(WorkerPool& pool, core::Time limit, std::string timeout_text, Work work)
-      -> ports::Task<std::invoke_result_t<Work&>>;
-  template <class Work>
-  auto within_limit(Drive& drive, Work work) -> ports::Task<std::invoke_result_t<Work&>>;
-
+  ports::asio::any_io_executor executor_;
   ports::Timers& timers_;
-  const Options options_;
-  std::map<std::string, std::unique_ptr<Drive>> drives_;
+  const DriveOptions options_;
+  MountTable mount_table_;
+  std::map<std::string, DriveMonitor> drives_;
+  /// Create bind directories. By mount ID, so that a hung mount delays only the binds on it.
+  std::map<std::string, DriveWorker> binders_;
+  DriveWorker volume_seeder_{executor_,
+                             timers_};  // One, so that a volume's seedings never overlap.
   WorkerPool keeper_{1};
-  WorkerPool uploader_{1};  // One thread, so that the seedings of a volume never overlap.
-  WorkerPool binder_{1};    // Creates bind directories, which may be on storage that hangs.
+  WorkerPool uploader_{1};
 };
 
 }  // namespace adapters

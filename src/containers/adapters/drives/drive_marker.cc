@@ -1,6 +1,5 @@
 #include "containers/adapters/drives/drive_marker.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -21,20 +20,20 @@ constexpr std::size_t kIdDigits = 32;
 std::string marker_folder(const std::string& path) {
   return path + "/.clouduler";
 }
-std::string id_file(const std::string& path) {
-  return marker_folder(path) + "/id";
-}
 
 }  // namespace
 
-core::Result<DriveMark> read_drive_mark(const std::string& path) {
-  TRY(auto text, read_file(id_file(path)));
+std::string drive_marker_file(const std::string& path) {
+  return marker_folder(path) + "/id";
+}
+
+core::Result<DriveMark> parse_drive_mark(const std::string& path, std::optional<std::string> text) {
   if (!text) {
     return core::fail(
         core::Errc::not_found,
         fmt::format(
             "{} is missing: mount the drive, or run `clouduler mark-drive` if the drive is new",
-            id_file(path)));
+            drive_marker_file(path)));
   }
   while (text->ends_with('\n')) text->pop_back();
   DriveMark mark;
@@ -48,13 +47,14 @@ core::Result<DriveMark> read_drive_mark(const std::string& path) {
                         mark.id.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (!is_sound) {
     return core::fail(core::Errc::corrupt,
-                      fmt::format("{} does not contain a valid drive ID", id_file(path)));
+                      fmt::format("{} does not contain a valid drive ID", drive_marker_file(path)));
   }
   return mark;
 }
 
 core::Result<std::string> read_drive_id(const std::string& path) {
-  TRY(DriveMark mark, read_drive_mark(path));
+  TRY(auto text, read_file(drive_marker_file(path)));
+  TRY(DriveMark mark, parse_drive_mark(path, std::move(text)));
   return std::move(mark.id);
 }
 
@@ -81,24 +81,14 @@ core::Result<std::string> mark_drive(const std::string& path) {
   TRY_VOID(replace_file(marker_folder(path), making, id + "\n"));
   const std::string made = marker_folder(path) + "/" + making;
   // Whoever links first has named the drive; all others read it.
-  const int linked = ::link(made.c_str(), id_file(path).c_str());
+  const int linked = ::link(made.c_str(), drive_marker_file(path).c_str());
   const int error = errno;
   ::unlink(made.c_str());
   if (linked != 0 && error != EEXIST) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", id_file(path), error));
+    return tl::unexpected<core::Error>(disk_error("cannot create", drive_marker_file(path), error));
   }
   sync_directory_or_die(marker_folder(path));
   return read_drive_id(path);
-}
-
-core::Result<void> try_drive(const std::string& path, const std::string& who) {
-  const std::string name = marker_folder(path) + "/tried-by-" + who;
-  const File file = File::open(name, O_WRONLY | O_CREAT);
-  const auto is_full = [] { return errno == ENOSPC || errno == EDQUOT; };
-  if (!file) return is_full() ? core::Result<void>() : disk_failure("cannot write", name);
-  const bool is_written = ::pwrite(file.fd(), "x", 1, 0) == 1 && ::fdatasync(file.fd()) == 0;
-  if (is_written || is_full()) return {};
-  return disk_failure("cannot write", name);
 }
 
 }  // namespace adapters

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/core/result.h"
@@ -22,14 +23,14 @@ struct DriveMark {
 };
 
 /// not_found: there is none, so that this is not the drive, or a new one.
-core::Result<DriveMark> read_drive_mark(const std::string& path);
 core::Result<std::string> read_drive_id(const std::string& path);
+
+std::string drive_marker_file(const std::string& path);
+
+/// `text` is the content of drive_marker_file(path). not_found: there is no text.
+core::Result<DriveMark> parse_drive_mark(const std::string& path, std::optional<std::string> text);
 
 /// Replaces the mark by that of a later generation. Whoever is of an earlier one finds it.
 core::Result<void> write_drive_mark(const std::string& path, const DriveMark& mark);
-
-/// Whether it can be written to now. A full drive can: what is on it can be changed. `who` is this
-/// node's name, which has a file of its own for it.
-core::Result<void> try_drive(const std::string& path, const std::string& who);
 
 }  // namespace adapters

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/adapters/clock/asio_timers.h"
 #include "containers/adapters/process/run_program.h"
 
 namespace adapters {
@@ -11,8 +12,10 @@ ports::Task<core::Result<void>> FenceCommands::shut_out(std::string drive, ports
                     "CLOUDULER_NODE_ADDRESS=" + node.address,
                     "CLOUDULER_NODE_HOSTNAME=" + node.hostname};
   const Words& command = by_drive_.at(drive);
-  const auto running = [this, &command, environment = std::move(environment)] {
-    return run_program(command, environment, patience_, is_ending_);
+  // The wait for an earlier command counts toward the timeout.
+  const core::Time deadline = AsioTimers().now() + patience_;
+  const auto running = [this, &command, deadline, environment = std::move(environment)] {
+    return run_program(command, environment, deadline - AsioTimers().now(), is_ending_);
   };
   co_return co_await thread_.run(running);
 }

@@ -16,6 +16,7 @@
 #include <cstring>
 
 #include "base/adapters/files/file.h"
+#include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
 namespace {
@@ -25,6 +26,7 @@ using core::fail;
 using Words = std::vector<std::string>;
 
 constexpr int kLookMs = 50;
+constexpr int kExitWaitMs = 500;         // A killed program that hangs on a drive never exits.
 constexpr std::size_t kMostTold = 1024;  // Of what a command writes.
 
 /// As exec() takes them.
@@ -77,13 +79,6 @@ std::string read_from(int file, off_t from) {
   return text;
 }
 
-std::string last_line_of(int file) {
-  std::string text =
-      read_from(file, std::max<off_t>(0, ::lseek(file, 0, SEEK_END) - off_t{kMostTold}));
-  while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.pop_back();
-  return text.substr(text.rfind('\n') + 1);
-}
-
 std::string first_line_of(int file) {
   std::string text = read_from(file, 0);
   text.erase(0, text.find_first_not_of('\n'));
@@ -104,14 +99,16 @@ core::Result<void> run_to_end(const Words& command, Words variables, Streams str
   const File exit(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
   const auto end = std::chrono::steady_clock::now() + timeout;
   int status = 0;
-  bool is_late = false;
   while (::waitpid(process, &status, WNOHANG) == 0) {
-    is_late = cancel || std::chrono::steady_clock::now() > end;
+    const bool is_late = cancel || std::chrono::steady_clock::now() > end;
     if (is_late) ::kill(-process, SIGKILL);
     pollfd ended{.fd = exit.fd(), .events = POLLIN, .revents = 0};
-    ::poll(&ended, 1, kLookMs);
+    ::poll(&ended, 1, is_late ? kExitWaitMs : kLookMs);
+    if (!is_late) continue;
+    abandon_child(process);
+    reap_abandoned_children();
+    return fail(Errc::unknown, fmt::format("{} timed out", command[0]));
   }
-  if (is_late) return fail(Errc::unknown, fmt::format("{} timed out", command[0]));
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
   const std::string line = describe(streams.errors);
   return fail(Errc::unavailable,

@@ -96,7 +96,7 @@ int ContainerDaemon::run() {
   make_node();
   asio::co_spawn(logic_, live(), asio::detached);
   logic_.run();
-  // A drive that hangs keeps its thread for ever, and nothing is left to be put away.
+  // Destructors would wait for running fences, and nothing needs cleaning up.
   spdlog::default_logger()->flush();
   std::_Exit(kDone);
 }
@@ -141,17 +141,8 @@ void ContainerDaemon::make_node() {
   const NodeConfig& config = options_.config;
   engine_ = std::make_unique<adapters::DockerEngine>(logic_.get_executor(), config.docker_socket);
   volumes_ = std::make_unique<adapters::DockerVolumes>(engine_->api());
-  std::vector<adapters::DriveMount> mounts;
-  for (const auto& [name, drive] : config.drives) {
-    mounts.push_back({name, drive.path, drive.is_replicated});
-  }
-  drives_ = std::make_unique<adapters::DriveFiles>(
-      timers_,
-      adapters::DriveFiles::Options{.node = config.name,
-                                    .generation = identity_.generation,
-                                    .keep_dir = config.data_dir + "/files"},
-      std::move(mounts));
-  drives_->log_line = log_line;
+  drives_ = std::make_unique<NodeDrives>(logic_.get_executor(), timers_, config,
+                                         identity_.generation, guard_folder(identity_) + "/drives");
   memory_ = std::make_unique<adapters::TmpfsFiles>(guard_folder(identity_) + "/files");
   fence_guard_ = std::make_unique<adapters::GuardClient>(
       logic_.get_executor(), guard_folder(identity_) + "/" + guard::kSocketName,
@@ -159,12 +150,6 @@ void ContainerDaemon::make_node() {
   backups_ = std::make_unique<adapters::GitWorker>(
       logic_.get_executor(), adapters::GitWorker::Options{.cache = config.data_dir + "/backup.git",
                                                           .start = {"/proc/self/exe", kGitWorker}});
-
-  std::map<std::string, adapters::FenceCommands::Words> fence_commands;
-  for (const auto& [name, drive] : config.drives) {
-    if (!drive.fence_command.empty()) fence_commands[name] = drive.fence_command;
-  }
-  storage_ = std::make_unique<adapters::FenceCommands>(std::move(fence_commands));
   network_ = std::make_unique<adapters::LinuxNetwork>(
       timers_,
       adapters::LinuxNetwork::Options{.docker_socket = config.docker_socket, .key_secret = [this] {
@@ -190,14 +175,15 @@ void ContainerDaemon::make_node() {
                                   .consensus = *log_,
                                   .peers = *peers_,
                                   .engine = *engine_,
-                                  .files = *drives_,
+                                  .files = drives_->files(),
+                                  .mounts = drives_->files(),
                                   .memory = *memory_,
                                   .guard = fence_guard_.get(),
                                   .timers = timers_,
                                   .random = random_,
                                   .secrets = keys_->secrets(),
                                   .backups = backups_.get(),
-                                  .storage = storage_.get(),
+                                  .storage = &drives_->fences(),
                                   .network = network_.get(),
                                   .volumes = volumes_.get()},
       std::move(node));
@@ -377,7 +363,7 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   guard_.arm([this](int number) { hear(number); }, kStopLimit);
   peers_->serve();
   // What runs here already is judged by the drives that are there: they have to be known first.
-  co_await drives_->try_all();
+  co_await drives_->start();
   if (!co_await prepare_guard()) {
     spdlog::warn(
         "Docker is not responding at {}; this node cannot run containers until Docker responds",
@@ -385,7 +371,6 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
     asio::co_spawn(logic_, prepare_guard_later(), asio::detached);
   }
   CO_TRY_VOID(co_await node_->start());
-  asio::co_spawn(logic_, drives_->run(), asio::detached);
   asio::co_spawn(logic_, peers_->run_renewal(options_.config.data_dir), asio::detached);
   asio::co_spawn(logic_, run_warnings(), asio::detached);
 

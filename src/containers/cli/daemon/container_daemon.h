@@ -14,8 +14,6 @@
 #include "base/ports/signal.h"
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/docker/docker_volumes.h"
-#include "containers/adapters/drives/drive_files.h"
-#include "containers/adapters/drives/fence_command.h"
 #include "containers/adapters/drives/tmpfs_files.h"
 #include "containers/adapters/git/git_worker.h"
 #include "containers/adapters/guard/guard_client.h"
@@ -26,6 +24,7 @@
 #include "containers/cli/daemon/api_door.h"
 #include "containers/cli/daemon/cluster_keys.h"
 #include "containers/cli/daemon/node_config.h"
+#include "containers/cli/daemon/node_drives.h"
 #include "containers/cli/modules/modules.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/node.h"
@@ -92,12 +91,11 @@ class ContainerDaemon {
   std::unique_ptr<adapters::RaftLog> log_;
   std::unique_ptr<adapters::DockerEngine> engine_;
   std::unique_ptr<adapters::DockerVolumes> volumes_;
-  std::unique_ptr<adapters::DriveFiles> drives_;
+  std::unique_ptr<NodeDrives> drives_;
   std::unique_ptr<adapters::TmpfsFiles> memory_;
   std::unique_ptr<adapters::GuardClient> fence_guard_;
   std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.
   std::unique_ptr<adapters::GitWorker> backups_;
-  std::unique_ptr<adapters::FenceCommands> storage_;
   std::unique_ptr<adapters::LinuxNetwork> network_;
   std::unique_ptr<drivers::ContainerNode> node_;
   std::vector<ModulePtr> modules_;

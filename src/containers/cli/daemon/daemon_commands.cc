@@ -12,11 +12,11 @@
 #include "base/cli/server/log_lines.h"
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
-#include "containers/adapters/drives/drive_marker.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/daemon/config_file.h"
 #include "containers/cli/daemon/container_daemon.h"
 #include "containers/cli/daemon/membership.h"
+#include "containers/cli/daemon/node_drives.h"
 #include "containers/cli/daemon/peer_address.h"
 
 namespace app {
@@ -81,9 +81,8 @@ int run_daemon(const Invocation& invocation) {
 std::string mark_drives(const NodeConfig& config, bool is_first) {
   std::string notes;
   for (const auto& [name, drive] : config.drives) {
-    const bool may_mark = is_first || !drive.is_replicated;
-    const auto id =
-        may_mark ? adapters::mark_drive(drive.path) : adapters::read_drive_id(drive.path);
+    if (drive.ceph) continue;  // The daemon marks it.
+    const auto id = drive_id_at(drive.path, is_first || !drive.is_replicated);
     if (!id) notes += fmt::format("drive {}: {}\n", name, id.error().context);
   }
   return notes;
@@ -195,7 +194,12 @@ int run_mark_drive(const Invocation& invocation) {
     return complain(
         command, fmt::format("drive '{}' is not defined in the configuration file", name), kUsage);
   }
-  const auto id = adapters::mark_drive(drive->second.path);
+  const bool is_managed = drive->second.ceph.has_value();
+  const auto id = drive_id_at(drive->second.path, !is_managed);
+  if (!id && is_managed && id.error().code == core::Errc::not_found) {
+    return end_with(command, invocation.flags, {{"drive", name}, {"id", nullptr}},
+                    fmt::format("the daemon marks drive {} when it mounts CephFS\n", name));
+  }
   if (!id) return complain(command, id.error());
   return end_with(command, invocation.flags, {{"drive", name}, {"id", *id}}, *id + "\n");
 }

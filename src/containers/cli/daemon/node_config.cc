@@ -11,6 +11,7 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
+#include "containers/cli/daemon/drive_config.h"
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/syntax/plain_text.h"
 #include "containers/model/compose/syntax/yaml.h"
@@ -121,39 +122,6 @@ std::string read_path(const yaml::Place& place) {
   return path;
 }
 
-void read_fence_command(const yaml::Place& place, DriveConfig& into) {
-  into.fence_command = yaml::read_words(place);
-  const bool has_program = !into.fence_command.empty() && into.fence_command[0].starts_with('/');
-  if (!has_program) {
-    place.refuse("must be a list with the absolute path of a program, followed by its arguments");
-  }
-}
-
-constexpr yaml::Key<DriveConfig> kDriveKeys[] = {
-    {"path", [](const yaml::Place& place, DriveConfig& into) { into.path = read_path(place); }},
-    {"replicated",
-     [](const yaml::Place& place, DriveConfig& into) { into.is_replicated = read_truth(place); }},
-    {"fence_command", read_fence_command},
-};
-
-void read_drives(const yaml::Place& place, Written& into) {
-  if (!yaml::check_map(place)) return;
-  for (const yaml::Place& drive : place.items()) {
-    if (!container::is_node_name(drive.key())) {
-      drive.refuse("a drive name may contain only letters, digits, '-', '_' and '.'");
-    }
-    DriveConfig& config = into.drives[drive.key()];
-    yaml::read_map(drive, kDriveKeys, config);
-    if (config.path.empty()) {
-      drive.refuse("a drive needs a path, which is its mount point on this machine");
-    }
-    if (!config.fence_command.empty() && !config.is_replicated) {
-      drive.refuse(
-          "fence_command applies only to replicated drives; remove it or set `replicated: true`");
-    }
-  }
-}
-
 constexpr yaml::Key<Written> kNodeKeys[] = {
     {"name", read_name},
     {"address", read_node_address},
@@ -241,7 +209,8 @@ constexpr yaml::Key<Written> kKeys[] = {
     {"api", read_api},
     {"docker", [](const yaml::Place& place, Written& into) { read_map(place, kDockerKeys, into); }},
     {"fence", [](const yaml::Place& place, Written& into) { read_map(place, kFenceKeys, into); }},
-    {"drives", read_drives},
+    {"drives",
+     [](const yaml::Place& place, Written& into) { into.drives = read_drive_configs(place); }},
     {"images", [](const yaml::Place& place, Written& into) { read_map(place, kImageKeys, into); }},
 };
 
@@ -279,6 +248,10 @@ core::Result<void> check_drives(const std::string& file,
 }
 
 }  // namespace
+
+std::string read_config_path(const yaml::Place& place) {
+  return read_path(place);
+}
 
 core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file) {
   const auto root = yaml::read_yaml(text);
@@ -319,6 +292,9 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
   for (auto& [name, drive] : config.drives) {
     drive.path = beside(drive.path);
     while (drive.path.size() > 1 && drive.path.ends_with('/')) drive.path.pop_back();
+    if (!drive.ceph) continue;
+    drive.ceph->config = beside(drive.ceph->config);
+    if (!drive.ceph->keyring.empty()) drive.ceph->keyring = beside(drive.ceph->keyring);
   }
   TRY_VOID(check_drives(file, config.drives));
   return config;

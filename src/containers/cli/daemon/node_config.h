@@ -8,6 +8,7 @@
 
 #include "base/cli/quantity.h"
 #include "base/core/result.h"
+#include "containers/adapters/ceph/ceph_options.h"
 #include "containers/model/images/image_cleanup.h"
 #include "containers/model/state/node_facts.h"
 
@@ -18,6 +19,7 @@ struct DriveConfig {
   std::string path;
   bool is_replicated = false;
   container::Words fence_command;  // Has the storage shut a silent node out; empty: it cannot.
+  std::optional<adapters::CephOptions> ceph = {};  // Set for `type: cephfs`.
   bool operator==(const DriveConfig&) const = default;
 };
 

@@ -1,0 +1,109 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "containers/adapters/ceph/ceph_mount.h"
+#include "containers/adapters/drives/drive_worker.h"
+#include "containers/adapters/drives/mount_table.h"
+#include "containers/ports/drive_mounts.h"
+
+namespace adapters {
+
+/// A drive as this machine's configuration has it.
+struct DriveMount {
+  std::string name;
+  std::string path;  // Absolute.
+  bool is_replicated = false;
+  std::optional<CephOptions> ceph = {};  // Set for a managed mount.
+};
+
+struct DriveOptions {
+  using Log = std::function<void(const std::string&)>;
+
+  std::string node;              // This node's name.
+  std::uint64_t generation = 1;  // Replicated drives of an earlier one are marked with it.
+  std::string keep_dir;          // For the files of specs.
+  std::string run_dir;           // For records that last until a reboot.
+  core::Time hung_after = std::chrono::seconds(3);
+  Log log_info = [](const std::string&) {};
+  Log log_warning = [](const std::string&) {};
+};
+
+/// Tracks the mount and the health of one drive, and owns the workers that access the drive.
+/// ports::DriveMounts has the contracts of flush, mount and unmount.
+class DriveMonitor {
+ public:
+  DriveMonitor(const ports::asio::any_io_executor& executor, ports::Timers& timers,
+               MountTable& mounts, const DriveOptions& options, DriveMount config);
+
+  /// Starts a probe unless one is running, and removes a managed mount that is dead.
+  void poll();
+  ports::Task<void> wait_for_probe(core::Time deadline);
+
+  container::DriveStatus status() const;
+  /// None: the drive does not respond.
+  std::optional<ports::HostDrive> host_drive() const;
+
+  /// Prepares or seeds a path. Sets the request's root.
+  ports::Task<core::Result<DriveResponse>> access(DriveRequest request);
+  ports::Task<core::Result<void>> flush(std::vector<std::string> paths);
+  ports::Task<core::Result<void>> mount();
+  ports::Task<core::Result<void>> unmount();
+
+ private:
+  /// A run record.
+  struct History {
+    std::string path;
+    std::string real_path;
+    std::string id;
+    std::optional<std::uint64_t> read_at_ms;
+    /// The network file systems that have served the drive and still exist: by device number, the
+    /// inode of the entry in /sys/class/bdi, which tells a reused number apart.
+    std::map<std::string, std::uint64_t> caches;
+  };
+
+  void follow_mount();
+  bool is_accessible() const;
+  ports::Task<void> probe(std::uint64_t epoch);
+  void accept(const ProbeResult& result);
+  core::Result<void> check_no_detached_cache();
+  ports::Task<core::Result<void>> manage(DriveOperation operation, core::Time timeout);
+  void set_state(container::DriveState state, const std::string& problem);
+  std::string run_file(const std::string& suffix) const;
+
+  ports::asio::any_io_executor executor_;
+  ports::Timers& timers_;
+  MountTable& mounts_;
+  const DriveOptions& options_;
+  const DriveMount config_;
+
+  History history_;
+  CephMountRecord ceph_;
+  MountEntry mount_;
+  std::uint64_t epoch_ = 0;  // Counts the changes of the mount.
+  ProbeResult latest_;       // Of this mount.
+  container::DriveState state_ = container::DriveState::hung;
+  std::string problem_;
+  std::string logged_problem_;
+  bool is_probing_ = false;
+  std::shared_ptr<ports::Signal> probed_;
+
+  // Separate processes, so that a long seeding or flush delays neither probes nor starts.
+  DriveWorker prober_{executor_, timers_};
+  DriveWorker preparer_{executor_, timers_};
+  DriveWorker seeder_{executor_, timers_};
+  DriveWorker flusher_{executor_, timers_};
+  DriveWorker mounter_{executor_, timers_};
+};
+
+/// Seeding syncs all files that it copied from an image.
+inline constexpr core::Time kSeedTimeout = std::chrono::minutes(2);
+
+inline core::Result<void> without_value(const core::Result<DriveResponse>& response) {
+  return response.map([](const DriveResponse&) {});
+}
+
+}  // namespace adapters

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "containers/adapters/ceph/ceph_options.h"
+#include "containers/adapters/drives/drive_marker.h"
+#include "containers/ports/host_files.h"
+
+namespace adapters {
+
+// Messages between a process and its drive workers. Both run the same program, so the format can
+// change freely. Each message is preceded by its length, as a native 64-bit integer.
+
+enum class DriveOperation : std::uint8_t {
+  probe,
+  flush,
+  mark,
+  read_mark,
+  prepare,
+  begin_seed,
+  commit_seed,
+  abort_seed,
+  seed_path,
+  create_directory,
+  finish_volume_seed,
+  check_mount_point,
+  mount,
+  unmount,
+  unmount_if_dead,
+};
+
+struct ProbeOptions {
+  std::string node = {};
+  std::string file = "probe";  // Concurrent probes of one node need different names.
+  bool is_replicated = false;
+  bool is_one_off = false;       // Leaves nothing on the drive.
+  bool may_mark = false;         // Writes the marker if the drive has none.
+  std::uint64_t generation = 1;  // Replaces an earlier generation in the marker.
+};
+
+struct DriveRequest {
+  DriveOperation operation = DriveOperation::probe;
+  std::string root = {};  // Absolute.
+  std::string path = {};  // Relative to `root`.
+  std::string token = {};
+  ports::SharedUpload upload = {};
+  std::vector<std::string> paths = {};  // To flush.
+  std::string id = {};                  // The drive ID that a flush must find.
+  ProbeOptions probe = {};
+  CephOptions ceph = {};
+  std::string record = {};  // The local file that records a mount or an incomplete volume.
+  /// A local file that the worker locks first. A worker that waits for the lock can be killed, so
+  /// restarts of the daemon do not pile up unkillable workers on a hung mount.
+  std::string lock = {};
+};
+
+struct ProbeResult {
+  DriveMark mark = {};
+  std::uint64_t read_at_ms = 0;  // CLOCK_BOOTTIME just before the marker was read.
+  std::string real_path = {};
+  bool is_full = false;
+  bool is_in_memory = false;
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_bytes = 0;  // 0: unknown.
+};
+
+struct DriveResponse {
+  std::optional<std::string> text = {};  // A path, a drive ID, or why a mount was removed.
+  ProbeResult probe = {};
+  bool is_mounted = false;
+  std::optional<core::Error> error = {};
+};
+
+std::string with_length_prefix(const std::string& message);
+
+/// Creates a directory that every user can read, unless the path exists. Blocks.
+core::Result<void> create_if_missing(const std::string& directory);
+
+/// The main function of a worker process: serves requests until the socket is closed.
+[[noreturn]] void run_drive_worker(int socket);
+
+}  // namespace adapters
