@@ -82,7 +82,7 @@ class ContainerNode final : public ContainerService {
   /// Runs the task until the node stops.
   void spawn(ports::Task<void> task) { loops_.spawn(std::move(task)); }
 
-  const DriveMonitor& drives() const { return drives_; }
+  const DriveTracker& drives() const { return drives_; }
   Images& images() { return images_; }
   ContainerProposer& proposer() { return proposer_; }
   Reconciler& reconciler() { return reconciler_; }
@@ -124,7 +124,7 @@ class ContainerNode final : public ContainerService {
   Images images_;
   NetworkKeeper network_;
   BalancerExit balancer_exit_;
-  DriveMonitor drives_;
+  DriveTracker drives_;
   MountKeeper mounts_;
   StorageFences fences_;
   Reconciler reconciler_;

@@ -8,14 +8,14 @@
 
 #include "containers/model/drives/pending_stops.h"
 #include "containers/model/reconcile/reconcile_plan.h"
-#include "containers/service/drives/drive_monitor.h"
+#include "containers/service/drives/drive_tracker.h"
 
 namespace drivers {
 
 /// Flushes the writes of stopped runs, and withholds their confirmations until that has succeeded.
 class StopFlusher {
  public:
-  StopFlusher(const ContainerNodePorts& ports, const DriveMonitor& drives, core::NodeId self)
+  StopFlusher(const ContainerNodePorts& ports, const DriveTracker& drives, core::NodeId self)
       : ports_(ports), drives_(drives), self_(self) {}
 
   /// Advances the timeouts and starts flushes. Returns whether a withheld run can be confirmed now.
@@ -40,7 +40,7 @@ class StopFlusher {
   ports::Task<void> flush(std::string drive, container::FlushBatch batch);
 
   const ContainerNodePorts& ports_;
-  const DriveMonitor& drives_;
+  const DriveTracker& drives_;
   const core::NodeId self_;
   container::PendingStops stops_;
   std::set<container::Run> withheld_;

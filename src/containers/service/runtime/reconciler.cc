@@ -33,7 +33,7 @@ const container::Run& run_of(const container::Step& step) {
 }  // namespace
 
 Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-                       DriveMonitor& drives, MountKeeper& mounts, Self self, View view)
+                       DriveTracker& drives, MountKeeper& mounts, Self self, View view)
     : ports_(ports),
       self_(self.node),
       generation_(self.generation),

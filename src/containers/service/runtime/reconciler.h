@@ -42,7 +42,7 @@ class Reconciler {
   };
 
   Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-             DriveMonitor& drives, MountKeeper& mounts, Self self, View view);
+             DriveTracker& drives, MountKeeper& mounts, Self self, View view);
 
   /// Learns what an earlier process left to the guard. Once, before the rest.
   ports::Task<void> start();
@@ -131,7 +131,7 @@ class Reconciler {
   EngineSteps steps_;
   ExitLogs exit_logs_;
   NetworkSweep networks_;
-  DriveMonitor& drives_;
+  DriveTracker& drives_;
   MountKeeper& mounts_;
   StopFlusher flusher_;
   std::vector<container::Found> found_;

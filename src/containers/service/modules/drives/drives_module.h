@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "containers/service/api/json/view_json.h"
-#include "containers/service/drives/drive_monitor.h"
+#include "containers/service/drives/drive_tracker.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -12,7 +12,7 @@ namespace drivers {
 /// `GET /v1/drives` and the drive metrics.
 class DrivesModule final : public Module {
  public:
-  DrivesModule(ModuleContext context, const DriveMonitor& drives)
+  DrivesModule(ModuleContext context, const DriveTracker& drives)
       : context_(std::move(context)), drives_(drives) {}
 
   ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
@@ -22,7 +22,7 @@ class DrivesModule final : public Module {
   ports::Task<core::Result<ApiJson>> list();
 
   ModuleContext context_;
-  const DriveMonitor& drives_;
+  const DriveTracker& drives_;
 };
 
 }  // namespace drivers

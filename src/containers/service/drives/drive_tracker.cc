@@ -1,4 +1,4 @@
-#include "containers/service/drives/drive_monitor.h"
+#include "containers/service/drives/drive_tracker.h"
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
@@ -20,14 +20,14 @@ constexpr core::Time kWitnessPause = std::chrono::milliseconds(400);
 
 }  // namespace
 
-DriveMonitor::DriveMonitor(const ContainerNodePorts& ports, NodeRequests& requests,
+DriveTracker::DriveTracker(const ContainerNodePorts& ports, NodeRequests& requests,
                            core::NodeId self)
     : ports_(ports), requests_(requests), self_(self), history_(ports.timers.now()) {
   requests_.handle(NodeRequest::drives,
                    [this](core::NodeId, const std::string&) { return serve(); });
 }
 
-bool DriveMonitor::look(const container::State& view, bool is_current) {
+bool DriveTracker::look(const container::State& view, bool is_current) {
   const core::Time now = ports_.timers.now();
   statuses_ = ports_.mounts.statuses();
   Findings found;
@@ -58,14 +58,14 @@ bool DriveMonitor::look(const container::State& view, bool is_current) {
   return true;
 }
 
-bool DriveMonitor::has_probed() const {
+bool DriveTracker::has_probed() const {
   return std::ranges::none_of(statuses_, [](const auto& one) {
     return one.second.state == container::DriveState::hung && !one.second.silent_ms;
   });
 }
 
 /// The command log is no evidence: it still lists the drives of a node that has just failed.
-ports::Task<void> DriveMonitor::ask_witness(core::NodeId peer) {
+ports::Task<void> DriveTracker::ask_witness(core::NodeId peer) {
   const auto response =
       co_await requests_.send(peer, NodeRequest::drives, std::string(), kWitnessTimeout);
   if (response) {
@@ -76,7 +76,7 @@ ports::Task<void> DriveMonitor::ask_witness(core::NodeId peer) {
   asked_.erase(peer);
 }
 
-ports::Task<core::Result<std::string>> DriveMonitor::serve() {
+ports::Task<core::Result<std::string>> DriveTracker::serve() {
   co_return core::encoded(ports_.mounts.statuses());
 }
 

@@ -12,11 +12,11 @@ namespace drivers {
 
 /// Tracks which drives this node can use and which it has lost. While a drive hangs, it compares
 /// with the other nodes. It also serves NodeRequest::drives, whose response is a DriveStatuses.
-class DriveMonitor {
+class DriveTracker {
  public:
   using Drives = std::map<std::string, container::Drive>;
 
-  DriveMonitor(const ContainerNodePorts& ports, NodeRequests& requests, core::NodeId self);
+  DriveTracker(const ContainerNodePorts& ports, NodeRequests& requests, core::NodeId self);
 
   /// Reads the drives' state, without waiting. `is_current`: the view is known to be up to date.
   /// Returns whether a result below has changed.
