@@ -96,7 +96,7 @@ Task<void> BackupKeeper::report(StatePtr view, Result<std::string> commit) {
   const bool is_known = row.tried == news.version && row.problem == news.problem &&
                         (!commit || (row.saved == news.saved && row.commit == news.commit));
   if (is_known) co_return;
-  if (!commit) log_line("the backup failed: " + news.problem);
+  if (!commit) log_warning("the backup failed: " + news.problem);
   container::Command command = std::move(news);
   // What does not come to be in the log is found missing with the next look.
   (void)co_await proposer_.propose(std::move(command));

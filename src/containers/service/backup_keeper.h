@@ -23,7 +23,7 @@ class BackupKeeper {
   /// For ever.
   ports::Task<void> run();
 
-  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   bool leads(const container::State& view) const;

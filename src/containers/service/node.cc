@@ -84,12 +84,15 @@ void ContainerNode::wire() {
   network_.log_line = tell;
   floating_ip_.log_line = tell;
   leader_.log_line = tell;
-  backup_keeper_.log_line = tell;
   pulse_.on_quorum = [this](const container::Quorum& quorum) {
     reconciler_.see(quorum);
     network_.see(quorum);
   };
-  balancer_exit_.log_line = tell;
+  const auto warn = [this](const std::string& line) { log_warning(line); };
+  network_.log_warning = warn;
+  floating_ip_.log_warning = warn;
+  backup_keeper_.log_warning = warn;
+  balancer_exit_.log_warning = warn;
   balancer_exit_.on_left = [this] { reconciler_.wake(); };
   reconciler_.has_left_balancing = [this](const container::Run& run) {
     return balancer_exit_.has_left(run);
@@ -136,10 +139,9 @@ ModuleContext ContainerNode::module_context() {
           .requests = requests_,
           .engine = ports_.engine,
           .secrets = ports_.secrets,
-          .containers = [this]() -> const auto& {return reconciler_.found();
-}
-, .log_line = [this](const std::string& line) { log_line(line); }
-};  // namespace drivers
+          .containers = [this] { return std::cref(reconciler_.found()); },
+          .log_line = [this](const std::string& line) { log_line(line); },
+          .log_warning = [this](const std::string& line) { log_warning(line); }};
 }
 
 Task<void> ContainerNode::stop() {

@@ -91,6 +91,7 @@ class ContainerNode final : public ContainerService {
   /// This process cannot go on, or must not: it has to end at once.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   void wire();

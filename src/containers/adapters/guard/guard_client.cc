@@ -1,6 +1,7 @@
 #include "containers/adapters/guard/guard_client.h"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
@@ -61,8 +62,13 @@ Task<Result<GuardReply>> GuardClient::ask(guard::Request request) {
   auto reply = co_await link_->ask(request);
   if (reply) {
     deadline_ = core::Time(reply->head.deadline_us);
+    logged_error_.clear();
   } else {
     deadline_.reset();
+    const std::string& error = reply.error().context;
+    if (std::exchange(logged_error_, error) != error) {
+      spdlog::warn("a request to the guard failed: {}", error);
+    }
   }
   co_return reply;
 }

@@ -44,6 +44,7 @@ class GuardClient final : public ports::FenceGuard {
   ports::asio::any_io_executor executor_;
   std::shared_ptr<GuardLink> link_;     // Outlives this by what is under way.
   std::optional<core::Time> deadline_;  // As of the last answer; none: the last one did not come.
+  std::string logged_error_;            // Empty after a response.
 };
 
 }  // namespace adapters

@@ -204,6 +204,7 @@ void ContainerDaemon::make_node() {
   door_->follow(*node_);
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
   node_->log_line = log_line;
+  node_->log_warning = [](const std::string& line) { spdlog::warn("{}", line); };
   modules_ = make_modules({node_->module_context(), config, *engine_, *node_});
 }
 

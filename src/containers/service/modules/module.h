@@ -30,6 +30,7 @@ struct ModuleContext {
   /// This node's containers, as of the reconciler's latest list.
   std::function<const std::vector<container::Found>&()> containers;
   std::function<void(const std::string&)> log_line;
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 };
 
 /// A group of operator commands, such as exec or logs: its API routes, its requests between nodes

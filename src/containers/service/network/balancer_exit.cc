@@ -94,8 +94,8 @@ Task<void> BalancerExit::ask(core::NodeId node, std::string name, core::Index in
   const auto response =
       co_await requests_.send(node, NodeRequest::balancing, std::move(request), kConfirmTimeout);
   if (!response) {
-    log_line(fmt::format("stopping a container that node {} may still send connections to: {}",
-                         name, response.error().context));
+    log_warning(fmt::format("stopping a container that node {} may still send connections to: {}",
+                            name, response.error().context));
   }
   awaited_ -= 1;
   answered_.notify_all();

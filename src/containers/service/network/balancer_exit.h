@@ -29,7 +29,7 @@ class BalancerExit {
 
   /// Called when has_left() has become true for a run.
   std::function<void()> on_left = [] {};
-  std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   struct Exit {

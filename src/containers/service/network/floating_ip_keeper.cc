@@ -68,7 +68,7 @@ Task<void> FloatingIpKeeper::release(container::FloatingIpRow row) {
 
 void FloatingIpKeeper::report(const core::Result<void>& result) {
   const std::string error = result ? "" : result.error().context;
-  if (std::exchange(error_, error) != error && !result) log_line("floating IP: " + error);
+  if (std::exchange(error_, error) != error && !result) log_warning("floating IP: " + error);
 }
 
 bool FloatingIpKeeper::keeps_to_settings() const {

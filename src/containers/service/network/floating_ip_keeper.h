@@ -33,6 +33,7 @@ class FloatingIpKeeper {
   bool keeps_to_settings() const;
 
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   ports::Task<void> renew(container::Ipv4 address, core::Time deadline);

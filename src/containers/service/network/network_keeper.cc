@@ -80,7 +80,7 @@ Task<void> NetworkKeeper::inspect(StatePtr view) {
   inspected_ = began;
   if (host->missing != facts_.missing && !host->missing.empty() &&
       view->network.settings.is_enabled) {
-    log_line("this node cannot use the cluster network: " + host->missing);
+    log_warning("this node cannot use the cluster network: " + host->missing);
   }
   facts_.public_key = std::move(host->public_key);
   facts_.missing = std::move(host->missing);
@@ -99,7 +99,11 @@ Task<void> NetworkKeeper::apply(StatePtr view) {
   const std::string problem =
       status ? "" : "cannot configure the cluster network: " + status.error().context;
   if (problem != facts_.problem) {
-    log_line(status ? "the cluster network is configured again" : problem);
+    if (status) {
+      log_line("the cluster network is configured again");
+    } else {
+      log_warning(problem);
+    }
   }
   facts_.problem = problem;
   if (!status) co_return;

@@ -48,6 +48,7 @@ class NetworkKeeper {
   bool is_ready() const;
 
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   bool is_available(const container::State& view) const;

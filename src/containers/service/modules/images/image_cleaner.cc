@@ -18,7 +18,7 @@ core::Time ImageCleaner::interval() const {
 Task<void> ImageCleaner::clean() {
   const auto done = co_await remove_all();
   const std::string error = done ? "" : done.error().context;
-  if (!done && error != last_error_) context_.log_line("image clean-up failed: " + error);
+  if (!done && error != last_error_) context_.log_warning("image clean-up failed: " + error);
   last_error_ = error;
 }
 

@@ -44,8 +44,8 @@ Task<Result<void>> ImageLedger::add(std::string name, Download download) {
     recorded = tl::unexpected(before.error());
   }
   if (!recorded) {
-    context_.log_line(fmt::format("cannot record image {} for the image clean-up: {}", name,
-                                  recorded.error().context));
+    context_.log_warning(fmt::format("cannot record image {} for the image clean-up: {}", name,
+                                     recorded.error().context));
   }
   co_return Result<void>();
 }
@@ -108,7 +108,7 @@ Task<void> ImageLedger::load() {
   if (stored) {
     owned_ = std::move(*stored);
   } else {
-    context_.log_line(fmt::format(
+    context_.log_warning(fmt::format(
         "cannot read the file owned-images in the data directory ({}); the image clean-up will not "
         "remove images that were pulled earlier",
         stored.error().context));

@@ -109,7 +109,7 @@ std::optional<ports::RegistryCredentials> RegistryLogins::credentials(
   const auto& [name, stored] = *found;
   auto password = context_.secrets.open(container::place_of_login(name), stored.encrypted_password);
   if (!password) {
-    context_.log_line(fmt::format(
+    context_.log_warning(fmt::format(
         "cannot decrypt the login for registry {}; run `clouduler registry login` again", name));
     return std::nullopt;
   }
