@@ -24,7 +24,7 @@ def identity_files(nodes, name):
 
 
 @pytest.mark.skipif(SANITIZED, reason="a sanitizer's library must be loaded first")
-def test_certificates_and_cas_from_wrong_clocks_lock_no_node_out(docker_network, tmp_path):  # noqa: F811
+def test_certificates_and_cas_from_wrong_clocks_lock_no_node_out(docker_network, tmp_path):
     library, offset = tmp_path / "clock_shim.so", tmp_path / "offset"
     run("g++", "-x", "c", "-shared", "-fPIC", "-o", library, ROOT / "tests/base/scenario/faults/clock_shim.c")
     cluster = ContainerCluster(docker_network, tmp_path / "shared", learners="c")

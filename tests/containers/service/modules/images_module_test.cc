@@ -37,8 +37,8 @@ struct Node {
                 .engine = engine,
                 .secrets = container::SecretBox(std::string(64, '5')),
                 .containers = {},
-                .log_line = [](const std::string&) {},
-                .log_warning = [this](const std::string& line) { log += line; }} {
+                .log_line = [this](const std::string& line) { log += line; },
+                .log_warning = [this](const std::string& line) { warnings += line; }} {
     service.world.upgrade();
     service.now.self = id;
     service.now.has_quorum = true;
@@ -58,6 +58,7 @@ struct Node {
   sim::SimEngine engine;
   std::shared_ptr<sim::SimImages> images;
   std::string log;
+  std::string warnings;
   ModuleContext context;
   std::unique_ptr<ImagesModule> module;
 };
@@ -169,7 +170,7 @@ TEST_F(ImagesModuleTest, ACorruptRecordIsReportedAndNothingIsRemoved) {
   world.spawn(NodeId{1}, a.module->run());
   world.run_for(minutes(120));
   EXPECT_THAT(a.machine.images, ElementsAre("old"));
-  EXPECT_THAT(a.log, HasSubstr("cannot read the file owned-images"));
+  EXPECT_THAT(a.warnings, HasSubstr("cannot read the file owned-images"));
 }
 
 TEST_F(ImagesModuleTest, OnlyAVerifiedLoginIsStoredAndItsPasswordIsEncrypted) {
