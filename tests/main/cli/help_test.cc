@@ -66,6 +66,7 @@ TEST(HelpTest, EveryCommandIsListedUnlessItIsInternal) {
   }
   EXPECT_FALSE(lists(top, "guard"));
   EXPECT_FALSE(lists(top, "git-worker"));
+  EXPECT_FALSE(lists(top, "drive-worker"));
 }
 
 TEST(HelpTest, EveryFlagIsListedWithItsVariableUnlessItIsHidden) {

@@ -28,7 +28,7 @@ constexpr timeval kAdminSocketTimeout{.tv_sec = 1, .tv_usec = 0};
 tl::unexpected<core::Error> no_kernel_identity(const std::string& source) {
   return core::fail(core::Errc::not_found,
                     fmt::format("cannot read the kernel client's address from {}; it needs Linux "
-                                "5.11 or later and a readable debugfs, or set `ceph.client: fuse`",
+                                "5.12 or later and a readable debugfs, or set `ceph.client: fuse`",
                                 source));
 }
 
