@@ -42,7 +42,7 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkK
       fence_(std::nullopt),
       removals_(ports, self.node, view),
       steps_(ports, images, network, removals_, self.cluster, std::move(view),
-             [this](const std::string& line) { log_line(line); }),
+             [this](const std::string& line) { log_warning(line); }),
       exit_logs_(ports.engine),
       networks_(ports, removals_, cluster_, [this] { return stacks_here(); }),
       drives_(drives),
