@@ -27,15 +27,16 @@ NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go dnsmasq-base co
 SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGES[@]}" iptables procps
   busybox-static git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
-  openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp)
+  openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs)
+CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
 KAFKA_PACKAGES=(maven default-jdk-headless)
 COMPARE_PACKAGES=(wrk curl)
 
-# The links that make systemd start a service or a socket at boot.
+# The links that make systemd start a service, a socket or a target at boot.
 boot_links() {
-  printf '%s\n' /etc/systemd/system/{multi-user,sockets}.target.wants/*.{service,socket} | grep -vF '*' | sort || true
+  printf '%s\n' /etc/systemd/system/{multi-user,sockets}.target.wants/*.{service,socket,target} | grep -vF '*' | sort || true
 }
 
 # need PACKAGE...: installs the missing packages, without starting or enabling their services.

@@ -166,9 +166,13 @@ class ContainerCluster:
                 self.first.wait_ready().put("/v1/settings/failover", settings)
         self.wait_healthy()
 
+    def new_node(self, name):
+        """A running host with a configuration file. Clusters with other drives override this method."""
+        return ContainerNode(name, self.network.host(name, cgroups=self.cgroups, **self.host_options), self.shared, binary=self.binary)
+
     def add(self, name, role="voter"):
         """A further machine, whose daemon has started."""
-        node = ContainerNode(name, self.network.host(name, cgroups=self.cgroups, **self.host_options), self.shared, binary=self.binary)
+        node = self.new_node(name)
         if self.nodes:
             token = node.dir / "token"
             token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))
