@@ -235,6 +235,10 @@ TEST_F(DriveHandoverTest, APartitionedNodeIsFencedAndReturnsWithANewClient) {
   hang(2, false);
   EXPECT_TRUE(world_.run_until([&] { return has_drive(2); }, seconds(10)));
   EXPECT_NE(mount(2).client, before);
+  // The node gets no writer until it has removed the container that survived its kill.
+  EXPECT_TRUE(view()->nodes.at(NodeId{2}).facts.has_stuck_run);
+  EXPECT_TRUE(world_.run_until([&] { return !view()->nodes.at(NodeId{2}).facts.has_stuck_run; },
+                               seconds(5)));
   move(2);
   EXPECT_TRUE(wait([&] { return runs(2); }));
 }
