@@ -14,6 +14,7 @@
 #include "containers/service/api/asked.h"
 #include "containers/service/api/move_check.h"
 #include "containers/service/api/names.h"
+#include "containers/service/api/releases/release_requests.h"
 
 namespace drivers {
 namespace {
@@ -132,7 +133,7 @@ ContainerChanges::Answer ContainerChanges::move_instance(std::string id, ApiJson
     co_return fail(Errc::not_found, fmt::format("instance '{}' does not exist", id));
   }
   CO_TRY(const core::NodeId node, node_called(*to));
-  const bool leaves_volumes = asked.value("leave_volumes", false);
+  CO_TRY(const bool leaves_volumes, flag_in(asked, "leave_volumes", false));
   CO_TRY_VOID(check_move(*view, *key, node, leaves_volumes));
   const container::MoveInstance command{.instance = *key,
                                         .epoch = found->second.epoch,

@@ -120,6 +120,8 @@ TEST_F(ContainerApiTest, AnInstanceIsMovedAsTheOperatorSawIt) {  // C04
   };
   EXPECT_THAT(move("shop.web.1", "{}"), HasSubstr("400 "));
   EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"), "404 node 'x' does not exist");
+  EXPECT_EQ(move("shop.web.1", R"({"to":"b","leave_volumes":1})"),
+            "400 'leave_volumes' must be true or false");
   EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"), "404 instance 'shop.web.2' does not exist");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b"})"), "200 ");
   EXPECT_EQ(service.world.row("shop.web.1").wanted, core::NodeId{2});
