@@ -17,6 +17,7 @@
 #include "containers/service/access_tokens.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/api/api_needs.h"
+#include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
@@ -84,9 +85,10 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::LogsModule logs(context, std::make_unique<sim::FakeContainerLogs>(timers), exit_logs);
   drivers::StatsModule stats(context, std::make_unique<sim::FakeContainerStats>(timers), exit_logs);
   drivers::RunModule runs(context);
+  drivers::DrivesModule drives(context, node.drives());
   drivers::VolumesModule volumes(context, volume_store, [] {});
   drivers::ContainerApiOptions options = api_options();
-  options.modules = {&exec, &images, &logs, &stats, &runs, &volumes};
+  options.modules = {&exec, &images, &logs, &stats, &runs, &drives, &volumes};
   for (drivers::Module* module : options.modules) world.spawn(kNode, module->run());
 
   // The order is that of ApiDoor.
