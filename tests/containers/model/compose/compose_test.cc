@@ -97,7 +97,7 @@ TEST(ComposeTest, FilesTravelUpToALimitForTheWholeStack) {
 // Rule Q45, as are those that follow.
 TEST(ComposeLimitsTest, AFileThatIsTooLongIsNotLookedAt) {
   EXPECT_EQ(first_of(parse(std::string(kMostText + 1, '['))),
-            "error: the file has 1048577 bytes, which exceeds the limit of 1048576");
+            "error: the file exceeds the limit of 1048576 bytes: shorten or split it");
   EXPECT_FALSE(parse(kService + std::string(kMostText - kService.size(), '\n')).has_errors());
 }
 

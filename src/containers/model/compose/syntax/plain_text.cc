@@ -43,10 +43,9 @@ Message refusal(std::string_view before, std::string text) {
 
 tl::expected<std::string, Message> plain_text(std::string_view text) {
   if (text.size() > kMostText) {
-    return tl::unexpected(
-        Message{Severity::error, 0, 0, "",
-                fmt::format("the file has {} bytes, which exceeds the limit of {}", text.size(),
-                            kMostText)});
+    return tl::unexpected(Message{
+        Severity::error, 0, 0, "",
+        fmt::format("the file exceeds the limit of {} bytes: shorten or split it", kMostText)});
   }
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   std::string plain;
