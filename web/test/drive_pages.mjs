@@ -28,12 +28,13 @@ async function real(page) {
 async function mocked(page) {
   const warning = "drive nfs has no fence, so cached writes of a failed node can overwrite newer data; set `fence_command`"
   let settings = await (await page.request.get(`${url}/v1/settings/failover`)).json()
-  settings = { ...settings, drive_timeout: "5m", warnings: [warning] }
+  settings = { ...settings, drive_timeout: "5m", warnings: [warning], unfenced_drives: ["nfs"] }
   await page.route("**/v1/settings/failover", route => {
     if (route.request().method() === "PUT") settings = { ...settings, ...route.request().postDataJSON(), version: settings.version + 1 }
     return route.fulfill({ json: settings })
   })
   await page.getByRole("listitem").getByText(warning).waitFor()
+  await page.getByText("No storage fence for nfs").waitFor()
   await save(page, "stop_grace", "2s")
   await page.getByLabel("drive_timeout").fill("soon")
   await page.getByText("Must be a duration").waitFor()

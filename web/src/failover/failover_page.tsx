@@ -19,8 +19,9 @@ function Warnings({ warnings }: { warnings: string[] }) {
 /** Rule Q30. */
 function UnfencedDrives({ drives }: { drives: string[] }) {
   if (drives.length === 0) return null
-  return <p>Storage fencing is off for {drives.join(", ")}, because no node has a <code>fence_command</code> for it. Writes that a failed
-    node has cached can still reach the storage after its containers were killed.</p>
+  return <Notice tone="wait" title={`No storage fence for ${drives.join(", ")}: `}>A failed node's cached writes can overwrite data after
+    a failover, and a container that hangs on the drive does not fail over. Give the drive <code>type: cephfs</code> or
+    a <code>fence_command</code>.</Notice>
 }
 
 /** Everything about what happens when a node drops out: what is going on, then what is set, then what was. */
