@@ -43,7 +43,7 @@ def measure(lab: Any, fault: str, loses_mds: bool) -> int:
 def main() -> int:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 1
     print("settings: " + ", ".join(f"{name} {value}" for name, value in SETTINGS.items()) + f"; load {os.getloadavg()[0]:.1f}\n")
-    cases = [(fault, False) for fault in FAULTS] + [("power-off", True)]
+    cases = [(fault, False) for fault in FAULTS] + [("power-off", True), ("storage-loss", True)]
     with tempfile.TemporaryDirectory(prefix="clouduler-bench-") as folder, ceph_lab(pathlib.Path(folder)) as lab:
         print(f"| {' | '.join(COLUMNS)} |\n|---|---|{'--:|' * (len(COLUMNS) - 2)}", flush=True)
         restarts = sum(measure(lab, *case) for case in cases * rounds)

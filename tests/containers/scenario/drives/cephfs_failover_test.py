@@ -7,6 +7,7 @@ import signal
 import time
 
 import pytest
+from ceph_cluster import TEN_YEARS_SEC
 from ceph_lab import CACHING_WRITER, DATABASE, MOVING, ceph_lab, pinned_writer
 
 from conftest import wait_for
@@ -55,8 +56,8 @@ def failover(lab, fault, node):
             yield client
             lab.wait_failover(node, start)
             first_start = min(lab.started_at(id, lab.wait_moved(id, node)) for id in MOVING)
+            assert lab.ceph.blocklist(at=first_start)[client] > YEARS, "a successor started before the fence was permanent"
         lab.wait_return(node, time.time())
-    assert lab.ceph.blocklist(at=first_start)[client] > YEARS, "a successor started before the fence was permanent"
     assert lab.ceph.blocklist()[client] > YEARS
     assert lab.client(node) != client
 
@@ -93,7 +94,9 @@ def test_a_new_leader_completes_the_fence(lab):
         leader.wait_ready()
 
 
-def test_the_short_blocklist_entry_of_an_eviction_is_replaced_before_a_successor_starts(lab):
+def test_the_short_blocklist_entry_of_an_eviction_is_replaced_before_a_successor_starts(lab, request):
+    lab.ceph.set_eviction_time(3600)  # Ceph's default.
+    request.addfinalizer(lambda: lab.ceph.set_eviction_time(TEN_YEARS_SEC))
     node = lab.gather("follower")
     lab.ceph.move_mds([other.host for other in lab.others(node)])  # A new metadata server would drop the session by itself.
     with failover(lab, "storage-loss", node) as client, lab.held_fence():

@@ -206,20 +206,19 @@ def test_without_a_fence_an_unkillable_writer_is_not_replaced(cluster):
     assert len(writers(cluster, "unfenced")) == 2
 
 
-def check_reports(cluster, node, drive, state):
-    """Checks that the API and the commands report the problem. Returns the finding of `doctor`."""
+def check_reports(cluster, node, drive, state, problem):
+    """Checks that the API and the commands report the state, and a problem that contains the given text."""
     other = cluster.others(node)[0]
     cluster.wait_drive(node, state, drive)
-    assert cluster.drive_status(node, drive)["problem"]
+    assert problem in cluster.drive_status(node, drive)["problem"]
     rows = [set(line.split()) for line in other.run("drive", "ls", "--api", other.url).splitlines()]
     assert any({drive, node.name, state} <= row for row in rows) and any({drive, other.name, "mounted"} <= row for row in rows)
-    nodes = other.host.run("sh", "-c", '"$@" 2>&1', "sh", other.binary, "node", "ls", "--api", other.url)
-    assert re.search(rf"{drive}\b.*{state}", nodes), nodes
+    wait_for("`node ls` to show the problem", lambda: re.search(
+        rf"^{node.name} .*drive {drive}.*{problem}", other.run("node", "ls", "--api", other.url), re.M))
     doctor = node.host.run("sh", "-c", '"$@"; true', "sh", node.binary, "doctor", "containers", "--json", "--config", node.config,
                            timeout=90)
     check, = (row for row in json.loads(doctor)["checks"] if row["check"] == f"drive {drive}")
-    assert check["status"] != "ok" and check["remedy"] and "does not exist" not in check["finding"]
-    return check["finding"]
+    assert check["status"] == "fail" and check["remedy"] and problem in check["finding"] + check["remedy"], check
 
 
 def test_a_hung_and_a_dead_mount_are_reported(cluster):
@@ -228,11 +227,11 @@ def test_a_hung_and_a_dead_mount_are_reported(cluster):
     assert fences == {"shared": "command", "unfenced": "none", "scratch": "none"}
     assert [metric(node, f"drive_{name}", "shared") for name in ("mounted", "hung", "full", "fenced")] == [1, 0, 0, 0]
     node.mounts["shared"].hang()
-    assert "respond" in check_reports(cluster, node, "shared", "hung")
+    check_reports(cluster, node, "shared", "hung", "respond")
     assert metric(node, "drive_hung", "shared") == 1
     node.mounts["shared"].kill()
     try:
-        assert "not connected" in check_reports(cluster, node, "shared", "unmounted")
+        check_reports(cluster, node, "shared", "unmounted", "the mount is dead")
         assert metric(node, "drive_mounted", "shared") == 0
     finally:
         node.mounts["shared"].remount()
@@ -246,7 +245,7 @@ def test_a_full_drive_is_reported(cluster):
     assert metric(node, "drive_free_bytes", "scratch") > 127 << 20
     node.host.run("sh", "-c", "! cat /dev/zero >/run/scratch/filler")
     try:
-        assert "full" in check_reports(cluster, node, "scratch", "full")
+        check_reports(cluster, node, "scratch", "full", "add capacity")
         assert metric(node, "drive_full", "scratch") == 1
         wait_for("the metric to show no free space", lambda: metric(node, "drive_free_bytes", "scratch") == 0)
     finally:

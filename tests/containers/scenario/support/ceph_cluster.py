@@ -10,6 +10,7 @@ from conftest import wait_for
 from docker_host import run
 
 TIMEOUT_SEC = 240
+TEN_YEARS_SEC = 315_360_000
 FILESYSTEM = "fs"
 USER = "clouduler"
 PORTS = "{3300, 6800-7300}"
@@ -22,13 +23,14 @@ DAEMON_CAPS = {
 }
 SMALL_CLUSTER = f"""\
 mon_data_avail_crit = 1
-mgr_initial_modules = iostat
 osd_pool_default_pg_num = 8
 osd_pool_default_pg_autoscale_mode = off
 bluestore_block_size = {4 << 30}
 osd_memory_target = {896 << 20}
 mon_memory_target = {256 << 20}
 mds_cache_memory_limit = {128 << 20}
+osd_recovery_sleep_hdd = 0
+osd_max_backfills = 16
 osd_max_markdown_count = 1000
 """
 # From docs/how-to/containers-cephfs.md. With Ceph's defaults, the loss of a host stalls the file system for up to two minutes.
@@ -78,6 +80,7 @@ class CephCluster:
             self.command("osd", "pool", "create", pool)
         self.command("fs", "new", FILESYSTEM, "metadata", "data")
         self.command("fs", "set", FILESYSTEM, "session_timeout", 30)
+        self.set_eviction_time(TEN_YEARS_SEC)
         self.wait_healthy()
 
     def _write_config(self):
@@ -91,6 +94,8 @@ public_network = {self.hosts[0].network.prefix}.0/24
 ms_bind_msgr1 = false
 auth_allow_insecure_global_id_reclaim = false
 run_dir = /run
+# The tests need no manager module, and loading them takes much CPU time.
+mgr_module_path = {self.folder}
 crash_dir = {self.folder}/crash
 log_file = {self.folder}/$name.log
 mon_cluster_log_file = /dev/null
@@ -170,6 +175,10 @@ keyring = {self._keyring}
         while datetime.datetime.fromisoformat(osd_map["modified"]) > at:
             osd_map = self.query("osd", "dump", osd_map["epoch"] - 1)
         return {client: datetime.datetime.fromisoformat(until) - at for client, until in osd_map["blocklist"].items()}
+
+    def set_eviction_time(self, seconds):
+        """Sets how long Ceph's own blocklist entries last."""
+        self.command("config", "set", "mon", "mon_osd_blocklist_default_expire", seconds)
 
     def evict(self, address):
         """Makes the metadata server evict a client, as it does by itself when the client's session times out."""

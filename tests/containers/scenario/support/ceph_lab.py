@@ -24,9 +24,13 @@ DATABASE, CACHING_WRITER = MOVING = ("lab.db.1", "lab.caching.1")
 DATABASE_SCRIPT = """
 export PGDATA=/var/lib/postgresql/data
 if [ ! -s $PGDATA/PG_VERSION ]; then
-  initdb --username=postgres --auth=trust --no-locale
-  echo 'host all all all trust' >>$PGDATA/pg_hba.conf
-  echo 'CREATE TABLE commits (id bigint PRIMARY KEY)' | postgres --single postgres
+  new=/dev/shm/new  # initdb is much slower on the drive.
+  initdb --username=postgres --auth=trust --no-locale $new
+  echo 'host all all all trust' >>$new/pg_hba.conf
+  echo 'CREATE TABLE commits (id bigint PRIMARY KEY)' | postgres --single -D $new postgres
+  cp -r $new/* $PGDATA
+  rm -r $new
+  find $PGDATA | xargs -P 16 -n 64 sync
 fi
 exec postgres -c 'listen_addresses=*' -c unix_socket_directories=
 """
