@@ -97,7 +97,7 @@ class Scheduler {
     }
     // What is wrong with a node as such may pass: those that wait go on waiting.
     const Seat& seat = board_.seats()[unit.seat];
-    if (!takes_work(*seat.row) || move_to_images(unit, service)) return;
+    if ((!takes_work(*seat.row) && !unit.is_misplaced) || move_to_images(unit, service)) return;
     if (unit.waiting.empty() && unit.apart.empty() && !unit.is_misplaced) return;
     for (const Member& member : unit.apart) add_to(need, member);
     const bool fits_there = !unit.is_misplaced && fits(lasting_filters(), need, seat) &&

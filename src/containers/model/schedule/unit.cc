@@ -26,7 +26,10 @@ void add(Unit& unit, const Board& board, Member member) {
 }  // namespace
 
 bool is_misplaced(const NodeRow& node, const ServiceSpec& spec) {
-  return takes_work(node) && find_missing_drive(node, spec) != nullptr;
+  // A paused node gets no new work, but its instances still fail over.
+  const bool is_paused =
+      node.availability == Availability::paused && node.is_reachable && node.facts.has_engine;
+  return (takes_work(node) || is_paused) && find_missing_drive(node, spec) != nullptr;
 }
 
 Unit unit_of(const Board& board, Member member) {

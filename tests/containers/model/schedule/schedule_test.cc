@@ -289,6 +289,20 @@ TEST(ScheduleTest, WhoseDriveWentAwayMovesIfAnotherNodeHasIt) {
   EXPECT_EQ(node_of(world, "db.pg.1"), 3 - node) << "nobody has it: moving would not help";
 }
 
+TEST(ScheduleTest, AWriterLeavesAPausedNodeThatHasLostItsDrive) {
+  ContainerWorld world(2);
+  world.deploy("db", tests::stack({tests::writer("pg", "data")}));
+  world.place("db.pg.1", 1);
+  world.apply(SetAvailability{.node = core::NodeId{1}, .availability = Availability::paused});
+  NodeFacts facts = ContainerWorld::facts(1);
+  facts.drives.clear();
+  describe(world, 1, facts);
+  settle(world);
+  confirm_all(world);
+  settle(world);
+  EXPECT_EQ(node_of(world, "db.pg.1"), 2U);
+}
+
 TEST(ScheduleTest, HostPortsAndReservationsAreCounted) {
   ContainerWorld world(2);
   ServiceSpec web = replicated("web", 3);
