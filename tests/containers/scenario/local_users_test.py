@@ -68,7 +68,7 @@ def test_only_users_of_docker_need_no_token(node):
     assert [node.status(user) for user in (ROOT_USER, MEMBER, OUTSIDER, UNLISTED)] == [200, 200, 401, 401]
     assert "Use sudo, join the socket's group, or pass a token" in node.call(OUTSIDER, "/v1/secrets")[1]
     assert [node.status(OUTSIDER, path) for path in ("/health", "/ready", "/metrics", "/")] == [200] * 4
-    token = ["-H", "Authorization: Bearer " + node.run("token", "create", "reader", "--grant", "viewer").strip()]
+    token = ["-H", "Authorization: Bearer " + node.run("token", "create", "reader", "--grant", "viewer", "--api", "http://127.0.0.1:8420").strip()]
     assert node.status(OUTSIDER, "/v1/nodes", *token) == 200
     assert node.status(OUTSIDER, "/v1/tokens", *token, "--json", "{}") == 403
     assert "api.loopback is open" not in node.output() + node.doctor()

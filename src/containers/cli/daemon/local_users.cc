@@ -57,7 +57,7 @@ core::HttpResponse restricted_user_rejection(unsigned status, std::string_view w
       status, "unauthorized",
       fmt::format("{}. Only root, the daemon's user and users who may use Docker's socket need no "
                   "token (api.loopback: docker-users). Use sudo, join the socket's group, or pass "
-                  "a token from `sudo clouduler token create` with --token-file",
+                  "a token from `sudo clouduler token create --api URL` with --token-file",
                   why));
 }
 
