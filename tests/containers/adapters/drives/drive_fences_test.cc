@@ -13,7 +13,7 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr const char* kClient = "10.0.0.2:0/77";
+constexpr const char* kFencedClient = "10.0.0.2:0/77";
 constexpr const char* kFakeCeph = R"(#!/bin/sh
 echo "$*" >>"$0.calls"
 case "$*" in
@@ -43,7 +43,7 @@ class DriveFencesTest : public testing::Test, protected tests::DriveLoop {
 
 TEST_F(DriveFencesTest, AClientIsBlocklistedWithTheDrivesCredentials) {
   fences.add_command("ceph", {"/bin/false"});
-  EXPECT_TRUE(wait(fence("ceph", kClient)));
+  EXPECT_TRUE(wait(fence("ceph", kFencedClient)));
   EXPECT_THAT(tests::read_file(scratch.path("ceph.calls")),
               testing::ContainsRegex("conf --id u .*--keyring=/k .* osd blocklist add "
                                      "10.0.0.2:0/77 315360000\n.* osd dump\n$"));
@@ -53,10 +53,10 @@ TEST_F(DriveFencesTest, EveryOtherCaseNeedsAFenceCommand) {
   EXPECT_TRUE(fences.covers("ceph"));
   EXPECT_FALSE(fences.covers("other"));
   EXPECT_THAT(wait(fence("ceph", "")).error().context, HasSubstr("no Ceph client"));
-  EXPECT_THAT(wait(fence("other", kClient)).error().context, HasSubstr("no Ceph settings"));
+  EXPECT_THAT(wait(fence("other", kFencedClient)).error().context, HasSubstr("no Ceph settings"));
   for (const char* drive : {"ceph", "other"}) fences.add_command(drive, {"/bin/true"});
   EXPECT_TRUE(wait(fence("ceph", "")));
-  EXPECT_TRUE(wait(fence("other", kClient)));
+  EXPECT_TRUE(wait(fence("other", kFencedClient)));
   EXPECT_EQ(tests::read_file(scratch.path("ceph.calls")), "");
 }
 
@@ -81,7 +81,7 @@ TEST(CephClientTest, TheKernelsStatusFileHasTheAddress) {
   const std::string file = scratch.path("status");
   EXPECT_EQ(kernel_client_status(file).error().code, core::Errc::not_found);
   tests::write_file(file, "instance: client.4134 (3)10.0.0.2:0/77\nblocklisted: false\n");
-  EXPECT_EQ(kernel_client_status(file), (CephClientStatus{kClient, false}));
+  EXPECT_EQ(kernel_client_status(file), (CephClientStatus{kFencedClient, false}));
   tests::write_file(file, "instance: client.4134 (3)[fd00::2]:0/77\nblocklisted: true\n");
   EXPECT_EQ(kernel_client_status(file), (CephClientStatus{"[fd00::2]:0/77", true}));
 }
