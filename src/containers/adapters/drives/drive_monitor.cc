@@ -113,6 +113,12 @@ ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
     accept(response->probe);
   } else if (was_hung && response.error().code == core::Errc::unknown) {
     set_state(DriveState::hung, not_responding(config_.path));
+  } else if (config_.ceph && response.error().code == core::Errc::unavailable) {
+    // The probe's remedies are for a mount that the operator manages.
+    const std::string& error = response.error().context;
+    set_state(DriveState::unmounted, error.substr(0, error.rfind("; ")) +
+                                         "; the daemon replaces a dead or evicted mount; if this "
+                                         "persists, check the Ceph user's caps");
   } else {
     set_state(DriveState::unmounted, response.error().context);
   }
