@@ -128,8 +128,27 @@ core::Result<CephClientStatus> client_status(const CephMountRecord& record) {
                                              : kernel_client_status(record.status_file);
 }
 
+/// Fails with the settings to check, if the client's last line points to them.
+core::Result<void> explain_mount_failure(const CephOptions& options, const std::string& line) {
+  const auto has = [&line](const char* text) { return line.find(text) != std::string::npos; };
+  if (has("(2) No such file") || has("error 2 = No such file")) {
+    return core::fail(
+        core::Errc::unavailable,
+        fmt::format("Ceph has no directory {} in {}; correct ceph.filesystem or ceph.directory",
+                    options.directory,
+                    options.filesystem.empty() ? "its default file system"
+                                               : "a file system named " + options.filesystem));
+  }
+  if (!has("failed to fetch mon config")) return {};
+  return core::fail(core::Errc::unavailable,
+                    fmt::format("cannot authenticate with Ceph as client.{}; check ceph.user, "
+                                "ceph.keyring and the monitors in {}",
+                                options.user, options.config));
+}
+
 /// Completes the record once the client that it names has mounted the file system.
-core::Result<void> await_mount(CephMountRecord& record, const File& output) {
+core::Result<void> await_mount(const CephOptions& options, CephMountRecord& record,
+                               const File& output) {
   const bool is_fuse = record.kind == CephClientKind::fuse;
   const auto deadline = std::chrono::steady_clock::now() + kCephMountTimeout;
   std::string cause = "timed out";
@@ -151,6 +170,7 @@ core::Result<void> await_mount(CephMountRecord& record, const File& output) {
     // Without the PID, a repeated failure has the same text and is logged once.
     std::string line = last_line_of(output.fd());
     if (line.starts_with("ceph-fuse[")) line.erase(0, line.find(' ') + 1);
+    TRY_VOID(explain_mount_failure(options, line));
     cause = "failed: " + line;
     break;
   }
@@ -176,7 +196,7 @@ core::Result<void> start_client(const CephOptions& options, CephMountRecord reco
     ::kill(-record.pid, SIGKILL);
     return written;
   }
-  TRY_VOID(await_mount(record, output));
+  TRY_VOID(await_mount(options, record, output));
   return write_run_record(record_file, core::encoded(record));
 }
 

@@ -65,6 +65,9 @@ ports::Task<void> DriveFiles::run() {
 container::DriveStatuses DriveFiles::statuses() const {
   container::DriveStatuses statuses;
   for (const auto& [name, drive] : drives_) statuses[name] = drive.status();
+  for (const auto& [name, problem] : fence_problems_) {
+    if (statuses[name].problem.empty()) statuses[name].problem = problem;
+  }
   return statuses;
 }
 

@@ -27,6 +27,11 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   /// Probes the drives every two seconds, forever.
   ports::Task<void> run();
 
+  /// Reported as the drive's problem while the mount has none of its own.
+  void set_fence_problem(const std::string& drive, const std::string& problem) {
+    fence_problems_[drive] = problem;
+  }
+
   container::DriveStatuses statuses() const override;
   ports::Task<core::Result<void>> flush(std::string drive, std::vector<std::string> paths) override;
   ports::Task<core::Result<void>> mount(std::string drive) override;
@@ -62,6 +67,7 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   const DriveOptions options_;
   MountTable mount_table_;
   std::map<std::string, DriveMonitor> drives_;
+  std::map<std::string, std::string> fence_problems_;
   /// Create bind directories. By mount ID, so that a hung mount delays only the binds on it.
   std::map<std::string, DriveWorker> binders_;
   DriveWorker volume_seeder_{executor_,

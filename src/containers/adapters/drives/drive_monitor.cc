@@ -113,6 +113,12 @@ ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
     accept(response->probe);
   } else if (was_hung && response.error().code == core::Errc::unknown) {
     set_state(DriveState::hung, not_responding(config_.path));
+  } else if (config_.ceph && response.error().code == core::Errc::fenced) {
+    // An evicted client may never receive the OSD map that would show it as blocklisted.
+    set_state(DriveState::unmounted,
+              "Ceph rejects the client, so the daemon makes a new mount; if this persists, check "
+              "the Ceph user's caps");
+    (void)co_await unmount();
   } else if (config_.ceph && response.error().code == core::Errc::unavailable) {
     // The probe's remedies are for a mount that the operator manages.
     const std::string& error = response.error().context;

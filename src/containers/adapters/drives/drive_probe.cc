@@ -47,6 +47,10 @@ core::Result<DriveMark> read_probed_mark(const std::string& root) {
   std::size_t size = 0;
   const int error = file ? read_at(file.fd(), text.data(), text.size(), 0, size) : errno;
   if (error == 0) return parse_drive_mark(root, text.substr(0, size));
+  if (error == EPERM || error == EACCES || error == ESHUTDOWN) {
+    return core::fail(core::Errc::fenced,
+                      probe_failure("cannot read", path, error).value().context);
+  }
   if (error != ENOENT) return probe_failure("cannot read", path, error);
   if (exists(root).value_or(true)) return parse_drive_mark(root, std::nullopt);
   return core::fail(core::Errc::unavailable,

@@ -16,7 +16,7 @@ namespace {
 constexpr core::Time kFirstProbeWait = std::chrono::milliseconds(500);
 constexpr core::Time kMarkTimeout = std::chrono::seconds(20);
 constexpr core::Time kMountedCheckInterval = std::chrono::seconds(5);
-constexpr core::Time kFenceCheckInterval = std::chrono::minutes(5);
+constexpr core::Time kFenceCheckInterval = std::chrono::minutes(1);
 
 /// Workers do not share the daemon's working directory.
 std::string for_worker(const std::string& path) {
@@ -73,6 +73,9 @@ ports::Task<void> NodeDrives::check_fence(std::string drive) {
     co_await timers_.sleep_until(timers_.now() + kMountedCheckInterval);
     if (!files_.drives().contains(drive)) continue;
     const auto allowed = co_await fences_.check_ceph_access(drive);
+    const bool lacks_caps = !allowed && allowed.error().code == core::Errc::invalid;
+    files_.set_fence_problem(
+        drive, lacks_caps ? "the node cannot fence others: " + allowed.error().context : "");
     if (allowed) co_return;
     spdlog::warn("drive {} cannot be fenced from this node: {}", drive, allowed.error().context);
     co_await timers_.sleep_until(timers_.now() + kFenceCheckInterval);

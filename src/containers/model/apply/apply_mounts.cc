@@ -38,7 +38,7 @@ const char* fence_reason(FenceCause cause) {
   switch (cause) {
     case FenceCause::stop_timeout: return "a container that writes to the drive did not stop";
     case FenceCause::flush_timeout: return "the node could not flush a stopped container's writes";
-    case FenceCause::mount_lost: return "the node no longer has that mount";
+    case FenceCause::mount_lost: return "that mount no longer works";
   }
   return nullptr;
 }
@@ -56,7 +56,9 @@ Outcome begin_fence(State& state, core::NodeId id, const std::string& drive, con
   node.facts.drives.erase(drive);
   for (auto& [key, row] : state.instances) {
     if (row.node != id || !uses_drive(state, key, row.claims, drive)) continue;
+    const Seen result = row.seen;
     withdraw(state, key, row, Exit::at_once);
+    if (result.state == RunState::completed && is_completed(row)) row.seen = result;
   }
   for (auto& [run, row] : state.leaving) {
     if (row.node != id || !uses_drive(state, run.instance, row.claims, drive)) continue;

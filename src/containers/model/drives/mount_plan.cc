@@ -5,12 +5,25 @@
 #include "containers/model/state/format.h"
 
 namespace container {
+namespace {
+
+/// A client that missed its eviction can hang forever, although the storage works for others.
+bool hangs_for_good(const State& state, core::NodeId self, const std::string& drive,
+                    const DriveStatus& status) {
+  if (!status.is_managed || status.state != DriveState::hung) return false;
+  return status.silent_ms.value_or(0) > 2 * drive_timeout_ms_of(state.settings) &&
+         is_usable_elsewhere(state, self, drive);
+}
+
+}  // namespace
 
 MountStep plan_mount(const State& state, core::NodeId self, const std::string& drive,
                      const DriveStatus& status) {
   if (state.cluster.format_level < kFormatOfStorageFencing) return MountStep::none;
   const bool needs_mount = status.is_managed && status.client.empty();
-  if (!needs_mount && is_attached(state, self, drive, status.client)) return MountStep::none;
+  if (!needs_mount && is_attached(state, self, drive, status.client)) {
+    return hangs_for_good(state, self, drive, status) ? MountStep::request_fence : MountStep::none;
+  }
 
   const MountRow& row = mount_of(state, self, drive);
   const bool is_in_use = is_mount_in_use(state, self, drive);

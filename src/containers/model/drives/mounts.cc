@@ -26,6 +26,13 @@ bool has_storage_fence(const State& state, core::NodeId node, const std::string&
   return !mount_of(state, node, drive).client.empty() || can_be_fenced(state, drive);
 }
 
+bool is_usable_elsewhere(const State& state, core::NodeId self, const std::string& drive) {
+  return std::ranges::any_of(state.nodes, [&](const auto& node) {
+    return node.first != self && node.second.is_reachable &&
+           node.second.facts.drives.contains(drive);
+  });
+}
+
 std::set<std::string> drives_of(const std::vector<Claim>& claims) {
   std::set<std::string> drives;
   for (const Claim& claim : claims) drives.insert(claim.drive);

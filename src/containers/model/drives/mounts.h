@@ -19,6 +19,9 @@ bool is_attached(const State& state, core::NodeId node, const std::string& drive
 /// Whether a handover from this mount needs a storage fence if the node does not flush it.
 bool has_storage_fence(const State& state, core::NodeId node, const std::string& drive);
 
+/// Whether another reachable node offers the drive.
+bool is_usable_elsewhere(const State& state, core::NodeId self, const std::string& drive);
+
 std::set<std::string> drives_of(const std::vector<Claim>& claims);
 
 /// Whether an unfinished run on the node has a claim on the drive.

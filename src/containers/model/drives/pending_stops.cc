@@ -17,13 +17,6 @@ constexpr core::Time kLostDriveTimeout = std::chrono::seconds(3);
 /// For a killed process to end while its drive responds. Docker's stop takes 10 s to fail.
 constexpr core::Time kUnkillableTimeout = std::chrono::seconds(15);
 
-bool is_usable_elsewhere(const State& state, core::NodeId self, const std::string& drive) {
-  return std::ranges::any_of(state.nodes, [&](const auto& node) {
-    return node.first != self && node.second.is_reachable &&
-           node.second.facts.drives.contains(drive);
-  });
-}
-
 }  // namespace
 
 void PendingStops::look(const StopFacts& facts) {

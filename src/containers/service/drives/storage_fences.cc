@@ -91,8 +91,8 @@ std::optional<std::string> StorageFences::find_obstacle(const container::State& 
   if (!one->is_running && one->again <= ports_.timers.now()) {
     one->is_running = true;
     const core::NodeId by = nodes[one->count++ % nodes.size()];
-    std::string description = fmt::format("node {} cannot fence node {} on drive {}",
-                                          state.nodes.at(by).name, name, target.drive);
+    std::string description =
+        fmt::format("{} on drive {} through node {}", name, target.drive, state.nodes.at(by).name);
     ports::asio::co_spawn(ports_.executor, attempt(one, by, target, std::move(description)),
                           ports::asio::detached);
   }
@@ -108,9 +108,11 @@ ports::Task<void> StorageFences::attempt(AttemptsPtr attempts, core::NodeId by, 
   attempts->has_worked = done.has_value();
   attempts->again = ports_.timers.now() + kPause;
   if (done) {
+    log_warning("the storage has fenced node " + description);
     on_fenced();
   } else if (std::exchange(attempts->problem, done.error().context) != done.error().context) {
-    log_warning(fmt::format("{}, will retry: {}", description, attempts->problem));
+    log_warning(
+        fmt::format("cannot fence node {}, will retry: {}", description, attempts->problem));
   }
 }
 

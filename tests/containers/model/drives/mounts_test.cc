@@ -82,6 +82,15 @@ TEST_F(MountsTest, OnlyANewClientIsAttachedAndOnlyAfterTheOldUsersHaveStopped) {
   EXPECT_EQ(verdict(attach("second")), Verdict::applied);
 }
 
+TEST_F(MountsTest, AJobStaysCompletedWhenItsMountIsFenced) {
+  Seen seen;
+  seen.state = RunState::completed;
+  world_.apply(ReportInstances{world_.life(2), {{run_, seen}}});
+  request_fence();
+  EXPECT_TRUE(is_completed(world_.row("shop.db.1")));
+  EXPECT_EQ(world_.row("shop.db.1").seen, seen);
+}
+
 TEST_F(MountsTest, CommandsAboutAnEarlierMountAreRejected) {
   const RequestFence early{world_.life(2), "shared", version()};
   request_fence();

@@ -104,6 +104,17 @@ def test_the_short_blocklist_entry_of_an_eviction_is_replaced_before_a_successor
         assert lab.ceph.blocklist()[client] <= datetime.timedelta(hours=1)
 
 
+def test_a_mount_that_only_ceph_has_evicted_is_replaced(lab):
+    node = lab.others(lab.gather("follower"))[0]  # Its only writer is pinned, so no handover fences it.
+    client = lab.client(node)
+    lab.ceph.move_mds([node.host])
+    with undisturbed(lab, lab.others(node)):
+        with lab.fault("storage-loss", node):
+            wait_for("the next metadata server to evict the client", lambda: client in lab.ceph.blocklist(), 180)
+        lab.wait_return(node, time.time())
+    assert lab.client(node) != client
+
+
 def test_a_stall_on_all_nodes_restarts_nothing(lab):
     with undisturbed(lab, lab.nodes.values()):
         start = time.time()

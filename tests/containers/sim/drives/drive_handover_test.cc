@@ -253,6 +253,18 @@ TEST_F(DriveHandoverTest, AVanishedMountIsFencedBeforeItsWriterRestarts) {
   EXPECT_TRUE(storage_.blocklist.contains(before));
 }
 
+TEST_F(DriveHandoverTest, AnIdleManagedMountThatKeepsHangingIsReplaced) {
+  start(FenceKind::client);
+  set_drive_timeout(seconds(10));
+  const std::string before = mount(3).client;
+  hang(3);
+  world_.run_for(seconds(19));
+  EXPECT_EQ(fences(), 0U);
+  EXPECT_TRUE(wait([&] { return storage_.blocklist.contains(before); }));
+  hang(3, false);
+  EXPECT_TRUE(wait([&] { return has_drive(3); }));
+}
+
 TEST_F(DriveHandoverTest, ConfirmDownDoesNotWaitForAFence) {
   start(FenceKind::client);
   storage_.failure = core::Error{core::Errc::unavailable, "busy"};

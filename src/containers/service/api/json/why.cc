@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "containers/model/placement/claim.h"
+#include "containers/model/placement/constraints.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/updates.h"
 
@@ -57,7 +58,14 @@ std::string Reasons::why(const container::InstanceKey& key) {
   if (drains_in_turn(*moment_.view, key, row)) {
     return "the node is draining; this instance moves when the other replicas are up";
   }
-  if (row.seen.state == container::RunState::running) return "";
+  if (row.seen.state == container::RunState::running) {
+    const container::NodeRow* node = find_node(*moment_.view, row.node);
+    if (node == nullptr || row.is_outdated) return "";
+    const std::string* lost = find_missing_drive(*node, *find_spec(*moment_.view, key));
+    if (lost == nullptr) return "";
+    return "the node has lost drive " + *lost +
+           ", and the instance moves only if another node can run it; see `clouduler drive ls`";
+  }
   if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
   if (!board_) board_.emplace(*moment_.view);
   return container::explain(*board_, key) + why_not_yet(key);
