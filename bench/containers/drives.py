@@ -1,12 +1,13 @@
 """PostgreSQL's failover times on CephFS, compared with Ceph's own stall in the same fault.
 
-    ./dev bench drives [ROUNDS]                    # one round by default, about five minutes; needs root
+    ./dev bench drives [ROUNDS]                    # one round by default, under ten minutes; needs root
 
 docs/reference/benchmarks.md explains the columns. The exit status is 1 if data was lost or a healthy writer restarted.
 """
 import datetime
 import os
 import pathlib
+import shutil
 import sys
 import tempfile
 import time
@@ -37,19 +38,28 @@ def measure(lab: Any, fault: str, loses_mds: bool) -> int:
     fence = [datetime.datetime.fromisoformat(lab.events(index, what)[0]["at"]).timestamp() for what in ("drive-fencing", "drive-fenced")]
     times = [stall, *(at - start for at in (*fence, started, committed)), returned - repaired]
     print(f"| {fault} | {'yes' if loses_mds else 'no'} | {' | '.join(f'{seconds:.1f} s' for seconds in times)} |", flush=True)
-    return len(containers - lab.running_containers(others))
+    restarted = containers - lab.running_containers(others)
+    if restarted:
+        events = (f"{event['at']} {event['text']}" for event in lab.events(index))
+        print(f"A healthy writer restarted during the {fault} of node {node.name}:", *events, sep="\n  ", file=sys.stderr)
+    return len(restarted)
 
 
 def main() -> int:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 1
     print("settings: " + ", ".join(f"{name} {value}" for name, value in SETTINGS.items()) + f"; load {os.getloadavg()[0]:.1f}\n")
     cases = [(fault, False) for fault in FAULTS] + [("power-off", True), ("storage-loss", True)]
-    with tempfile.TemporaryDirectory(prefix="clouduler-bench-") as folder, ceph_lab(pathlib.Path(folder)) as lab:
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="clouduler-bench-"))
+    print(f"After a failure, the logs stay in {folder}.", file=sys.stderr)
+    with ceph_lab(folder) as lab:
         print(f"| {' | '.join(COLUMNS)} |\n|---|---|{'--:|' * (len(COLUMNS) - 2)}", flush=True)
         restarts = sum(measure(lab, *case) for case in cases * rounds)
         lost, late = lab.lost_commits(), lab.late_writes()
         print(f"\nLost commits: {lost} of {len(lab.recorder.commits)}. Late writes: {late}. Restarts of healthy writers: {restarts}.")
-    return 1 if lost or late or restarts else 0
+    if lost or late or restarts:
+        return 1
+    shutil.rmtree(folder)
+    return 0
 
 
 if __name__ == "__main__":
