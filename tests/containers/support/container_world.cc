@@ -116,7 +116,9 @@ void ContainerWorld::fall_back_to(std::uint32_t node, bool learners_follow) {
   state_ = begin_generation(std::move(state_),
                             {.survivor = id, .learners_follow = learners_follow, .at_ms = 9});
   EXPECT_EQ(check_state(state_), "");
-  apply(StartNode{.node = id, .token = 100 + node, .facts = facts(node)});
+  NodeFacts started = facts(node);
+  started.newest_format = state_.nodes.at(id).facts.newest_format;
+  apply(StartNode{.node = id, .token = 100 + node, .facts = started});
   apply(TakeLead{.life = life(node), .term = 1});
 }
 

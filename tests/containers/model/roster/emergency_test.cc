@@ -69,7 +69,7 @@ TEST(EmergencyTest, TheOperatorIsToldWhatHappensToWhom) {
                     HasSubstr("b at b:1 does not respond: no route"),
                     HasSubstr("c at c:1 responds, and its command log is ahead, at entry"),
                     HasSubstr("b and c: must rejoin"), HasSubstr("d: will rejoin automatically"),
-                    HasSubstr("after 1 min 43 s")));
+                    HasSubstr("after 6 min 28 s")));
   EXPECT_THAT(describe_emergency(world.state(), NodeId{1}, witnesses, false),
               AllOf(HasSubstr("d: must also rejoin"), HasSubstr("creates a new CA"),
                     Not(HasSubstr("automatically"))));
