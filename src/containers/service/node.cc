@@ -100,6 +100,7 @@ void ContainerNode::wire() {
   reconciler_.log_warning = warn;
   leader_.log_warning = warn;
   fences_.log_warning = warn;
+  drives_.log_warning = warn;
   network_.log_warning = warn;
   floating_ip_.log_warning = warn;
   backup_keeper_.log_warning = warn;

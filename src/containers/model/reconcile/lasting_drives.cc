@@ -10,6 +10,9 @@ namespace {
 
 /// A node notices a stall within this time: 2 s between probes, and 3 s for a probe.
 constexpr core::Time kStallNoticed = std::chrono::seconds(5);
+/// Healthy clients can resume this far apart even after a short common stall. It is the longest
+/// reconnection backoff of a Ceph client with default settings.
+constexpr core::Time kResumeSpread = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -38,6 +41,7 @@ void LastingDrives::witness(core::NodeId peer, const DriveStatuses& statuses, co
   for (auto& [name, row] : rows_) {
     if (!row.hangs || row.known_local) continue;
     const auto there = statuses.find(name);
+    row.was_common |= there != statuses.end() && there->second.state == DriveState::hung;
     if (there == statuses.end() || !there->second.responds() || there->second.id != row.drive.id) {
       row.witnesses.erase(peer);
       continue;
@@ -45,7 +49,8 @@ void LastingDrives::witness(core::NodeId peer, const DriveStatuses& statuses, co
     const core::Time since = row.witnesses.try_emplace(peer, now).first->second;
     // Clients back off during a common stall: the longer it was, the further apart they resume.
     const core::Time common_stall = since - row.seen;
-    if (now - since >= std::max(kStallNoticed, common_stall / 2)) row.known_local = now;
+    const core::Time minimum = row.was_common ? kResumeSpread : kStallNoticed;
+    if (now - since >= std::max(minimum, common_stall / 2)) row.known_local = now;
   }
 }
 

@@ -50,6 +50,7 @@ class LastingDrives {
     Drive drive;
     core::Time seen{};
     bool hangs = false;
+    bool was_common = false;                               // Another node's mount has hung too.
     std::optional<core::Time> known_local = std::nullopt;  // When the fault was found to be local.
     std::map<core::NodeId, core::Time> witnesses = {};     // Since when each one's mount responds.
   };

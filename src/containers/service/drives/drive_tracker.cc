@@ -1,5 +1,7 @@
 #include "containers/service/drives/drive_tracker.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -45,6 +47,11 @@ bool DriveTracker::look(const container::State& view, bool is_current) {
   found.is_sure = history_.is_sure(timeouts.local, now);
   for (const auto& [name, drive] : found.lasting) {
     if (!found.responding.contains(name)) last_stalls_[name] = now;
+  }
+  for (const auto& [name, drive] : found_.lasting) {
+    if (found.lasting.contains(name)) continue;
+    log_warning(fmt::format(
+        "this node has lost drive {}, so its writers stop; see `clouduler drive ls`", name));
   }
 
   if (history_.needs_witnesses()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -37,6 +38,8 @@ class DriveTracker {
   bool has_probed() const;
   const container::DriveStatuses& statuses() const { return statuses_; }
   const container::LastingDrives& history() const { return history_; }
+
+  std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   struct Findings {

@@ -34,8 +34,24 @@ TEST(LastingDrivesTest, OnlyAnUninterruptedWitnessOfTheSameStorageShowsALocalFau
   EXPECT_EQ(lost_after(9, DriveState::mounted, "s"), seconds(300));
   EXPECT_EQ(lost_after(12, DriveState::hung, "s"), seconds(300));
   EXPECT_EQ(lost_after(20, DriveState::mounted, "s"), seconds(300));
-  EXPECT_EQ(lost_after(29, DriveState::mounted, "s"), seconds(300));
-  EXPECT_EQ(lost_after(30, DriveState::mounted, "s"), seconds(30));
+  EXPECT_EQ(lost_after(34, DriveState::mounted, "s"), seconds(300));
+  EXPECT_EQ(lost_after(35, DriveState::mounted, "s"), seconds(35));
+}
+
+TEST(LastingDrivesTest, AWitnessNeedsLongerAfterACommonStall) {
+  const auto lost_at = [](int witness_hangs_until) {
+    LastingDrives drives(seconds(0));
+    drives.look({{"shared", {.is_replicated = true, .id = "s"}}}, {}, seconds(0));
+    drives.look({}, {{"shared", {.state = DriveState::hung}}}, seconds(5));
+    for (int second = 5; second < 300; ++second) {
+      const auto state = second < witness_hangs_until ? DriveState::hung : DriveState::mounted;
+      drives.witness(core::NodeId{2}, {{"shared", {.state = state, .id = "s"}}}, seconds(second));
+    }
+    return drives.lost_at("shared", {seconds(1), seconds(300)});
+  };
+  EXPECT_EQ(lost_at(0), seconds(10));
+  EXPECT_EQ(lost_at(9), seconds(24));
+  EXPECT_EQ(lost_at(100), seconds(150));
 }
 
 TEST(LastingDrivesTest, OneThatWasNeverSeenIsLostOnceThereWasTimeToSeeIt) {

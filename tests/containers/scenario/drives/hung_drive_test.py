@@ -110,6 +110,7 @@ def test_a_stopped_writer_whose_drive_cannot_be_flushed_is_replaced_only_after_t
         assert_for(HANDOVER_WAIT_SEC, "no successor", lambda: len(writers(cluster)) == 1)
     wait_for_successor(cluster, node)
     assert cluster.fenced() == {node.name}
+    assert "this node has lost drive shared" in node.log.read_text(errors="replace")
 
 
 def test_a_move_from_a_working_drive_needs_no_fence(cluster):
