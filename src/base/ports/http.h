@@ -51,7 +51,7 @@ class HttpExchange {
   /// gone or sent nothing for `timeout`.
   virtual Task<std::string> read(core::Time timeout);
 
-  /// Cuts the connection when the handler returns, so that the peer sees that something is missing.
+  /// Closes the connection at once, so that the peer sees an incomplete response.
   virtual void abort() = 0;
 
   /// Waits for wake(), the end of `timeout`, or the loss of the peer. A wake() that came since the

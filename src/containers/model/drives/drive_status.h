@@ -29,7 +29,7 @@ struct DriveStatus {
   std::optional<std::uint64_t> silent_ms = std::nullopt;
   std::uint64_t free_bytes = 0;
   std::uint64_t total_bytes = 0;  // 0: unknown.
-  std::string problem = {};       // With the remedy, without the drive's name. Empty if mounted.
+  std::string problem = {};       // With the remedy, without the drive's name. Empty: none.
   bool operator==(const DriveStatus&) const = default;
 
   bool responds() const { return state == DriveState::mounted || state == DriveState::full; }

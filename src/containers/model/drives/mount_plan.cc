@@ -68,6 +68,11 @@ std::string mount_problem(const State& state, core::NodeId node, const std::stri
   }
   const Drive found{.is_replicated = status.is_replicated, .id = status.id};
   if (status.responds() && !is_the_drive(state, node, drive, found)) {
+    if (status.is_managed) {
+      return "the mount holds other storage than that of the other nodes; correct ceph.filesystem "
+             "or ceph.directory, stop the daemon, run `umount` on the drive's path, and start the "
+             "daemon";
+    }
     return "the node does not use the mount, because it differs from the drive of the other nodes; "
            "see `clouduler node ls`";
   }

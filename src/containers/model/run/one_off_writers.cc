@@ -54,6 +54,12 @@ tl::unexpected<core::Error> refuse_second_writer(const State& state, const Insta
                     "with `clouduler stack rm {}`",
                     state.stacks.at(writer.stack).cause.service, data, writer.stack));
   }
+  if (has_finished(state.instances.at(writer))) {
+    return core::fail(core::Errc::conflict,
+                      fmt::format("{} has exited, but keeps its claim on {}; release it with "
+                                  "`clouduler service scale {}.{}=0`",
+                                  text_of(writer), data, writer.stack, writer.service));
+  }
   return core::fail(core::Errc::conflict,
                     fmt::format("{0} writes to {1}; stop it first with `clouduler service scale "
                                 "{2}.{3}=0`, or use `clouduler instance exec {0}`",

@@ -69,7 +69,8 @@ constexpr Filter kLasting[] = {
      }},
     {[](const Need& need) { return !need.lasting.drives.empty(); }, has_drives,
      [](const Need& need) {
-       return fmt::format("drive {} is missing", fmt::join(need.lasting.drives, " or "));
+       return fmt::format("drive {} is missing; see `clouduler drive ls`",
+                          fmt::join(need.lasting.drives, " or "));
      }},
     {[](const Need& need) { return !need.lasting.written.empty(); },
      [](const Need& need, const Seat& seat) {

@@ -171,7 +171,16 @@ ContainerChanges::Answer ContainerChanges::set_volumes(ApiJson asked) {
   }
   const container::SetDefaultDrive command{.drive = *drive, .at_ms = timers_.wall_now()};
   CO_TRY_VOID(co_await propose(command, "the settings"));
-  co_return volume_settings_json(*service_.view());
+  const container::StatePtr view = service_.view();
+  ApiJson response = volume_settings_json(*view);
+  const auto has_it = [&](const auto& node) { return node.second.facts.drives.contains(*drive); };
+  if (!drive->empty() && std::ranges::none_of(view->nodes, has_it)) {
+    response["warnings"].push_back(fmt::format(
+        "no node has a usable drive named {}, so new stacks with named volumes cannot start; "
+        "see `clouduler drive ls`",
+        *drive));
+  }
+  co_return response;
 }
 
 ContainerChanges::Answer ContainerChanges::change_node(std::string name, ApiJson asked) {

@@ -93,6 +93,14 @@ TEST_F(OneOffTest, ARunAndAnotherWriterOfItsPathExcludeEachOther) {
   EXPECT_THAT(check(world.state(), "shop", spec).error().context, HasSubstr("stack rm shop-run-k"));
 }
 
+TEST_F(OneOffTest, ACompletedJobKeepsItsPath) {
+  deploy(1);
+  InstanceReport report{.run = world.place("shop.db.1", 1), .seen = {}};
+  report.seen.state = RunState::completed;
+  world.apply(ReportInstances{.life = world.life(1), .reports = {report}});
+  EXPECT_THAT(plan().error().context, HasSubstr("has exited, but keeps its claim"));
+}
+
 TEST_F(OneOffTest, ARunGoesToTheNodeOfItsVolumeOnceTheWriterHasStopped) {
   use_volume();
   deploy(0);

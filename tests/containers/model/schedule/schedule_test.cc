@@ -137,7 +137,8 @@ TEST(ScheduleTest, AnInstanceThatFitsNowhereWaitsAndSaysWhichRuleFailsOnHowManyN
   settle(world);
   EXPECT_EQ(node_of(world, "a.x.1"), 0u);
   EXPECT_EQ(why(world, "a.x.1"),
-            "no node fits: drive fast is missing (2 nodes); unreachable (1 node)");
+            "no node fits: drive fast is missing; see `clouduler drive ls` (2 nodes); unreachable "
+            "(1 node)");
 
   NodeFacts facts = ContainerWorld::facts(2);
   facts.drives["fast"] = {};

@@ -112,6 +112,11 @@ TEST_F(DeployApiTest, AnInstanceShowsStabilityAndFailedStarts) {
   EXPECT_EQ(instance["restarts"], 0);
 }
 
+TEST_F(DeployApiTest, TheLastExitOfAJobIsNotARestart) {
+  report(RunState::completed, "c0ffee", "", 1);
+  EXPECT_EQ(get("/v1/instances/shop.web.1")["restarts"], 0);
+}
+
 TEST_F(DeployApiTest, RemovingANodeNamesTheInstancesThatCannotRunElsewhere) {
   deploy("web: {image: 'web:1', deploy: {placement: {constraints: [node.name == b]}}}");
   const ApiJson response = json_of(call(HttpMethod::remove, "/v1/nodes/b"));

@@ -41,6 +41,16 @@ TEST_F(DefaultDriveTest, NewStacksHaveTheirVolumesThereAndNoStacksVolumesEverMov
   EXPECT_EQ(deploy("newer"), "a node");
 }
 
+TEST_F(DefaultDriveTest, ADriveThatNoNodeHasGetsAWarning) {
+  const auto warns = [&](const std::string& drive) {
+    const ApiJson body{{"default_drive", drive}};
+    return json_of(call(HttpMethod::put, "/v1/settings/volumes", body.dump())).contains("warnings");
+  };
+  EXPECT_TRUE(warns("sahred"));
+  EXPECT_FALSE(warns("shared"));
+  EXPECT_FALSE(warns(""));
+}
+
 TEST_F(DefaultDriveTest, AStackThatHasLeftDataOnANodeHasToSayWhereItsVolumesAre) {
   deploy("old");
   service.world.place("old.db.1", 2);

@@ -6,6 +6,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
@@ -76,6 +77,12 @@ ApiJson updates_json(const container::StackRow& stack) {
   return list;
 }
 
+/// A node reports the number of exits, and no restart follows the last exit of a finished instance.
+std::uint32_t restart_count(const InstanceRow& row) {
+  if (start_failures(row.seen) > 0 || row.seen.restarts == 0) return 0;
+  return row.seen.restarts - (has_finished(row) ? 1 : 0);
+}
+
 ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKey& key,
                      const InstanceRow& row) {
   const container::Seen& seen = row.seen;
@@ -94,7 +101,7 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"outdated", row.is_outdated},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
       {"why", why.empty() ? ApiJson(nullptr) : ApiJson(why)},
-      {"restarts", start_failures(seen) > 0 ? 0 : seen.restarts},
+      {"restarts", restart_count(row)},
       {"exit_code", has_exit_code(seen.state) ? ApiJson(seen.exit_code) : ApiJson(nullptr)},
       {"seen_at", time_json(seen.at_ms)},
       {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
