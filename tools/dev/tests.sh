@@ -130,7 +130,7 @@ fuzzers() {
 
 OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
-CEPH=tests/containers/scenario/drives/cephfs_failover_test.py  # Only the part `drives` installs Ceph.
+CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
   network drives install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
@@ -144,7 +144,7 @@ scenario_group() {
       parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
         --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CEPH ;;
+    containers) parallel_scenarios "$1" tests/containers -m "$marks" "${CEPH[@]/#/--ignore=}" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac
@@ -194,7 +194,7 @@ long_part() {
     applications) need_kafka_applications; scenarios release $APPLICATIONS -m long ;;
     go-suites | librdkafka) scenario_group release "$1" ;;
     network) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long ;;
-    drives) need "${CEPH_PACKAGES[@]}"; scenarios release $CEPH -m long ;;
+    drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
     docker-*) test_docker "${1#docker-}" ;;

@@ -3,9 +3,10 @@ import json
 
 import pytest
 
-from conftest import BINARY, ROOT, wait_for
+from conftest import wait_for
 from container_cluster import NO_PULL, PATIENCE_SEC, ContainerCluster
-from docker_host import IMAGE, SCRIPT, Network
+from docker_host import IMAGE, Network
+from systemd_node import hand_over_to_systemd
 
 # Records each signal. After its own stop signal it needs some seconds to finish.
 RECORDER = """\
@@ -52,24 +53,6 @@ def test_the_slice_of_a_container_goes_with_it(cluster):
         cluster.wait_running("one.a.1")
     cluster.remove("one")
     wait_for("no slice to be left", lambda: not run_slices(host), PATIENCE_SEC)
-
-
-def hand_over_to_systemd(node):
-    """Runs dockerd as docker.service, and the daemon with the unit that ships."""
-    host = node.host
-    node.terminate()
-    host.terminate_docker()
-    unit = (ROOT / "packaging/clouduler-daemon.service").read_text()
-    shipped = "/usr/local/bin/clouduler daemon --config /etc/clouduler/clouduler.yaml"
-    assert shipped in unit
-    unit = unit.replace(shipped, f"{BINARY} daemon --config {node.config} --insecure-allow-remote\nStandardError=append:{node.log}")
-    (host.dir / "units/clouduler-daemon.service").write_text(unit.replace("EnvironmentFile=", "#"))
-    (host.dir / "units/docker.service").write_text(
-        "[Service]\nType=notify\nDelegate=yes\nKillMode=process\nEnvironment=CLOUDULER_TEST_CGROUPS=systemd\n"
-        f"StandardOutput=append:{host.dir}/dockerd.log\nExecStart={SCRIPT} dockerd {host.id} {host.dir}\n")
-    host.run("systemctl", "daemon-reload")
-    host.run("systemctl", "start", "clouduler-daemon")
-    wait_for("the daemon to be ready", lambda: node.ready().get("ready"), PATIENCE_SEC)
 
 
 def test_at_shutdown_each_container_gets_its_own_signal_and_grace_period(cluster):

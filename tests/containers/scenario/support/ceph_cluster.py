@@ -130,6 +130,12 @@ keyring = {self._keyring}
             self._daemons[host.name, kind] = host.popen(*self._command_line(host, kind), "-f", stdin=subprocess.DEVNULL, stdout=log,
                                                         stderr=log, env=os.environ | {"CEPH_USE_RANDOM_NONCE": "1"})
 
+    def drive(self, path):
+        """A node's configuration for a drive on this file system."""
+        ceph = {"config": str(self.config), "user": USER, "keyring": str(self.user_keyring), "filesystem": FILESYSTEM,
+                "client": "fuse"}  # A kernel client would survive the power-off of a test host.
+        return {"type": "cephfs", "path": path, "ceph": ceph}
+
     def start_on(self, host):
         """Starts the daemons of a host that has rebooted."""
         for kind in ("mon", *DAEMON_CAPS):

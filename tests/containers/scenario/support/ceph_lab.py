@@ -8,7 +8,7 @@ import re
 import shutil
 import time
 
-from ceph_cluster import FILESYSTEM, TIMEOUT_SEC, USER, CephCluster
+from ceph_cluster import TIMEOUT_SEC, CephCluster
 from commit_recorder import CommitRecorder
 from conftest import wait_for
 from container_cluster import ContainerNode
@@ -88,9 +88,7 @@ class CephLab(DriveCluster):
         self.recorder = CommitRecorder(network.hosts)
 
     def new_node(self, name):
-        ceph = {"config": str(self.ceph.config), "user": USER, "keyring": str(self.ceph.user_keyring), "filesystem": FILESYSTEM,
-                "client": "fuse"}  # A kernel client would survive the power-off of a test host.
-        node = ContainerNode(name, self._hosts[name], self.shared, drives={"shared": {"type": "cephfs", "path": MOUNT, "ceph": ceph}})
+        node = ContainerNode(name, self._hosts[name], self.shared, drives={"shared": self.ceph.drive(MOUNT)})
         node.env = os.environ | {"PATH": f"{self._wrapper.parent}:{os.environ['PATH']}"}
         node.log = self.shared / f"daemon-{name}.log"  # Kept with Ceph's logs after a failure.
         return node
