@@ -194,6 +194,21 @@ TEST_F(ContainerNetworkTest, ARestartedDaemonAppliesNoStalePlan) {
   EXPECT_EQ(host(3).network().rules(), plan);
 }
 
+class NetworkBeforeUpgradeTest : public ContainerNodeWorld {};
+
+TEST_F(NetworkBeforeUpgradeTest, TheRulesOfAnAbandonedGenerationAreRemoved) {
+  founding_level_ = container::kFormatOfClusterNetwork - 1;
+  lan_.emplace(SimLan{net_});
+  make_host(1);
+  const auto stale = std::make_shared<container::NetworkPlan>();
+  stale->subnets = {{container::make_ipv4(10, 1, 0, 0), 24}};
+  SimHostNetwork earlier_daemon(world_, host(1).network());
+  ASSERT_TRUE(world_.run(NodeId{1}, earlier_daemon.apply(stale)));
+  ASSERT_EQ(host(1).network().rules().subnets.size(), 1U);
+  start_alone();
+  EXPECT_TRUE(wait([&] { return host(1).network().rules().subnets.empty(); }));
+}
+
 TEST_F(ContainerNetworkTest, TheNetworkReturnsAfterAPowerCutAndAKeyChange) {
   ASSERT_NO_FATAL_FAILURE(deploy_web());
   host(2).cut_power();

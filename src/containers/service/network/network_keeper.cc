@@ -53,14 +53,19 @@ bool NetworkKeeper::is_ready() const {
 Task<void> NetworkKeeper::run() {
   using namespace ports::asio::experimental::awaitable_operators;
   if (ports_.network == nullptr) co_return;
+  const auto empty_plan = std::make_shared<const container::NetworkPlan>();
   for (;;) {
     const core::Time began = ports_.timers.now();
     const std::uint64_t pass = ++passes_begun_;
     is_due_ = false;
-    if (is_available(*view_())) {
-      if (!inspected_ || began - *inspected_ >= kCheckInterval) co_await inspect(view_());
-      const bool is_current = first_committed_ && view_()->applied >= *first_committed_;
-      if (is_current && !facts_.public_key.empty()) co_await apply(view_());
+    const bool is_inspected = inspected_ && began - *inspected_ < kCheckInterval;
+    if (is_available(*view_()) && !is_inspected) co_await inspect(view_());
+    const bool is_current = first_committed_ && view_()->applied >= *first_committed_;
+    if (is_current && !is_available(*view_())) {
+      // A forced quorum recovery can return to a format level without the cluster network.
+      (void)co_await ports_.network->apply(empty_plan);
+    } else if (is_current && !facts_.public_key.empty()) {
+      co_await apply(view_());
     }
     passes_done_ = pass;
     passed_.notify_all();
