@@ -169,6 +169,10 @@ core::Result<ComposeProject> load_default_files(ComposeOptions options, const st
         project.file, stack, found.back(), fmt::join(found, " -c "));
   } else if (project.is_merged_by_default) {
     project.notice = fmt::format("note: merging {}\n", fmt::join(found, ", "));
+  } else if (!choice.alternative.empty()) {
+    project.notice = fmt::format(
+        "note: using {0} from COMPOSE_FILE; if stack {1} was deployed from {2}, pass `-c {2}`\n",
+        project.file, stack, choice.alternative);
   }
   if (choice.alternative.empty() || project.parsed.has_errors()) return project;
   options.files = {choice.alternative};

@@ -34,14 +34,14 @@ class LocalNode(ContainerNode):
     def status(self, user, path="/v1/nodes", *options, **where):
         return self.call(user, path, *options, **where)[0]
 
-    def restart(self, config, *flags):
+    def restart(self, config, *flags, **where):
         if self.daemon:
             self.terminate()
         self.config.write_text(config)
         self.log.write_text("")
         self.flags = flags
         self.start()
-        wait_for("the node to be ready", lambda: self.status(ROOT_USER, "/ready") == 200, PATIENCE_SEC)
+        wait_for("the node to be ready", lambda: self.status(ROOT_USER, "/ready", **where) == 200, PATIENCE_SEC)
 
     def doctor(self):
         return self.host.run("sh", "-c", '"$@"; true', "sh", BINARY, "doctor", "containers", "--config", self.config)
@@ -78,6 +78,11 @@ def test_users_are_identified_on_an_ipv6_listener(node):
     node.restart(node.written + '  listen: "[::]:8420"\n', "--insecure-allow-remote")
     for address in ("[::1]", "127.0.0.1"):
         assert [node.status(user, address=address) for user in (ROOT_USER, MEMBER, OUTSIDER)] == [200, 200, 401]
+
+
+def test_the_cli_reaches_an_ipv6_loopback_listener(node):
+    node.restart(node.written + '  listen: "[::1]:8420"\n', address="[::1]")
+    assert "voter" in node.run("node", "ls", "--api", "http://[::1]:8420")
 
 
 def test_a_client_that_has_closed_its_socket_is_not_root(node):

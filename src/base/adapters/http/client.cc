@@ -57,6 +57,12 @@ bool is_interim(unsigned status) {
   return status >= 100 && status < 200;
 }
 
+/// An IPv6 address needs brackets. A Unix socket has no port.
+std::string authority_of(const std::string& host, const std::string& port) {
+  if (port.empty()) return host;
+  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
+}
+
 }  // namespace
 
 class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
@@ -66,7 +72,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       : executor_(executor),
         socket_(executor),
         timer_(executor),
-        authority_(port.empty() ? host : host + ":" + port),
+        authority_(authority_of(host, port)),
         name_(options.server_name.empty() ? authority_ : options.server_name),
         host_(std::move(host)),
         port_(std::move(port)),

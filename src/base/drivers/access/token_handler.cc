@@ -28,8 +28,8 @@ core::HttpResponse reply_to(const core::Result<void>& done) {
 
 /// `{"name", "fields": {...}}`, as permit::fields_of() has them.
 core::Result<permit::Token> token_in(const std::string& body) {
-  const Json asked = core::json_or_null<Json>(body, kMaxTokenBodyBytes);
-  const bool is_good = asked.is_object() && asked.contains("name") && asked["name"].is_string() &&
+  TRY(const Json asked, core::read_json_body(body, kMaxTokenBodyBytes));
+  const bool is_good = asked.contains("name") && asked["name"].is_string() &&
                        asked.contains("fields") && asked["fields"].is_object();
   if (!is_good) {
     return core::fail(core::Errc::invalid,

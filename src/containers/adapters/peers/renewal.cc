@@ -204,8 +204,11 @@ ports::Task<void> run_renewal(PeerHubPtr hub, ports::Signal& stopped, WorkerPool
         spdlog::info("renewed this node's certificate");
       } else if (done.error().context != told) {
         told = done.error().context;
-        spdlog::warn("cannot renew this node's certificate, which expires in {} days: {}",
-                     (facts->ends_ms - now) / kDayMs, told);
+        const std::string expiry =
+            facts->ends_ms < now
+                ? "has expired according to this node's clock"
+                : fmt::format("expires in {} days", (facts->ends_ms - now) / kDayMs);
+        spdlog::warn("cannot renew this node's certificate, which {}: {}", expiry, told);
       }
     }
     if (!hub->members.empty() && hub->members != hub->identity.members) {

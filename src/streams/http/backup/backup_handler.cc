@@ -147,12 +147,7 @@ struct Call {
 core::Result<Call> parse_call(Route route, const std::string& text) {
   Call call{.route = route};
   if (route.action == Action::list) return call;
-  const Json body = core::json_or_null<Json>(text, kMaxBodyBytes);
-  if (!body.is_object()) {
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format("the body must be a JSON object of at most {} bytes", kMaxBodyBytes));
-  }
+  TRY(const Json body, core::read_json_body(text, kMaxBodyBytes));
   if (route.action == Action::begin) {
     TRY(call.location, text_field(body, "location"));
   } else if (route.action == Action::snapshot) {

@@ -180,12 +180,9 @@ ports::Task<void> BalanceHandler::handle(ports::HttpExchange& exchange) {
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
   BalanceJson body;
   if (request.method == core::HttpMethod::post) {
-    body = core::json_or_null<BalanceJson>(request.body, kMaxBalanceBody);
-    if (!body.is_object()) {
-      co_return exchange.respond(error_reply(
-          400, "invalid",
-          fmt::format("the body must be a JSON object of at most {} bytes", kMaxBalanceBody)));
-    }
+    auto parsed = core::read_json_body(request.body, kMaxBalanceBody);
+    if (!parsed) co_return exchange.respond(error_reply(400, "invalid", parsed.error().context));
+    body = std::move(*parsed);
   } else if (!is_read || !route->suffix.empty()) {
     const std::string_view allowed = route->suffix.empty() ? "GET, HEAD, POST" : "POST";
     core::HttpResponse response = error_reply(

@@ -68,12 +68,6 @@ CompactionReply get_compaction(const EngineContext& context, std::string text) {
   co_return co_await list_compacted_topics(context, *page);
 }
 
-/// Returns null if the text is too long or malformed.
-RouteJson compaction_body(std::string_view text) {
-  RouteJson body = core::json_or_null<RouteJson>(text, kMaxCompactionBody);
-  return body.is_object() && body.size() == 1 ? body : RouteJson();
-}
-
 std::optional<std::string> topic_in_body(const RouteJson& body) {
   const auto topic = body.find("topic");
   if (topic == body.end() || !topic->is_string()) return std::nullopt;
@@ -137,7 +131,9 @@ ports::Task<void> CompactionHandler::handle(ports::HttpExchange& exchange) {
       co_return exchange.respond(wrong_method(target.path, "POST"));
     }
     const auto post = target.path == kRunPath ? post_run : post_enable;
-    reply = post(context_, compaction_body(request.body));
+    auto body = core::read_json_body(request.body, kMaxCompactionBody);
+    if (!body) co_return exchange.respond(error_reply(400, "invalid", body.error().context));
+    reply = post(context_, body->size() == 1 ? std::move(*body) : RouteJson());
   } else {
     co_return co_await next_.handle(exchange);
   }

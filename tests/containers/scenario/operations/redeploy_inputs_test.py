@@ -111,6 +111,13 @@ def test_a_stack_from_one_file_gets_no_other_file_by_default(project, files):
     assert project.stored("version") == version
 
 
+def test_a_deploy_names_the_listed_file_if_neither_file_has_the_deployed_text(project):
+    project.write({"compose.yaml": compose(), "dev.yaml": compose(labels={"dev": "yes"}), ".env": "COMPOSE_FILE=dev.yaml"})
+    project.deploy("-c", "compose.yaml")
+    project.write({"compose.yaml": compose() + "\n# edited"})
+    assert "using dev.yaml from COMPOSE_FILE" in project.deploy()
+
+
 def test_the_override_file_is_merged_for_a_new_stack_and_then_as_in_the_latest_deploy(project):
     override = "compose.override.yaml"
     project.write({"compose.yaml": compose(), override: DEV_VOLUME, "prod.yaml": DEV_LABEL})

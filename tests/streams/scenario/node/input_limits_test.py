@@ -14,6 +14,8 @@ def test_admin_routes_refuse_deep_and_wide_json(new_node):
                   "compaction/enable", "compaction/run", "backups/begin", "backups/1/end"):
         assert [post(f"/admin/{route}", body).status_code for body in (DEEP, WIDE)] == [400, 400], route
     assert "nested more than 128 levels" in post("/admin/transfer").text
+    for route in ("tokens", "balance", "backups/begin", "compaction/run"):
+        assert "nested more than 128 levels" in post(f"/admin/{route}", "[" * 200 + "]" * 200).text, route
     assert [post(path).status_code for path in ("/ready", "/admin/nodes/x", "/admin/backups/x")] == [405, 404, 404]
     assert post("/admin/nodes/1", '{"slots":2}').status_code == 200
 

@@ -143,7 +143,8 @@ ApiJson ready_json(const ApiMoment& moment) {
   if (!is_known) {
     json["reason"] =
         "this node is not in the cluster's member list; it is still catching up, was removed, or "
-        "must rejoin after a forced quorum recovery";
+        "must rejoin after a forced quorum recovery; if it cannot connect to other nodes, check "
+        "its log and its clock";
   } else if (status.is_fenced) {
     json["reason"] = status.fenced_because;
   } else if (!status.has_quorum) {
