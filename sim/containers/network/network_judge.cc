@@ -114,6 +114,11 @@ void NetworkJudge::note(std::string breach) {
 }
 
 void NetworkJudge::note_apply(ContainerHost& host) {
+  // A node can return and fail again between two calls of look().
+  for (const auto& other : hosts_) {
+    if (must_be_fenced(*host.daemon()->view(), *other)) continue;
+    fenced_since_.erase({host.id(), other->id()});
+  }
   const core::Index index = host.daemon()->view()->applied;
   const core::Index before = std::exchange(applied_[host.id()], index);
   if (index >= before) return;
