@@ -88,7 +88,8 @@ def test_the_stream_rules_name_existing_mutants():
 
 def test_the_container_rules_name_every_mutant_of_the_container_nodes_and_only_existing_ones():
     named = named_mutants(rule_rows("CQ"))
-    assert named - mutants_in("containers/mutants/raft") == mutants_in("containers/mutants/containers", "containers/mutants/quorum")
+    raft = mutants_in("containers/mutants/raft")
+    assert named - raft == mutants_in("containers/mutants/*") - raft
 
 
 def test_every_container_rule_is_cited_by_a_test_or_mutant(test_files):  # Q34
