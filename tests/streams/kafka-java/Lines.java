@@ -56,7 +56,10 @@ class Lines {
     @Override public List<SourceRecord> poll() throws InterruptedException {
       List<SourceRecord> found = new ArrayList<>();
       try {
-        for (String line : Files.readAllLines(Path.of(file)).stream().skip(next).toList()) {
+        String text = Files.readString(Path.of(file));
+        // Text after the last newline is still being written.
+        String complete = text.substring(0, text.lastIndexOf('\n') + 1);
+        for (String line : complete.lines().skip(next).toList()) {
           found.add(new SourceRecord(Map.of("file", file), Map.of("line", ++next), topic,
               Schema.STRING_SCHEMA, line));
         }

@@ -55,7 +55,7 @@ def cluster(request, shared_cluster):
 def writers(cluster, drive="shared"):
     """The containers in the order of their writes. A container that wrote after its successor appears twice."""
     file = cluster.shared / drive / "app/writes"
-    lines = file.read_text().split() if file.exists() else []
+    lines = file.read_text().split("\n")[:-1] if file.exists() else []  # The last line can be incomplete.
     return [line for number, line in enumerate(lines) if number == 0 or line != lines[number - 1]]
 
 

@@ -188,11 +188,12 @@ def test_connect_carries_lines_from_file_to_file_through_restarts(new_kafka_node
     def say():
         some = [f"line {number}" for number in range(len(said), len(said) + 300)]
         said.extend(some)
+        # A reader can see part of a write. The file always ends inside a line, so that every run has that case.
         with source.open("a") as file:
-            file.write("\n".join(some) + "\n")
+            file.write(("\n".join(said) + "\nlin")[file.tell():])
 
     def wait():
-        connect.worker.wait("all lines", lambda: sink.exists() and len(sink.read_text().splitlines()) >= len(said))
+        connect.worker.wait("all lines", lambda: sink.exists() and sink.read_text().count("\n") >= len(said))
     say()
     connect.add("source", connector_class="Lines$Source", file=str(source), topic="lines")
     connect.add("sink", connector_class="Lines$Sink", file=str(sink), topics="lines")
