@@ -80,6 +80,11 @@ def wait_for(what, condition, patience_sec=PATIENCE_SEC):
         time.sleep(0.02)
 
 
+def complete_lines(file):
+    """The lines of a file that another process appends to, without an unfinished last one. A missing file has none."""
+    return file.read_text().split("\n")[:-1] if file.exists() else []
+
+
 def _end_with_parent():
     """In the child: a test run that is killed leaves no node behind."""
     ctypes.CDLL(None).prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG

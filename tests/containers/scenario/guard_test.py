@@ -10,7 +10,7 @@ import uuid
 import pytest
 
 import guard_client
-from conftest import BINARY, SANITIZED, _end_with_parent, wait_for
+from conftest import BINARY, SANITIZED, _end_with_parent, complete_lines, wait_for
 from docker_host import GROUPS, IMAGE, docker_network  # noqa: F401 (a fixture)
 from guard_client import GuardClient, now
 
@@ -58,7 +58,7 @@ class Guarded:
     def writes(self):
         """When the container wrote, by the machine's clock; the last line may be torn."""
         path = self.data / "writes"
-        return [float(line.split()[0]) for line in path.read_text().split("\n")[:-1]] if path.exists() else []
+        return [float(line.split()[0]) for line in complete_lines(path)]
 
     def pid_of_guard(self):
         for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):

@@ -11,7 +11,7 @@ from drive_cluster import shell_service
 from fuse_drives import FuseCluster
 from prometheus_client.parser import text_string_to_metric_families
 
-from conftest import wait_for
+from conftest import complete_lines, wait_for
 
 SETTINGS = {"probe_interval": "500ms", "fence_timeout": "5s", "node_timeout": "8s", "stop_grace": "1s", "drive_timeout": "5m"}
 HANDOVER_WAIT_SEC = 1.5 + 5 + 0.25 + 1 + 1
@@ -54,8 +54,7 @@ def cluster(request, shared_cluster):
 
 def writers(cluster, drive="shared"):
     """The containers in the order of their writes. A container that wrote after its successor appears twice."""
-    file = cluster.shared / drive / "app/writes"
-    lines = file.read_text().split("\n")[:-1] if file.exists() else []  # The last line can be incomplete.
+    lines = complete_lines(cluster.shared / drive / "app/writes")
     return [line for number, line in enumerate(lines) if number == 0 or line != lines[number - 1]]
 
 

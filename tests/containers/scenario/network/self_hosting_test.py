@@ -13,7 +13,7 @@ from network_lab import network_cluster
 from program_images import POSTGRES_IMAGE, copy_with_libraries, image, import_postgres
 from s3_server import PROGRAM as VERSITYGW
 
-from conftest import BINARY, ROOT, wait_for
+from conftest import BINARY, ROOT, complete_lines, wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.load, pytest.mark.timeout(1500)]
 STACK = ROOT / "packaging/streams-stack.yaml"
@@ -47,7 +47,7 @@ class Verifier:
 
     def lines(self):
         """The journal's complete lines, without their checksums."""
-        return [line.split()[1:] for line in self.journal.read_text().split("\n")[:-1]] if self.journal.exists() else []
+        return [line.split()[1:] for line in complete_lines(self.journal)]
 
     def wait_for_writes(self):
         """Waits until each stream or partition has acknowledged a new append."""

@@ -8,7 +8,7 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient
 
 from cluster import cluster  # noqa: F401
-from conftest import free_port, wait_for
+from conftest import complete_lines, free_port, wait_for
 from java_program import HOME, start_broker, start_java  # noqa: F401
 from kafka_test import consume, make_topic, new_kafka_node, produce, settings_of  # noqa: F401
 from kafka_transactions_test import read
@@ -193,7 +193,7 @@ def test_connect_carries_lines_from_file_to_file_through_restarts(new_kafka_node
             file.write(("\n".join(said) + "\nlin")[file.tell():])
 
     def wait():
-        connect.worker.wait("all lines", lambda: sink.exists() and sink.read_text().count("\n") >= len(said))
+        connect.worker.wait("all lines", lambda: len(complete_lines(sink)) >= len(said))
     say()
     connect.add("source", connector_class="Lines$Source", file=str(source), topic="lines")
     connect.add("sink", connector_class="Lines$Sink", file=str(sink), topics="lines")
