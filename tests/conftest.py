@@ -4,6 +4,7 @@ import os
 import pathlib
 import random
 import resource
+import selectors
 import signal
 import socket
 import subprocess
@@ -83,6 +84,14 @@ def wait_for(what, condition, patience_sec=PATIENCE_SEC):
 def complete_lines(file):
     """The lines of a file that another process appends to, without an unfinished last one. A missing file has none."""
     return file.read_text().split("\n")[:-1] if file.exists() else []
+
+
+def readable(files, timeout_sec=None):
+    """Waits until some of the sockets or descriptors can be read, and returns those. Works with any descriptor number."""
+    with selectors.PollSelector() as selector:
+        for file in files:
+            selector.register(file, selectors.EVENT_READ)
+        return [key.fileobj for key, _ in selector.select(timeout_sec)]
 
 
 def _end_with_parent():

@@ -5,7 +5,6 @@ import fcntl
 import json
 import os
 import pty
-import select
 import signal
 import socket
 import ssl
@@ -17,7 +16,7 @@ import pytest
 import requests
 
 from certificates import make_certificate
-from conftest import BINARY, wait_for
+from conftest import BINARY, readable, wait_for
 from container_cluster import NO_PULL, PATIENCE_SEC, ContainerCluster, ContainerNode
 from docker_host import IMAGE, Network, docker_network  # noqa: F401
 
@@ -142,7 +141,7 @@ def test_a_terminal_is_raw_follows_resizes_and_is_restored(cluster):
 
     def shows(text, typed=b""):
         os.write(master, typed)
-        while select.select([master], [], [], 0.2)[0]:
+        while readable([master], 0.2):
             seen.extend(os.read(master, 4096))
         return text in seen
 

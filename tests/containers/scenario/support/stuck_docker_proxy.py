@@ -1,10 +1,11 @@
 """A proxy on Docker's socket that loses some requests: they are neither carried out nor answered."""
 import contextlib
 import re
-import select
 import socket
 import socketserver
 import threading
+
+from conftest import readable
 
 
 class StuckDockerProxy(socketserver.ThreadingUnixStreamServer):
@@ -22,7 +23,7 @@ class StuckDockerProxy(socketserver.ThreadingUnixStreamServer):
         with socket.socket(socket.AF_UNIX) as docker, contextlib.suppress(OSError):
             docker.connect(self.docker_socket)
             while True:
-                for side in select.select([client, docker], [], [])[0]:
+                for side in readable([client, docker]):
                     data = side.recv(1 << 16)
                     if not data:
                         return
