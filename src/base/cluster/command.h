@@ -15,7 +15,7 @@ namespace cluster {
 // in pieces, 7 with a slack for placements, 8 with the log archive, backups and balancing
 // (docs/internals/formats/command-log.md).
 inline constexpr std::uint32_t kOldestFormat = 2;
-inline constexpr std::uint32_t kNewestFormat = 10;
+inline constexpr std::uint32_t kNewestFormat = 11;
 
 // What can happen to the nodes of a cluster. Both services take these into their own variant.
 

@@ -116,7 +116,7 @@ TEST(CommandLineTest, TimeoutAndPatienceAreBothAccepted) {
 TEST(CommandLineTest, TheVersionIsPrinted) {
   const Parsed parsed = parse({"--version"});
   EXPECT_EQ(parsed.output, std::string("clouduler ") + kVersion + " (commit " + build_commit() +
-                               ", stream format levels 2-10, container format levels 1-8)\n");
+                               ", stream format levels 2-11, container format levels 1-8)\n");
   EXPECT_EQ(parsed.status, kDone);
 }
 

@@ -47,6 +47,9 @@ inline constexpr std::uint32_t kAdoptionFormat = 6;
 /// The same for a PlaceStreams with a slack. Builds that read it keep to one in a cluster, too.
 inline constexpr std::uint32_t kSlackFormat = 7;
 
+/// The format level from which the command log can record lost data.
+inline constexpr std::uint32_t kLossFormat = 11;
+
 inline constexpr std::uint32_t kLastProducerEpoch = 32'766;  // That a producer gets; an i16.
 inline constexpr std::size_t kMaxParticipations = 10'000;    // Streams of one transaction.
 
