@@ -139,6 +139,7 @@ enum class ReadStatus : std::uint8_t {
   deleted,      // Soft-deleted.
   trimmed,      // Before the earliest retained record (`facts.start`).
   beyond_tail,  // After the tail: no offset of this stream.
+  lost,         // The records from `start` to before `next` were abandoned with their object.
 };
 
 /// Records [first, end) of stored batches, with the batches around them.

@@ -72,6 +72,9 @@ cmdlog::Outcome apply_one(View& state, const RequestCompaction& command);
 cmdlog::Outcome apply_one(View& state, const CleanExtents& command);
 cmdlog::Outcome apply_one(View& state, const FinishCleaning& command);
 
+// loss/apply_loss.cc
+cmdlog::Outcome apply_one(View& state, const AbandonRecords& command);
+
 // groups/apply_group_config.cc
 cmdlog::Outcome apply_one(View& state, const ConfigureGroup& command);
 /// Whether the group's name and settings are within the limits of ConfigureGroup.

@@ -16,6 +16,7 @@ bool makes_sense(const CompactObjects& command) {
   const auto sound = [&](const StreamRewrite& rewrite) {
     return !rewrite.from.empty() &&
            std::none_of(rewrite.from.begin(), rewrite.from.end(), is_new) &&
+           std::ranges::none_of(rewrite.from, &Extent::is_lost) &&
            rewrite.to.object == command.object && rewrite.to.base == rewrite.from.front().base &&
            rewrite.to.end == rewrite.from.back().end && rewrite.to.base < rewrite.to.end &&
            fits(rewrite.to, command.bytes);

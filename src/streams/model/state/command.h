@@ -16,6 +16,7 @@
 #include "streams/model/balance/balance_state.h"
 #include "streams/model/cleaner/cleaner_state.h"
 #include "streams/model/groups/group_config_state.h"
+#include "streams/model/loss/loss_state.h"
 #include "streams/model/producer/producer.h"
 #include "streams/model/state/extent.h"
 
@@ -376,15 +377,17 @@ struct ForgetProducers {
   bool operator==(const ForgetProducers&) const = default;
 };
 
-using Command = std::variant<
-    cluster::RegisterNode, cluster::Heartbeat, cluster::FenceNode, cluster::FenceSelf,
-    cluster::SetSlots, CreateStream, OpenStream, AdoptLife, ReleaseStream, ReserveObjects,
-    CommitObject, CompactObjects, TrimStream, DeleteStream, ExpireStream, TouchStreams,
-    AbandonObjects, ForgetObjects, cluster::FoundCluster, cluster::SetFormatLevel, cluster::OpenWal,
-    cluster::RecoverLife, cluster::AbandonWal, ReleaseStreams, PlaceStreams, TransferStream,
-    ReserveProducers, ConfigureTopic, DateStreams, BeginProducer, JoinTransaction, EndTransaction,
-    MarkStreams, ForgetProducers, NoteArchived, BeginBackup, ReportBackupCut, EndBackup,
-    SetBalancing, SetNodeMode, ReportTimeouts, ReportTraffic, MoveStreams, PinStream,
-    EnableCompaction, RequestCompaction, CleanExtents, FinishCleaning, ConfigureGroup>;
+using Command =
+    std::variant<cluster::RegisterNode, cluster::Heartbeat, cluster::FenceNode, cluster::FenceSelf,
+                 cluster::SetSlots, CreateStream, OpenStream, AdoptLife, ReleaseStream,
+                 ReserveObjects, CommitObject, CompactObjects, TrimStream, DeleteStream,
+                 ExpireStream, TouchStreams, AbandonObjects, ForgetObjects, cluster::FoundCluster,
+                 cluster::SetFormatLevel, cluster::OpenWal, cluster::RecoverLife,
+                 cluster::AbandonWal, ReleaseStreams, PlaceStreams, TransferStream,
+                 ReserveProducers, ConfigureTopic, DateStreams, BeginProducer, JoinTransaction,
+                 EndTransaction, MarkStreams, ForgetProducers, NoteArchived, BeginBackup,
+                 ReportBackupCut, EndBackup, SetBalancing, SetNodeMode, ReportTimeouts,
+                 ReportTraffic, MoveStreams, PinStream, EnableCompaction, RequestCompaction,
+                 CleanExtents, FinishCleaning, ConfigureGroup, AbandonRecords>;
 
 }  // namespace stream

@@ -17,6 +17,10 @@ struct Extent {
   std::uint64_t bytes = 0;
   core::WallMs newest_ms = 0;  // The largest time of its records.
   bool operator==(const Extent&) const = default;
+
+  /// Whether the records were abandoned (AbandonRecords). The extent still keeps its object from
+  /// being deleted, but must not be read. Since kLossFormat.
+  bool is_lost() const { return bytes == 0; }
 };
 
 /// Consecutive extents of one stream, and the extent that replaces them.

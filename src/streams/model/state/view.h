@@ -90,6 +90,9 @@ struct ObjectRow {
   std::uint64_t live = 0;   // Bytes of those extents: what of it is not garbage.
   core::Index doomed_at{};  // The entry that doomed it.
   bool operator==(const ObjectRow&) const = default;
+
+  /// Whether the store must have the object: it is committed, and not all its extents are lost.
+  bool is_needed() const { return state == ObjectState::committed && live > 0; }
 };
 
 /// A fork that reads its parent's records from `from` on (up to its fork point). Ordered so that
