@@ -1,7 +1,10 @@
 #include "streams/adapters/s3/aws_settings.h"
 
+#include <pwd.h>
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
@@ -20,10 +23,25 @@ std::optional<std::string> process_variable(const std::string& name) {
   return value;
 }
 
+std::optional<std::string> home_directory(const std::string& user) {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 16384> buffer{};
+  const int error = user.empty()
+                        ? ::getpwuid_r(::getuid(), &entry, buffer.data(), buffer.size(), &found)
+                        : ::getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found);
+  if (error != 0 || found == nullptr) return {};
+  return entry.pw_dir;
+}
+
+Profile read_profile(const std::string& name) {
+  return {name, process_variable, read_aws_file, home_directory};
+}
+
 CredentialCache::Dependencies real_dependencies(const std::string& profile) {
   CredentialCache::Dependencies dependencies;
   dependencies.choose = [profile] {
-    return choose_source(process_variable, Profile(profile, process_variable, read_aws_file));
+    return choose_source(process_variable, read_profile(profile));
   };
   dependencies.fetch = fetch_credentials;
   // Only servers have this logger. spdlog's default one would write into a command's output.
@@ -39,12 +57,11 @@ CredentialCache::Dependencies real_dependencies(const std::string& profile) {
 
 }  // namespace
 
-AwsSettings settings_of(const LookUp& environment, const Profile& profile) {
+core::Result<AwsSettings> settings_of(const LookUp& environment, const Profile& profile) {
   AwsSettings settings;
   settings.region =
       find_setting(environment, profile, {"AWS_REGION", "AWS_DEFAULT_REGION"}, "region");
-  settings.endpoint = find_setting(environment, profile,
-                                   {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "endpoint_url");
+  TRY(settings.endpoint, find_endpoint(environment, profile, "s3", "AWS_ENDPOINT_URL_S3"));
   settings.ca_bundle = find_setting(environment, profile, {"AWS_CA_BUNDLE"}, "ca_bundle");
   return settings;
 }
@@ -56,9 +73,9 @@ core::Result<AwsSettings> read_aws_settings(const std::string& profile) {
   const std::lock_guard lock(mutex);
   if (const auto known = by_profile.find(profile); known != by_profile.end()) return known->second;
 
-  const Profile files(profile, process_variable, read_aws_file);
+  const Profile files = read_profile(profile);
   TRY(const CredentialSource source, choose_source(process_variable, files));
-  AwsSettings settings = settings_of(process_variable, files);
+  TRY(AwsSettings settings, settings_of(process_variable, files));
   settings.source = describe(source);
   if (const auto* fixed = std::get_if<EnvironmentKeys>(&source)) {
     settings.credentials = fixed->credentials;

@@ -23,7 +23,7 @@ struct AwsSettings {
 };
 
 /// Returns the region, endpoint and CA bundle of a profile, without credentials.
-AwsSettings settings_of(const LookUp& environment, const Profile& profile);
+core::Result<AwsSettings> settings_of(const LookUp& environment, const Profile& profile);
 
 /// Reads this process's environment and files. `profile` is the `profile=` of a URL, or empty. All
 /// callers share one cache for each profile. The call does not wait for the cache's first attempt.

@@ -31,9 +31,7 @@ Place completed(Place place, const AwsSettings& settings) {
   if (place.region.empty()) place.region = "us-east-1";
   if (place.endpoint.empty()) place.endpoint = settings.endpoint;
   while (place.endpoint.ends_with('/')) place.endpoint.pop_back();
-  if (place.endpoint.empty()) {
-    place.endpoint = fmt::format("https://s3.{}.amazonaws.com", place.region);
-  }
+  if (place.endpoint.empty()) place.endpoint = aws_endpoint("s3", place.region);
   place.is_path_style = uses_path_style(place);
   return place;
 }

@@ -146,6 +146,18 @@ bool uses_path_style(const Place& place) {
          place.bucket.find('.') != std::string::npos;
 }
 
+std::string aws_endpoint(std::string_view service, std::string_view region) {
+  constexpr std::pair<std::string_view, std::string_view> kPartitions[] = {
+      {"cn-", "amazonaws.com.cn"},    {"eusc-", "amazonaws.eu"},
+      {"us-iso-", "c2s.ic.gov"},      {"us-isob-", "sc2s.sgov.gov"},
+      {"eu-isoe-", "cloud.adc-e.uk"}, {"us-isof-", "csp.hci.ic.gov"}};
+  std::string_view domain = "amazonaws.com";
+  for (const auto& [prefix, own] : kPartitions) {
+    if (region.starts_with(prefix)) domain = own;
+  }
+  return fmt::format("https://{}.{}.{}", service, region, domain);
+}
+
 std::string host_of(std::string_view endpoint) {
   const std::size_t start = endpoint.find("://");
   std::string host(endpoint.substr(start == std::string_view::npos ? 0 : start + 3));

@@ -32,6 +32,9 @@ std::string text_of(const Place& place);
 /// set.
 bool uses_path_style(const Place& place);
 
+/// Amazon's endpoint for a service, in the domain of the region's partition.
+std::string aws_endpoint(std::string_view service, std::string_view region);
+
 /// `host:port` of an endpoint; its signature covers that.
 std::string host_of(std::string_view endpoint);
 

@@ -24,7 +24,8 @@ AwsSettings settings(Texts environment, const std::string& profile = "") {
                      "[profile other]\nregion=us-west-2\nendpoint_url=https://e\n"}};
   environment["HOME"] = "/h";
   return settings_of(look_up_in(environment),
-                     Profile(profile, look_up_in(environment), look_up_in(files)));
+                     Profile(profile, look_up_in(environment), look_up_in(files)))
+      .value();
 }
 
 TEST(AwsSettingsTest, VariablesComeFirst) {

@@ -9,6 +9,7 @@
 
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
+#include "streams/adapters/s3/place.h"
 
 namespace adapters::s3 {
 namespace {
@@ -67,6 +68,13 @@ bool is_local_credential_host(const std::string& host) {
          host == "169.254.170.23" || host == "[fd00:ec2::23]";
 }
 
+std::string first_variable(const LookUp& environment, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (std::string value = environment(name).value_or(""); !value.empty()) return value;
+  }
+  return {};
+}
+
 /// The links of the chain for one environment and profile.
 class Chain {
  public:
@@ -75,8 +83,9 @@ class Chain {
 
   Choice environment_keys() const {
     if (profile_.is_explicit()) return not_configured();
-    const Credentials keys{variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"),
-                           variable("AWS_SESSION_TOKEN")};
+    const Credentials keys{
+        variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"),
+        first_variable(environment_, {"AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"})};
     if (keys.access_key.empty() && keys.secret_key.empty()) return not_configured();
     if (keys.access_key.empty() || keys.secret_key.empty()) {
       return fail(Errc::invalid,
@@ -102,7 +111,7 @@ class Chain {
     }
     source.session_name = identity("AWS_ROLE_SESSION_NAME", "role_session_name");
     if (source.session_name.empty()) source.session_name = "clouduler";
-    source.sts_url = sts_url();
+    TRY(source.sts_url, sts_url());
     TRY_VOID(check_url(source.sts_url, "the STS endpoint (AWS_ENDPOINT_URL_STS)"));
     source.ca_bundle = setting({"AWS_CA_BUNDLE"}, "ca_bundle");
     return chosen(source);
@@ -111,9 +120,10 @@ class Chain {
   Choice profile_keys() const {
     bool is_partial = false;
     for (const auto read : {&Profile::in_credentials, &Profile::in_config}) {
+      std::string token = (profile_.*read)("aws_session_token");
+      if (token.empty()) token = (profile_.*read)("aws_security_token");
       const Credentials keys{(profile_.*read)("aws_access_key_id"),
-                             (profile_.*read)("aws_secret_access_key"),
-                             (profile_.*read)("aws_session_token")};
+                             (profile_.*read)("aws_secret_access_key"), token};
       if (!keys.access_key.empty() && !keys.secret_key.empty()) {
         return chosen(ProfileKeys{profile_.name(), keys});
       }
@@ -139,6 +149,12 @@ class Chain {
   Choice unusable_profile() const {
     for (const char* key : {"sso_start_url", "sso_session", "login_session"}) {
       if (!profile_.in_either(key).empty()) return unsupported(key);
+    }
+    if (!profile_.malformed().empty()) {
+      return fail(Errc::invalid,
+                  fmt::format("no credentials for S3: {} is neither a [section] nor a key = value "
+                              "line in a section; correct or remove the line",
+                              profile_.malformed()));
     }
     const bool is_named = profile_.is_explicit() || profile_.name() != "default";
     if (!is_named || profile_.exists()) return not_configured();
@@ -219,14 +235,15 @@ class Chain {
     return {};
   }
 
-  std::string sts_url() const {
-    std::string url = variable("AWS_ENDPOINT_URL_STS");
-    if (url.empty()) url = setting({"AWS_ENDPOINT_URL"}, "endpoint_url");
-    if (!url.empty()) return url;
+  core::Result<std::string> sts_url() const {
+    TRY(const std::string url,
+        find_endpoint(environment_, profile_, "sts", "AWS_ENDPOINT_URL_STS"));
+    // The variable also overrides a profile that a URL named, whose endpoint is meant for S3.
+    const std::string own = variable("AWS_ENDPOINT_URL_STS");
+    if (!url.empty()) return own.empty() ? url : own;
     const std::string region = setting({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region");
     if (region.empty()) return "https://sts.amazonaws.com";
-    return fmt::format("https://sts.{}.amazonaws.com{}", region,
-                       region.starts_with("cn-") ? ".cn" : "");
+    return aws_endpoint("sts", region);
   }
 
   core::Result<std::string> metadata_url() const {
@@ -286,13 +303,21 @@ std::string describe(const CredentialSource& source) {
 
 std::string find_setting(const LookUp& environment, const Profile& profile,
                          const std::vector<std::string>& variables, std::string_view key) {
-  std::string configured = profile.in_config(key);
-  if (profile.is_explicit() && configured.empty()) configured = profile.in_credentials(key);
-  if (profile.is_explicit() && !configured.empty()) return configured;
-  for (const std::string& name : variables) {
-    if (std::string value = environment(name).value_or(""); !value.empty()) return value;
-  }
-  return configured;
+  const std::string configured = profile.setting(key);
+  const std::string value = first_variable(environment, variables);
+  return value.empty() || (profile.is_explicit() && !configured.empty()) ? configured : value;
+}
+
+core::Result<std::string> find_endpoint(const LookUp& environment, const Profile& profile,
+                                        std::string_view service, const std::string& variable) {
+  const std::string is_ignored =
+      find_setting(environment, profile, {"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"},
+                   "ignore_configured_endpoint_urls");
+  if (core::equal_without_case(is_ignored, "true")) return std::string();
+  std::string value = first_variable(environment, {variable, "AWS_ENDPOINT_URL"});
+  if (!value.empty() && !profile.is_explicit()) return value;
+  TRY(const std::string configured, profile.endpoint(service));
+  return configured.empty() ? value : configured;
 }
 
 core::Result<std::vector<std::string>> split_command(std::string_view line) {

@@ -66,10 +66,14 @@ core::Result<CredentialSource> choose_source(const LookUp& environment, const Pr
 /// Names a source for logs and errors, without secrets.
 std::string describe(const CredentialSource& source);
 
-/// Returns the first of `variables` that is set, or else `key` of the config file. For a profile
+/// Returns the first of `variables` that is set, or else `key` of the profile. For a profile
 /// that a URL named, the key comes first.
 std::string find_setting(const LookUp& environment, const Profile& profile,
                          const std::vector<std::string>& variables, std::string_view key);
+
+/// The same for the endpoint of `service`, whose own variable is `variable`. Empty: not configured.
+core::Result<std::string> find_endpoint(const LookUp& environment, const Profile& profile,
+                                        std::string_view service, const std::string& variable);
 
 /// Splits a command into words by the quoting rules of a POSIX shell, and expands nothing.
 core::Result<std::vector<std::string>> split_command(std::string_view line);
