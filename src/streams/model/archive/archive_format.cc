@@ -78,6 +78,19 @@ std::string archive_reserve_name(core::ClusterIdentity cluster) {
   return archive_prefix(cluster) + "reserve";
 }
 
+core::Index first_needed_segment(const std::vector<ArchiveName>& names, const LogIdentity& log,
+                                 core::Index snapshot) {
+  // A node that loads a snapshot may start a segment inside another, so one more segment is kept.
+  std::vector<core::Index> starts;
+  for (const ArchiveName& name : names) {
+    if (name.log == log && !name.is_snapshot && name.index <= next(snapshot)) {
+      starts.push_back(name.index);
+    }
+  }
+  std::ranges::sort(starts);
+  return starts.size() < 2 ? core::Index{} : starts[starts.size() - 2];
+}
+
 std::vector<ArchiveName> obsolete_archive_objects(const std::vector<ArchiveName>& names,
                                                   const ArchiveName& newest) {
   core::Index fallback{};  // The snapshot before `newest`.
@@ -87,15 +100,7 @@ std::vector<ArchiveName> obsolete_archive_objects(const std::vector<ArchiveName>
     }
   }
   if (fallback == core::Index{}) return {};
-  // A node that loads a snapshot may start a segment inside another, so one more segment is kept.
-  std::vector<core::Index> starts;
-  for (const ArchiveName& name : names) {
-    if (name.log == newest.log && !name.is_snapshot && name.index <= next(fallback)) {
-      starts.push_back(name.index);
-    }
-  }
-  std::ranges::sort(starts);
-  const core::Index first_needed = starts.size() < 2 ? core::Index{} : starts[starts.size() - 2];
+  const core::Index first_needed = first_needed_segment(names, newest.log, fallback);
   std::vector<ArchiveName> obsolete;
   for (const ArchiveName& name : names) {
     const bool is_earlier_generation =

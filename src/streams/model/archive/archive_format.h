@@ -79,4 +79,8 @@ std::string archive_reserve_name(core::ClusterIdentity cluster);
 std::vector<ArchiveName> obsolete_archive_objects(const std::vector<ArchiveName>& names,
                                                   const ArchiveName& newest);
 
+/// The segments of `log` that start before the returned index have no entry after `snapshot`.
+core::Index first_needed_segment(const std::vector<ArchiveName>& names, const LogIdentity& log,
+                                 core::Index snapshot);
+
 }  // namespace stream

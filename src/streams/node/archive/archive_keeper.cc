@@ -28,6 +28,7 @@ Task<void> ArchiveKeeper::run() {
     co_await report();
     if (is_holder && done) done = co_await prune();
     if (is_holder && done) co_await keep_reserve();
+    if (is_holder && done) co_await find_damage();
     co_await watch_generation();
     if (!done && !is_failing_) {
       ports_.archive.log_line("updating the log archive failed and will be retried: " +
@@ -52,10 +53,18 @@ Task<core::Result<void>> ArchiveKeeper::renew_snapshot() {
   const stream::ArchiveState known = ports_.proposer.view()->archive;
   if (ports_.archive.own_snapshot() > known.snapshot) co_return core::Result<void>();
   const core::Index base = std::max(known.begins, known.snapshot);
-  const bool is_due = known.segments >= options_.snapshot_segments ||
+  const bool is_due = watch_.needs_snapshot(known) ||
+                      known.segments >= options_.snapshot_segments ||
                       raw(known.upto) >= raw(base) + options_.snapshot_entries;
   if (!is_due) co_return core::Result<void>();
   co_return co_await ports_.archive.archive_snapshot();
+}
+
+Task<void> ArchiveKeeper::find_damage() {
+  const auto damage = co_await watch_.step(ports_.proposer.view(), ports_.timers.now());
+  if (!damage || damage->empty()) co_return;  // A later pass retries a failed request.
+  ports_.archive.log_line("the log archive is damaged, so a new snapshot will be archived: " +
+                          *damage);
 }
 
 /// An idle node of a surviving old primary would otherwise serve stale reads for ever.
@@ -84,7 +93,16 @@ Task<core::Result<void>> ArchiveKeeper::prune() {
          co_await list_archive(ports_.store, stream::archive_prefix(newest.log.cluster)));
   std::vector<std::string> obsolete;
   if (std::ranges::find(names, newest) != names.end()) {
-    for (const auto& name : obsolete_archive_objects(names, newest)) {
+    std::vector<stream::ArchiveName> usable;
+    for (const auto& name : names) {
+      const bool is_replaced = name != newest && name.index <= newest.index;
+      if (is_replaced && watch_.corrupt().contains(name_of(name))) {
+        obsolete.push_back(name_of(name));
+      } else {
+        usable.push_back(name);
+      }
+    }
+    for (const auto& name : obsolete_archive_objects(usable, newest)) {
       obsolete.push_back(name_of(name));
     }
   }

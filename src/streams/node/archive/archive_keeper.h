@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 
+#include "streams/node/archive/archive_watch.h"
 #include "streams/node/archive/log_archive.h"
 
 namespace drivers {
@@ -21,10 +22,13 @@ struct ArchiveOptions {
   std::uint64_t snapshot_entries = 100'000;
   /// The size of the object that is deleted to make room in a full store; 0 for none.
   std::size_t reserve_bytes = 256u << 10;
+  /// The lease holder looks for lost archive objects this often.
+  core::Time watch_interval = std::chrono::minutes(1);
 };
 
 /// The background work for the log archive. Every node reports in the log what it has archived. The
 /// lease holder archives pending changes and snapshots, and deletes obsolete archive objects.
+/// It repairs a damaged archive with a new snapshot.
 class ArchiveKeeper {
  public:
   struct Ports {
@@ -36,7 +40,10 @@ class ArchiveKeeper {
   };
 
   ArchiveKeeper(Ports with, core::Life life, const ArchiveOptions& options)
-      : ports_(std::move(with)), life_(life), options_(options) {}
+      : ports_(std::move(with)),
+        life_(life),
+        options_(options),
+        watch_(ports_.store, options.watch_interval) {}
 
   /// Runs until it is cancelled.
   ports::Task<void> run();
@@ -46,12 +53,14 @@ class ArchiveKeeper {
   ports::Task<core::Result<void>> renew_snapshot();
   ports::Task<core::Result<void>> prune();
   ports::Task<void> report();
+  ports::Task<void> find_damage();
   ports::Task<void> watch_generation();
   ports::Task<void> keep_reserve();
 
   Ports ports_;
   const core::Life life_;
   const ArchiveOptions options_;
+  ArchiveWatch watch_;
   core::Index pruned_for_{};  // The snapshot whose predecessors were deleted.
   core::Time next_reserve_check_{0};
   std::optional<core::Time> generation_checked_at_;

@@ -26,6 +26,9 @@ class ArchiveAudit {
   /// An object exists but is corrupt. The gap that it leaves is not reported again.
   void add_corrupt(const stream::ArchiveName& name);
 
+  /// Continues the audit after the command log has listed more entries as archived.
+  void expect_upto(core::Index upto) { reported_.upto = upto; }
+
   /// Reports the parts that the command log lists as archived and that were not added.
   std::vector<Finding> finish() const;
 

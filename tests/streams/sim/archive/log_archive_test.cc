@@ -149,6 +149,36 @@ TEST_F(LogArchiveTest, AnIdleClusterWritesNothing) {
   EXPECT_EQ(store.counters().puts, puts);
 }
 
+TEST_F(LogArchiveTest, ALostOrCorruptObjectIsReplacedByOneSnapshot) {
+  start(kFirst);
+  const auto expect_repair = [this](const std::string& name) {
+    const core::Index needed = view(kFirst).archive.upto;
+    world.run_for(seconds(70));
+    const core::Index snapshot = view(kFirst).archive.snapshot;
+    EXPECT_GT(snapshot, needed) << name;
+    EXPECT_FALSE(store.find(name)) << name;
+    world.run_for(seconds(130));
+    EXPECT_EQ(view(kFirst).archive.snapshot, snapshot) << name;
+  };
+  const auto lose = [&](const std::string& name) {
+    store.erase(name);
+    expect_repair(name);
+  };
+  write("/a");
+  world.run_for(seconds(130));
+  ASSERT_TRUE(names("/snapshot").empty());
+  lose(names("/entries").front());
+  lose(names("/snapshot").back());
+  write("/b");
+  world.run_for(seconds(3));
+  lose(names("/entries").back());
+  write("/c");
+  world.run_for(seconds(3));
+  const std::string unread = names("/entries").back();
+  store.flip(unread, 20);
+  expect_repair(unread);
+}
+
 TEST_F(LogArchiveTest, TheArchiveStaysBounded) {
   node(kFirst).options().archive.snapshot_segments = 3;
   start(kFirst);
