@@ -123,7 +123,8 @@ core::Result<TransferWish> transfer_wish(const Invocation& invocation) {
 int transfer(const Invocation& invocation) {
   const auto moving = transfer_wish(invocation);
   if (!moving) return complain("admin transfer", moving.error());
-  return run_client([&](auto executor) { return run_transfer(executor, *moving); });
+  return run_client_within("admin transfer", moving->patience,
+                           [&](auto executor) { return run_transfer(executor, *moving); });
 }
 
 int set_slots(const Invocation& invocation) {

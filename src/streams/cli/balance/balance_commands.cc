@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -72,16 +73,18 @@ ports::Task<int> run_in_session(ports::asio::any_io_executor executor, Endpoints
   co_return finish(command, done);
 }
 
-int run_balance_action(const std::string& command, const Flags& flags,
+int run_balance_action(const std::string& command, const Flags& flags, bool has_timeout,
                        const core::Result<BalanceAction>& action) {
   if (!action) return complain(command, action.error());
   const auto endpoint = endpoints_of(flags, "admin-endpoint");
   if (!endpoint) return complain(command, endpoint.error());
   const auto is_json = flags.on("json");
   if (!is_json) return complain(command, is_json.error());
-  return run_client([&](const ports::asio::any_io_executor& executor) {
+  const auto body = [&](const ports::asio::any_io_executor& executor) {
     return run_in_session(executor, *endpoint, *is_json, command, *action);
-  });
+  };
+  if (!has_timeout) return run_client(body);
+  return run_client_within(command, flags.seconds("timeout", core::Time(0)).value(), body);
 }
 
 std::uint64_t count_in(const AdminJson& object, const char* name) {
@@ -257,8 +260,9 @@ core::Result<BalanceAction> unpin_action(const Invocation& invocation) {
 }
 
 CommandSpec with_action(CommandSpec spec, core::Result<BalanceAction> (*parse)(const Invocation&)) {
-  spec.run = [path = spec.path, parse](const Invocation& invocation) {
-    return run_balance_action(path, invocation.flags, parse(invocation));
+  const bool has_timeout = std::ranges::count(spec.flags, "timeout", &FlagSpec::name) > 0;
+  spec.run = [path = spec.path, has_timeout, parse](const Invocation& invocation) {
+    return run_balance_action(path, invocation.flags, has_timeout, parse(invocation));
   };
   return spec;
 }

@@ -250,9 +250,10 @@ core::Result<CompactOptions> compact_options(const Invocation& invocation) {
 int topic_compact(const Invocation& invocation) {
   const auto options = compact_options(invocation);
   if (!options) return complain(kCompactCommand, options.error());
-  return run_client([&options](const ports::asio::any_io_executor& executor) {
-    return run_compact(executor, *options);
-  });
+  return run_client_within(kCompactCommand, options->timeout,
+                           [&options](const ports::asio::any_io_executor& executor) {
+                             return run_compact(executor, *options);
+                           });
 }
 
 }  // namespace
