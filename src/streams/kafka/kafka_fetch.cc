@@ -146,6 +146,21 @@ void fence_if_stale(const stream::View& view, const std::string& topic, std::int
   fetched = std::move(fenced);
 }
 
+// kafka-go rewinds to offset 1 if a lone gap batch arrives before the fetch's wait time is over.
+// The margin covers its rounding of that time.
+constexpr std::chrono::milliseconds kGapWaitMargin{5};
+
+/// Returns the size of the gap batches in a response. They do not count toward the minimum size.
+std::size_t gap_bytes_in(const kafka::FetchAnswer& answer) {
+  std::size_t bytes = 0;
+  for (const auto& topic : answer.topics) {
+    for (const Fetched& one : topic.partitions) {
+      if (stream::starts_with_gap(one.records)) bytes += size_of(one.records);
+    }
+  }
+  return bytes;
+}
+
 bool is_final(ErrorCode error) {
   return error != ErrorCode::none;
 }
@@ -220,8 +235,14 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
     fail({core::Errc::corrupt, taken.error().context});
     co_return told;
   }
-  // The first batch is sent whatever its size, and some clients advance only by records.
-  stream::drop_leading_gaps(told.records);
+  stream::drop_gaps(told.records);
+  // A fork point or a failed read ended the reply in a gap. Some clients advance only by records.
+  const auto end = static_cast<std::int64_t>(*taken);
+  if (stream::starts_with_gap(told.records) && end > wanted.offset &&
+      end < (is_committed ? told.decided_end : told.high_watermark)) {
+    wanted.offset = end;
+    co_return co_await fetch_one(std::move(topic), wanted, room, is_first, is_committed);
+  }
   const core::Offset next = fit(told.records, most, is_first).value_or(*taken);
   if (!is_committed) co_return told;
   const core::Offset last = inherited.value_or(read->facts.tail);
@@ -303,12 +324,14 @@ void KafkaService::add_leaders(kafka::FetchAnswer& answer) const {
 ports::Task<kafka::FetchAnswer> KafkaService::fetch(kafka::FetchRequest request) {
   using namespace ports::asio::experimental::awaitable_operators;
   ports::Timers& timers = engine_.context().ports.timers;
-  const core::Time deadline =
+  const core::Time wait_end =
       timers.now() + std::chrono::milliseconds(std::max<std::int32_t>(request.max_wait_ms, 0));
   kafka::FetchAnswer answer;
   for (;;) {
     bool must_answer = is_ending_;
-    const std::size_t bytes = co_await fetch_all(request, answer, must_answer);
+    const std::size_t all_bytes = co_await fetch_all(request, answer, must_answer);
+    const std::size_t bytes = all_bytes - gap_bytes_in(answer);
+    const core::Time deadline = bytes < all_bytes ? wait_end + kGapWaitMargin : wait_end;
     const bool is_enough = bytes > 0 && bytes >= static_cast<std::size_t>(
                                                      std::max<std::int32_t>(request.min_bytes, 0));
     if (must_answer || is_enough || timers.now() >= deadline || request.min_bytes <= 0) break;

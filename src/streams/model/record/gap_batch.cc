@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "base/core/check.h"
 #include "base/core/encoding/crc32c.h"
@@ -11,6 +12,29 @@
 #include "streams/model/record/record_batch.h"
 
 namespace stream {
+namespace {
+
+/// Copies the batches only if a gap follows a record. Sets `last_gap` if there is a gap.
+void drop_gaps_of(core::Bytes& batches, core::Bytes& last_gap) {
+  const std::string_view all = batches.view();
+  std::string kept;
+  std::size_t after_gap = 0;
+  for (std::size_t at = 0; at < all.size();) {
+    const auto header = peek_batch(all.substr(at));
+    if (!header) break;  // The reader of the batches reports it.
+    if (header->records == 0) {
+      kept += all.substr(after_gap, at - after_gap);
+      last_gap = batches.slice(at, header->size);
+      after_gap = at + header->size;
+    }
+    at += header->size;
+  }
+  if (after_gap == 0) return;
+  batches = kept.empty() ? batches.slice(after_gap)
+                         : core::Bytes(std::move(kept.append(all.substr(after_gap))));
+}
+
+}  // namespace
 
 void append_gap_batch(std::string& out, core::Offset base, core::Offset end, core::Epoch epoch) {
   CHECK(base < end && end - base <= kMaxGapOffsets);
@@ -41,20 +65,17 @@ bool is_gap(const BatchSlice& slice) {
   return true;
 }
 
-void drop_leading_gaps(std::vector<core::Bytes>& batches) {
-  auto first = batches.begin();
-  while (first != batches.end()) {
-    const auto header = peek_batch(first->view());
-    if (!header || header->records > 0) break;
-    if (header->size < first->size()) {
-      *first = first->slice(header->size);
-    } else if (first + 1 == batches.end()) {
-      break;
-    } else {
-      ++first;
-    }
-  }
-  batches.erase(batches.begin(), first);
+void drop_gaps(std::vector<core::Bytes>& batches) {
+  core::Bytes last_gap;
+  for (core::Bytes& some : batches) drop_gaps_of(some, last_gap);
+  std::erase_if(batches, [](const core::Bytes& some) { return some.empty(); });
+  if (batches.empty() && !last_gap.empty()) batches.push_back(std::move(last_gap));
+}
+
+bool starts_with_gap(const std::vector<core::Bytes>& batches) {
+  if (batches.empty()) return false;
+  const auto header = peek_batch(batches.front().view());
+  return header && header->records == 0;
 }
 
 }  // namespace stream

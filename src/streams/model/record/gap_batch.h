@@ -22,7 +22,11 @@ void append_gap_batch(std::string& out, core::Offset base, core::Offset end, cor
 /// Whether the slice's range lies entirely in gap batches.
 bool is_gap(const BatchSlice& slice);
 
-/// Removes the gap batches at the front, except for the last batch of all.
-void drop_leading_gaps(std::vector<core::Bytes>& batches);
+/// Removes the gap batches, which Kafka does not send between records. If there are only gap
+/// batches, the last one stays, so that a consumer can advance to its end.
+void drop_gaps(std::vector<core::Bytes>& batches);
+
+/// Whether the first batch is a gap batch. After drop_gaps(), it is also the only batch.
+bool starts_with_gap(const std::vector<core::Bytes>& batches);
 
 }  // namespace stream
