@@ -56,7 +56,9 @@ ports::Task<core::Result<void>> commit_run(RunCommitter& committer, stream::Filt
 
 struct CleanerPass::Shared {
   Shared(const MemoryShares& shares, const stream::CleanerPlan& plan)
-      : memory(shares), keys(shares.keys), scan(keys, plan.dirty_from, newest_cleanable_ms(plan)) {}
+      : memory(shares),
+        keys(shares.keys),
+        scan(keys, plan.dirty_from, newest_cleanable_ms(plan), plan.aged_end) {}
 
   MemoryShares memory;
   stream::KeyIndex keys;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/core/future_time.h"
+#include "streams/model/cleaner/minimum_lag.h"
 #include "streams/model/topic.h"
 
 namespace stream {
@@ -103,6 +104,8 @@ std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, co
   plan.from = std::min(std::max(plan.floor, stored_from), row.end);
   plan.dirty_from = std::max(plan.from, progress.end);
   plan.expired_end = expired_end_of(progress.passes, plan.rules.delete_retention_ms, now);
+  // Trimmed records have lost their ages, and no consumer can read them.
+  plan.aged_end = std::max(row.start, appended_until(row, now - plan.rules.min_lag_ms));
   plan.backlog = backlog_of(row, progress, plan.floor);
   for (const Extent& extent : row.extents) {
     if (extent.end > plan.from) plan.largest_extent = std::max(plan.largest_extent, extent.bytes);

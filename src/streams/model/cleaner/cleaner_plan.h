@@ -33,7 +33,8 @@ struct CleanerPlan {
   core::Offset dirty_from = 0;
   core::Offset end = 0;  // The end of the uploaded records.
   core::Offset expired_end =
-      0;  // Tombstones and markers before here have outlived their retention.
+      0;                      // Tombstones and markers before here have outlived their retention.
+  core::Offset aged_end = 0;  // Records before here were appended at least the minimum lag ago.
   CleanerBacklog backlog{};
   std::uint64_t largest_extent = 0;  // In bytes, from `from` on.
   bool is_forced = false;            // The pass runs at any dirty ratio.

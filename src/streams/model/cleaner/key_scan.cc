@@ -24,7 +24,8 @@ core::Result<void> KeyScan::take(std::string_view batches, const TransactionScan
 
 KeyScan::State KeyScan::state_before(const BatchHeader& header,
                                      const TransactionScan* transactions) const {
-  if (newest_ms_ && header.max_timestamp > *newest_ms_) return State::blocked;
+  const bool has_new_timestamp = newest_ms_ && header.max_timestamp > *newest_ms_;
+  if (has_new_timestamp && header.end > aged_end_) return State::blocked;
   if (!is_transaction_data(header)) return State::reading;
   if (transactions == nullptr) return State::needs_transactions;
   if (header.base < transactions->decided_end()) return State::reading;

@@ -22,9 +22,11 @@ class KeyScan {
     blocked,             // The record at end() is too new, or its transaction is undecided.
   };
 
-  /// Stops at the first batch with a timestamp after `newest_ms`. `index` must outlive the scan.
-  KeyScan(KeyIndex& index, core::Offset from, std::optional<core::WallMs> newest_ms)
-      : index_(index), end_(from), newest_ms_(newest_ms) {}
+  /// Stops at the first batch that has a timestamp after `newest_ms` and ends after `aged_end`.
+  /// `index` must outlive the scan.
+  KeyScan(KeyIndex& index, core::Offset from, std::optional<core::WallMs> newest_ms,
+          core::Offset aged_end = 0)
+      : index_(index), end_(from), newest_ms_(newest_ms), aged_end_(aged_end) {}
 
   /// Takes whole batches, of which it skips those before end(). `transactions` is null until the
   /// scan has asked for it. corrupt, limit: a batch cannot be read.
@@ -41,6 +43,7 @@ class KeyScan {
   KeyIndex& index_;
   core::Offset end_;
   std::optional<core::WallMs> newest_ms_;
+  core::Offset aged_end_;
   std::uint64_t bytes_ = 0;
   State state_ = State::reading;
 };

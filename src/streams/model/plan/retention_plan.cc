@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/cleaner/minimum_lag.h"
 #include "streams/model/topic.h"
 
 namespace stream {
@@ -18,12 +20,7 @@ constexpr core::WallMs kTakenWithinMs = 10 * 60 * 1'000;
 
 /// The end of the records that were appended by `limit`, as far as the log knows.
 core::Offset old_until(const View& view, const StreamRow& row, core::WallMs limit) {
-  core::Offset end = 0;
-  if (row.ages) {
-    for (const StreamAge& age : *row.ages) {
-      if (age.at_ms <= limit) end = std::max(end, age.end);
-    }
-  }
+  core::Offset end = appended_until(row, limit);
   // Records from before anybody noted ages are no younger than the object that they are in. One
   // that was merged is younger than they are: then they are kept longer.
   for (const Extent& extent : row.extents) {
@@ -71,7 +68,8 @@ RetentionPlan plan_retention(const View& view, core::Life owner, RetentionPlace 
     const StreamRow& first = *view.find(id);
     const TopicRules rules = rules_of(&*first.topic);
     const std::optional<std::string> name = topic_of(view, first);
-    const bool forgets = name && (rules.keep_ms || rules.keep_bytes);
+    const core::WallMs min_lag_ms = rules.needs_keys ? cleaner_rules(*first.topic).min_lag_ms : 0;
+    const bool forgets = name && (rules.keep_ms || rules.keep_bytes || min_lag_ms > 0);
     for (std::int32_t index = id == from.topic ? from.partition : 0;; ++index) {
       if (looked++ == most) {
         plan.next = {id, index};
@@ -83,7 +81,10 @@ RetentionPlan plan_retention(const View& view, core::Life owner, RetentionPlace 
       if (one.row->owner != owner) continue;
       const core::Offset start = kept_from(view, *one.row, rules, now);
       if (start > one.row->start) plan.trims.push_back({one.id, start});
-      if (wants_age(*one.row, rules, now)) plan.undated.push_back(one.id);
+      if (wants_age(*one.row, rules, now) ||
+          needs_append_time(*one.row, min_lag_ms, rules.keep_ms.has_value(), now)) {
+        plan.undated.push_back(one.id);
+      }
     }
   }
   return plan;

@@ -36,7 +36,7 @@ struct RetentionPlan {
     bool operator==(const Trim&) const = default;
   };
   std::vector<Trim> trims;
-  std::vector<core::StreamId> undated;  // See wants_age().
+  std::vector<core::StreamId> undated;  // See wants_age() and needs_append_time().
   RetentionPlace next;                  // To go on from; the beginning, if this was the end.
   bool operator==(const RetentionPlan&) const = default;
 };
