@@ -7,8 +7,9 @@
 namespace drivers {
 namespace {
 
-// Clients show it as a directory.
-constexpr const char* kDirectory = "storage";
+// kafka-reassign-partitions copies this name into its rollback file. For any other name, it then
+// requests a move between log directories, which a node does not have.
+constexpr const char* kDirectory = "any";
 
 std::int64_t stored_bytes(const stream::StreamRow& row) {
   std::uint64_t bytes = 0;

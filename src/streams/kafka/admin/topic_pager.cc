@@ -3,12 +3,29 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/encoding/number.h"
 #include "streams/kafka/admin/admin_access.h"
 #include "streams/kafka/allowed_operations.h"
 #include "streams/model/topic.h"
 #include "streams/protocol/kafka/sasl.h"
 
 namespace drivers {
+namespace {
+
+// Bounds the size of a response. Kafka clusters rarely have more than five replicas.
+constexpr std::size_t kMaxInSyncCount = 16;
+
+/// kafka-topics reports a partition whose in-sync list is not longer than min.insync.replicas. The
+/// setting has no effect here, but it must read back unchanged, so the list repeats the leader.
+std::size_t in_sync_count(const stream::TopicSettings* settings) {
+  if (settings == nullptr) return 1;
+  const auto found = settings->find("min.insync.replicas");
+  if (found == settings->end()) return 1;
+  const std::size_t minimum = core::parse_number<std::size_t>(found->second).value_or(1);
+  return minimum > 1 ? std::min(minimum + 1, kMaxInSyncCount) : 1;
+}
+
+}  // namespace
 
 bool has_valid_cursor(const kafka::TopicPageRequest& request) {
   if (!request.cursor) return true;
@@ -50,6 +67,9 @@ std::size_t TopicPager::describe(const std::string& topic) {
     return 1;
   }
   described.id = {id->first, id->second};
+  if (const std::size_t count = in_sync_count(stream::settings_of(view_, topic)); count > 1) {
+    page_.in_sync_counts[topic] = count;
+  }
   const std::vector<stream::Partition> partitions = stream::partitions_of(view_, topic);
   std::size_t index = topic == start_.topic ? static_cast<std::size_t>(start_.partition) : 0;
   for (; index < partitions.size() && remaining_ > 0; ++index, --remaining_) {

@@ -7,16 +7,21 @@
 namespace kafka {
 namespace {
 
-void write_paged_partition(Writer& out, const MetadataAnswer::Partition& partition) {
+void write_leader_list(Writer& out, std::int32_t leader, std::size_t count) {
+  if (leader < 0) count = 0;
+  out.array(count);
+  for (std::size_t i = 0; i < count; ++i) out.i32(leader);
+}
+
+void write_paged_partition(Writer& out, const MetadataAnswer::Partition& partition,
+                           std::size_t in_sync_count) {
   write_error_code(out, partition.error);
   out.i32(partition.index);
   out.i32(partition.leader);
   out.i32(partition.leader_epoch);
   // The leader is the only replica and the only in-sync replica.
-  for (int list = 0; list < 2; ++list) {
-    out.array(partition.leader < 0 ? 0 : 1);
-    if (partition.leader >= 0) out.i32(partition.leader);
-  }
+  write_leader_list(out, partition.leader, 1);
+  write_leader_list(out, partition.leader, in_sync_count);
   out.array(0);  // Eligible leader replicas.
   out.array(0);  // Last known eligible leader replicas.
   out.array(0);  // Offline replicas.
@@ -55,7 +60,9 @@ void write_topic_page(Writer& out, const TopicPage& page) {
     out.uuid(topic.id);
     out.boolean(topic.is_internal);
     out.array(topic.partitions.size());
-    for (const auto& partition : topic.partitions) write_paged_partition(out, partition);
+    const auto found = page.in_sync_counts.find(topic.name.value_or(""));
+    const std::size_t in_sync = found == page.in_sync_counts.end() ? 1 : found->second;
+    for (const auto& partition : topic.partitions) write_paged_partition(out, partition, in_sync);
     out.i32(topic.operations);
     out.end_struct();
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,8 @@ core::Result<TopicPageRequest> read_topic_page(std::string_view body, const Requ
 struct TopicPage {
   std::vector<MetadataAnswer::Topic> topics;
   std::optional<TopicCursor> next;  // Empty on the last page.
+  /// By topic name, how often the in-sync replicas list the leader, if more than once.
+  std::map<std::string, std::size_t> in_sync_counts{};
 };
 void write_topic_page(Writer& out, const TopicPage& page);
 
