@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "streams/engine/storage/object_writer.h"
+#include "streams/model/backup/backup_rules.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -33,11 +34,14 @@ ports::Task<void> Uploader::run() {
   while (!is_stopping_) {
     if (!has_work()) {
       was_dirty = false;
+      is_backup_waiting_ = false;
       co_await wait_for_work();
       continue;
     }
     if (!was_dirty) due = context_.ports.timers.now() + context_.options.upload_interval;
     was_dirty = true;
+    const bool is_awaited = std::exchange(is_backup_waiting_, false);
+    if (is_awaited) due = context_.ports.timers.now();
     if (!cut_ && !is_enough() && context_.ports.timers.now() < due) {
       co_await (context_.upload_wanted.wait() || context_.ports.timers.sleep_until(due));
       continue;
@@ -53,9 +57,14 @@ ports::Task<void> Uploader::run() {
     }
     context_.log_line("data object upload failed, will be tried again: " +
                       uploaded.error().context);
+    // The backup's hold would keep deletions from freeing the space that its cut needs.
+    if (cut_ && cut_->failure().empty() && uploaded.error().code == core::Errc::full) {
+      cut_->fail(std::string(stream::kBackupLacksSpace) + ": " + uploaded.error().context);
+      continue;
+    }
     const core::Time wake = context_.ports.timers.now() + pause;
     pause = std::min(pause * 2, kLongestPause);
-    while (!is_stopping_ && context_.ports.timers.now() < wake) {
+    while (!is_stopping_ && !is_backup_waiting_ && context_.ports.timers.now() < wake) {
       co_await (finished_.wait() || context_.ports.timers.sleep_until(wake));
     }
   }

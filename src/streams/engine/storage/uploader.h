@@ -136,6 +136,7 @@ class Uploader {
 
   // Backups, uploader_backup.cc.
   void follow_backups(const stream::View& state);
+  void note_waiting_backup(std::string_view entry);
   /// Returns the active stream, or the copy that the cut has kept of a deleted one, or null.
   const ActiveStream* source(core::StreamId id);
   bool needs_upload(core::StreamId id);
@@ -160,8 +161,9 @@ class Uploader {
   bool is_running_ = false;
   bool is_stopping_ = false;
   bool is_waiting_for_work_ = false;
-  bool is_rest_left_ = false;     // More waits than the last object took.
-  std::optional<UploadCut> cut_;  // While set, nothing beyond it is uploaded.
+  bool is_rest_left_ = false;       // More waits than the last object took.
+  bool is_backup_waiting_ = false;  // The next round starts at once, even after a failure.
+  std::optional<UploadCut> cut_;    // While set, nothing beyond it is uploaded.
   std::shared_ptr<void> alive_ = std::make_shared<int>();  // For listeners that outlive this.
   Slice slice_;
   ports::Signal finished_;  // A round, or `run`, is over.

@@ -11,6 +11,10 @@ bool has_backup_format(const View& state) {
   return state.nodes.cluster.format_level >= kArchiveFormat;
 }
 
+bool allows_partial_backups(const View& state) {
+  return state.nodes.cluster.format_level >= kLossFormat;
+}
+
 bool is_valid_backup(const CompletedBackup& backup) {
   return !backup.id.empty() && backup.id.size() <= kMaxBackupIdBytes &&
          backup.location.size() <= kMaxBackupTextBytes;
@@ -19,14 +23,20 @@ bool is_valid_backup(const CompletedBackup& backup) {
 }  // namespace
 
 cmdlog::Outcome apply_one(View& state, const BeginBackup& command) {
-  if (!has_backup_format(state)) return {.verdict = cmdlog::Verdict::invalid};
-  if (!why_backup_must_wait(state).empty()) return {.verdict = cmdlog::Verdict::changed_since};
+  if (!has_backup_format(state) || (!command.skipped.empty() && !allows_partial_backups(state))) {
+    return {.verdict = cmdlog::Verdict::invalid};
+  }
+  if (!why_backup_must_wait(state, command.skipped).empty()) {
+    return {.verdict = cmdlog::Verdict::changed_since};
+  }
 
   std::erase_if(state.backups.running,
                 [&state](const auto& one) { return !state.nodes.is_live(one.second.coordinator); });
   RunningBackup backup{.coordinator = command.life, .began_ms = command.at_ms};
   // An incarnation without a WAL has acknowledged no records.
-  for (const cluster::LifeRow& row : state.nodes.lives) backup.pending.push_back(row.life);
+  for (const cluster::LifeRow& row : state.nodes.lives) {
+    if (state.nodes.is_live(row.life)) backup.pending.push_back(row.life);
+  }
   if (backup.pending.empty()) backup.next_object = state.next_object;
   const core::Index index = next(state.applied);
   state.backups.running.insert_or_assign(index, std::move(backup));
@@ -34,7 +44,9 @@ cmdlog::Outcome apply_one(View& state, const BeginBackup& command) {
 }
 
 cmdlog::Outcome apply_one(View& state, const ReportBackupCut& command) {
-  if (!has_backup_format(state) || command.failure.size() > kMaxBackupTextBytes) {
+  const std::size_t max_corrupt = allows_partial_backups(state) ? kMaxBackupCorruptStreams : 0;
+  if (!has_backup_format(state) || command.failure.size() > kMaxBackupTextBytes ||
+      command.corrupt.size() > max_corrupt) {
     return {.verdict = cmdlog::Verdict::invalid};
   }
   const auto found = state.backups.running.find(command.backup);

@@ -40,6 +40,16 @@ BackupCut::BackupCut(const View& barrier)
       followed_(barrier.applied),
       pending_(barrier.backups.running.at(barrier.applied).pending) {
   view_.backups.running.clear();
+  uploading_.insert(pending_.begin(), pending_.end());
+  for (const cluster::LifeRow& row : barrier.nodes.lives) {
+    if (!is_pending(row.life)) skipped_.insert(row.life.node);
+  }
+}
+
+bool BackupCut::is_truncated(core::StreamId id, const StreamRow& row) const {
+  if (row.deleted || row.ended) return false;
+  return corrupt_.contains(id) ||
+         (row.open && skipped_.contains(row.owner.node) && !uploading_.contains(row.owner));
 }
 
 bool BackupCut::is_pending(core::Life life) const {
@@ -85,6 +95,7 @@ void BackupCut::add_report(const ReportBackupCut& report) {
   if (report.backup != view_.applied || !is_pending(report.life)) return;
   if (report.failure.empty()) {
     std::erase(pending_, report.life);
+    corrupt_.insert(report.corrupt.begin(), report.corrupt.end());
   } else {
     failure_ = fmt::format("node {}: {}", core::raw(report.life.node), report.failure);
   }

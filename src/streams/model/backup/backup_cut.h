@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,10 @@ class BackupCut {
   /// Returns true after the last one.
   bool drop_unused_objects(std::size_t rows);
 
+  /// Whether the stream may lack acknowledged records at its end, which are in a corrupt or skipped
+  /// WAL.
+  bool is_truncated(core::StreamId id, const StreamRow& row) const;
+
   const View& view() const { return view_; }
 
  private:
@@ -40,6 +45,9 @@ class BackupCut {
   core::Index followed_;
   std::vector<core::Life> pending_;
   std::string failure_;
+  std::set<core::StreamId> corrupt_;
+  std::set<core::NodeId> skipped_;  // Nodes that had an unrecovered WAL at the barrier.
+  std::set<core::Life> uploading_;  // All incarnations that were pending at the barrier.
   core::ObjectId next_unchecked_{};
 };
 

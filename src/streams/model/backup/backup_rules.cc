@@ -14,13 +14,26 @@ const RunningBackup* find_running_backup(const View& view, core::Index backup) {
   return view.nodes.is_live(found->second.coordinator) ? &found->second : nullptr;
 }
 
-std::string why_backup_must_wait(const View& view) {
+std::vector<core::Life> plan_skipped_wals(const View& view, bool skips_all) {
+  std::vector<core::Life> skipped;
+  if (view.nodes.cluster.format_level < kLossFormat) return skipped;
   for (const cluster::LifeRow& row : view.nodes.lives) {
-    if (view.nodes.is_live(row.life)) continue;
+    const bool is_replayed =
+        std::ranges::any_of(view.nodes.lives, [&](const cluster::LifeRow& other) {
+          return other.life.node == row.life.node && view.nodes.is_live(other.life);
+        });
+    if (!view.nodes.is_live(row.life) && (is_replayed || skips_all)) skipped.push_back(row.life);
+  }
+  return skipped;
+}
+
+std::string why_backup_must_wait(const View& view, const std::vector<core::Life>& skipped) {
+  for (const cluster::LifeRow& row : view.nodes.lives) {
+    if (view.nodes.is_live(row.life) || std::ranges::count(skipped, row.life) > 0) continue;
     return fmt::format(
-        "the write-ahead log of node {} at epoch {} is not recovered yet and may have acknowledged "
+        "the write-ahead log of node {} at epoch {} {} and may have acknowledged "
         "records; if this persists, check `clouduler admin nodes` and the server logs",
-        core::raw(row.life.node), core::raw(row.life.epoch));
+        core::raw(row.life.node), core::raw(row.life.epoch), kBackupAwaitsWal);
   }
   std::size_t running = 0;
   for (const auto& [index, backup] : view.backups.running) {

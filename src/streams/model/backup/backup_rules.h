@@ -2,16 +2,27 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "streams/model/state/view.h"
 
 namespace stream {
 
+// Parts of failure reasons that other nodes and clients recognize, also across releases.
+inline constexpr std::string_view kBackupLacksSpace = "no space to upload its records";
+inline constexpr std::string_view kBackupSuperseded = "a newer backup to the same location began";
+inline constexpr std::string_view kBackupAwaitsWal = "is not recovered yet";
+
 /// Returns the backup, or null if it has ended or its coordinator's incarnation has.
 const RunningBackup* find_running_backup(const View& view, core::Index backup);
 
 /// Returns why BeginBackup would be rejected in this state, or an empty string.
-std::string why_backup_must_wait(const View& view);
+std::string why_backup_must_wait(const View& view, const std::vector<core::Life>& skipped = {});
+
+/// Returns BeginBackup::skipped. A restarted node uploads the records of its earlier WALs with its
+/// cut, so those are always skipped. `skips_all` adds the others, which makes the backup partial.
+std::vector<core::Life> plan_skipped_wals(const View& view, bool skips_all);
 
 /// Returns the running backup for which `life` has not reported its cut. There is at most one.
 std::optional<core::Index> pending_backup_of(const View& view, core::Life life);

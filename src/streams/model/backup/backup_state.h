@@ -19,6 +19,7 @@ inline constexpr std::size_t kMaxRunningBackups = 8;     // Each pins a view on 
 inline constexpr std::size_t kMaxCompletedBackups = 20;  // Every copy of the view has them.
 inline constexpr std::size_t kMaxBackupIdBytes = 128;
 inline constexpr std::size_t kMaxBackupTextBytes = 1024;  // Of a location or a failure reason.
+inline constexpr std::size_t kMaxBackupCorruptStreams = 65'536;  // In one node's report.
 
 /// A backup in progress. Objects that were in use at its start are not deleted.
 struct RunningBackup {
@@ -50,6 +51,9 @@ struct BackupState {
 struct BeginBackup {
   core::Life life;
   core::WallMs at_ms = 0;
+  /// Ended incarnations whose WALs the backup does not wait for. Since kLossFormat.
+  std::vector<core::Life> skipped{};
+  static constexpr std::size_t kFieldsAtFirst = 2;
   bool operator==(const BeginBackup&) const = default;
 };
 
@@ -58,6 +62,9 @@ struct ReportBackupCut {
   core::Life life;
   core::Index backup{};
   std::string failure{};  // If not empty: why the node cannot do that. The backup ends.
+  /// Streams whose commits end before corrupt WAL records. Since kLossFormat.
+  std::vector<core::StreamId> corrupt{};
+  static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const ReportBackupCut&) const = default;
 };
 
