@@ -8,6 +8,7 @@
 
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/rollback_audit.h"
+#include "streams/node/founding/database_recorder.h"
 #include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
 #include "streams/ports/shared_wal.h"
@@ -151,6 +152,8 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
   CO_TRY_VOID(co_await found());
   // Before the first node is registered nothing can be in the store.
   const bool may_be_new = nodes().rows.empty();
+  // A cluster with other markers but not this one would prevent unrelated clusters in the store.
+  if (may_be_new) CO_TRY_VOID(co_await write_database_marker());
   // In a cluster, check_rollback reports the log archive together with all other evidence.
   const auto check = options_.check_rollback ? check_object_names : check_objects;
   const auto objects = co_await check(proposer_, store_, options_.fresh_objects, may_be_new);
@@ -174,24 +177,38 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
     CO_TRY_VOID(co_await options_.check_rollback(place, !is_away, std::move(orphans)));
   }
   CO_TRY_VOID(own);
-  co_return Admitted{place, !is_away};
+  const bool is_recorded = co_await try_database_marker(!is_away);
+  co_return Admitted{place, !is_away, is_recorded};
+}
+
+Task<core::Result<void>> Admission::write_database_marker() {
+  return record_database(marker_stores(store_, wals_), nodes().cluster.identity,
+                         {options_.label, options_.founding.database});
+}
+
+/// A full or unavailable store must not keep an existing cluster down.
+Task<bool> Admission::try_database_marker(bool has_store) {
+  if (!has_store) co_return options_.founding.database.empty();
+  const auto written = co_await write_database_marker();
+  if (written) co_return true;
+  options_.log_line("could not record the cluster's database in its stores, and will retry: " +
+                    written.error().context);
+  co_return false;
 }
 
 /// Clusters may share a store, but an empty database is more often a wrong or a lost one.
 Task<void> Admission::warn_of_other_clusters() {
-  const std::string prefix = "clusters/";
-  const auto markers = co_await store_.list(prefix);
-  if (!markers) {
+  const MarkerStores stores(1, &store_);
+  const auto clusters = co_await find_clusters(stores);
+  if (!clusters) {
     options_.log_line("could not search the object store for other clusters: " +
-                      markers.error().context);
+                      clusters.error().context);
     co_return;
   }
   const core::ClusterIdentity own = nodes().cluster.identity;
   std::set<std::string> others;
-  for (const ports::ObjectInfo& marker : *markers) {
-    const std::string rest = marker.name.substr(prefix.size());
-    const auto cluster = core::parse_cluster_identity(rest.substr(0, rest.find('/')));
-    if (cluster && *cluster != own) others.insert(core::text_of(*cluster));
+  for (const stream::StoredCluster& cluster : *clusters) {
+    if (cluster.identity != own) others.insert(core::text_of(cluster.identity));
   }
   if (others.empty()) co_return;
   options_.log_line(fmt::format(
@@ -204,11 +221,24 @@ Task<void> Admission::warn_of_other_clusters() {
 
 Task<core::Result<void>> Admission::found() {
   if (!nodes().cluster.identity.is_known()) {
+    const MarkerStores stores = marker_stores(store_, wals_);
+    const auto allowed = co_await check_may_found(stores, options_.label, options_.founding);
+    // The stored cluster may be one that another node has just created in this database.
+    if (!allowed) CO_TRY_VOID(co_await proposer_.sync());
+    if (!allowed && !nodes().cluster.identity.is_known()) co_return allowed;
+  }
+  if (!nodes().cluster.identity.is_known()) {
     const stream::Command command =
         cluster::FoundCluster{options_.fresh_identity, options_.label, options_.newest_format};
     CO_TRY_VOID(co_await proposer_.propose_until_known(command));
   }
   const cluster::Founding& founding = nodes().cluster;
+  if (options_.founding.left_behind.contains(founding.identity)) {
+    options_.log_line(
+        fmt::format("--leave-behind {} names this node's own cluster; remove the flag, or the node "
+                    "will create an empty cluster if the database is lost",
+                    core::text_of(founding.identity)));
+  }
   if (founding.label == options_.label) co_return core::Result<void>();
   co_return fail(Errc::invalid,
                  fmt::format("--cluster-id {}: the command log belongs to cluster {} ({})",

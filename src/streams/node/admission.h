@@ -11,6 +11,7 @@
 #include "base/core/identity.h"
 #include "base/core/result.h"
 #include "base/ports/command_log.h"
+#include "streams/model/founding/founding_options.h"
 #include "streams/model/object/data_object.h"
 #include "streams/node/proposer.h"
 #include "streams/ports/object_store.h"
@@ -62,11 +63,12 @@ struct AdmissionOptions {
                                                 std::vector<stream::DataObject> orphans)>
       check_rollback{};
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
+  stream::FoundingOptions founding{};
 };
 
 /// What a start does before its node says anything in the log: founds the cluster if the log is
-/// empty, claims the stores, and compares them with the log. Changes nothing in a store that is not
-/// ours.
+/// empty and was not lost, claims the stores, and compares them with the log. Changes nothing in a
+/// store that is not ours.
 ///
 /// Whatever is not unavailable needs an operator; the line says what to do.
 class Admission {
@@ -80,11 +82,15 @@ class Admission {
     core::WalPlace wal_place;
     /// False: the object store is away. It must be checked before anything is written there.
     bool is_store_checked = false;
+    /// False: a store may lack the database marker, so the node must retry writing it.
+    bool is_database_recorded = true;
   };
   ports::Task<core::Result<Admitted>> run();
 
  private:
   ports::Task<core::Result<void>> found();
+  ports::Task<core::Result<void>> write_database_marker();
+  ports::Task<bool> try_database_marker(bool has_store);
   ports::Task<void> warn_of_other_clusters();
   ports::Task<core::Result<core::WalPlace>> claim_wals();
   ports::Task<core::Result<std::vector<FoundWal>>> find_wals();

@@ -8,6 +8,7 @@
 #include "streams/model/plan/failover_plan.h"
 #include "streams/model/plan/wal_stall_tracker.h"
 #include "streams/node/balance/balancer.h"
+#include "streams/node/founding/database_recorder.h"
 #include "streams/node/rollback/guard.h"
 #include "streams/node/rollback/recording_log.h"
 #include "streams/node/topics/marker_keeper.h"
@@ -65,6 +66,11 @@ ports::Task<core::Result<void>> Node::start() {
   loops_.spawn(run_proposer());
   CO_TRY(const Admission::Admitted admitted, co_await admit());
   wal_place_ = admitted.wal_place;
+  if (!admitted.is_database_recorded) {
+    loops_.spawn(retry_recording_database(
+        marker_stores(ports_.store, ports_.wals), proposer_->view()->nodes.cluster.identity,
+        {options_.label, options_.founding.database}, ports_.timers));
+  }
   loops_.spawn(run_archive());
   if (rollback_guard_) loops_.spawn(run_rollback_watch());
   make_heartbeat();
@@ -97,6 +103,7 @@ ports::Task<core::Result<Admission::Admitted>> Node::admit() {
   core::Random& random = ports_.random;
   options.node = options_.node;
   options.label = options_.label;
+  options.founding = options_.founding;
   options.fresh_identity = {random.next() | 1, random.next()};
   options.fresh_objects = {random.next() | 1, random.next()};
   options.fresh_wal = {random.next() | 1, random.next()};

@@ -51,6 +51,7 @@ struct NodeOptions {
   EngineOptions engine;
   ProposerOptions proposer;
   ArchiveOptions archive;
+  stream::FoundingOptions founding{};
 };
 
 /// One life of a stream node, without its adapters and its protocols: what the program and the

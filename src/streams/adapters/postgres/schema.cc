@@ -10,6 +10,9 @@ using core::fail;
 
 constexpr int kTries = 3;
 
+// As long as the creation of the command log's tables may take.
+constexpr std::chrono::seconds kTableSearchTimeout{30};
+
 /// Tables that are made together, and the one that says which format they have.
 struct Tables {
   const char* format;
@@ -98,7 +101,22 @@ core::Result<void> prepare(const Tables& tables, SqlSession& session) {
   return {};
 }
 
+core::Result<bool> has_tables(const Tables& tables, const PostgresPlace& place) {
+  SqlSession session(place, kTableSearchTimeout);
+  const auto version = version_of(tables, session);
+  if (!version) return tl::unexpected(refusal(tables, version.error(), session));
+  return *version != 0;
+}
+
 }  // namespace
+
+core::Result<bool> has_log_tables(const PostgresPlace& place) {
+  return has_tables(kLog, place);
+}
+
+core::Result<bool> has_object_table(const PostgresPlace& place) {
+  return has_tables(kObjects, place);
+}
 
 core::Result<void> prepare_schema(SqlSession& session) {
   return prepare(kLog, session);

@@ -16,6 +16,12 @@ core::Result<void> prepare_schema(SqlSession& session);
 /// both in one schema.
 core::Result<void> prepare_object_schema(SqlSession& session);
 
+/// Whether the tables of the command log exist. Blocks, and creates nothing. Errors are as above.
+core::Result<bool> has_log_tables(const PostgresPlace& place);
+
+/// Whether the table of objects exists. Blocks, and creates nothing. Errors are as above.
+core::Result<bool> has_object_table(const PostgresPlace& place);
+
 inline constexpr const char* kObjectTable = "object";
 
 }  // namespace adapters

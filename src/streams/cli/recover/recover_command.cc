@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "streams/cli/recover/recovery_output.h"
 #include "streams/cli/recover/recovery_stores.h"
 #include "streams/cli/server/object_stores.h"
+#include "streams/node/founding/cluster_search.h"
 #include "streams/node/recover/log_recovery.h"
 
 namespace app {
@@ -35,6 +37,7 @@ core::Result<RecoverRequest> parse_recover_request(const Flags& flags) {
     return flags.refuse("meta-url", "an in-memory command log cannot be recovered");
   }
   drivers::RecoveryOptions& options = request.options;
+  options.database = request.places.founding.database;
   if (flags.is_set("cluster")) {
     options.cluster = core::parse_cluster_identity(flags.text("cluster"));
     if (!options.cluster)
@@ -69,10 +72,24 @@ std::string why_not_recover(const RecoverRequest& request, const stream::Recover
   return *consent ? "" : "the recovery was declined";
 }
 
+/// In a shared bucket, the only recoverable cluster may be a healthy one with its own database.
+void warn_of_other_database(const FoundClusters& clusters, const std::string& database,
+                            stream::RecoveryReport& report) {
+  const auto chosen = std::ranges::find(clusters, report.cluster, &stream::StoredCluster::identity);
+  if (!report.is_needed || chosen == clusters.end()) return;
+  if (chosen->databases.empty() || chosen->databases.contains(database)) return;
+  report.warnings.push_back(
+      fmt::format("cluster {} will move to {}; nodes that use another database will stop",
+                  describe_cluster(*chosen), database));
+}
+
 ports::Task<core::Result<stream::RecoveryReport>> survey_stores(RecoveryStores& stores,
-                                                                const RecoverRequest& request) {
+                                                                const RecoverRequest& request,
+                                                                FoundClusters& clusters) {
   CO_TRY(const drivers::RecoveryPorts with, stores.open_for_survey());
+  CO_TRY(clusters, co_await drivers::find_clusters(drivers::marker_stores(with.store, with.wals)));
   CO_TRY(stream::RecoveryReport report, co_await drivers::survey_recovery(with, request.options));
+  warn_of_other_database(clusters, request.options.database, report);
   if (!stores.log_damage().empty()) {
     report.database = stream::DatabaseState::unreadable;
     report.warnings.push_back("the database is unreadable: " + stores.log_damage());
@@ -102,37 +119,51 @@ ports::Task<core::Result<stream::RecoveryReport>> replace_log(RecoveryStores& st
 }
 
 std::string recovered_text(const stream::RecoveryReport& report,
-                           const stream::RecoveryReport& surveyed) {
+                           const stream::RecoveryReport& surveyed, const FoundClusters& clusters) {
   const bool has_changed = report.losses != surveyed.losses;
   return fmt::format(
       "{}recovered {} streams up to entry {} as generation {}; start the nodes with this "
       "database\n",
-      has_changed ? "the losses have changed since the survey:\n" + recovery_text(report) : "",
+      has_changed ? "the losses have changed since the survey:\n" + recovery_text(report, clusters)
+                  : "",
       report.streams, raw(report.last_entry), report.generation);
+}
+
+std::string current_database_text(const stream::RecoveryReport& report,
+                                  const FoundClusters& clusters) {
+  std::string text = recovery_text(report, clusters) +
+                     "the database is not behind the stores: there is nothing to recover";
+  if (clusters.size() > 1) {
+    text += fmt::format(
+        " for cluster {}\nthe stores also hold the other clusters listed above; to recover one of "
+        "them, add --cluster IDENTITY and set --meta-url to an empty database",
+        core::text_of(report.cluster));
+  }
+  return text +
+         "\nif nodes may still be using another copy of the database, add --force to stop them\n";
 }
 
 ports::Task<int> run_recovery(ports::asio::any_io_executor executor, RecoverRequest request) {
   RecoveryStores stores(std::move(executor), request.places);
-  const auto surveyed = co_await survey_stores(stores, request);
+  FoundClusters clusters;
+  const auto surveyed = co_await survey_stores(stores, request, clusters);
   if (!surveyed) {
+    (void)print(failed_survey_output(clusters, request.is_json));
     const core::Errc code = surveyed.error().code;
     const bool is_refused = code == core::Errc::invalid || code == core::Errc::conflict;
     co_return complain(kRecoverCommand, surveyed.error().context, is_refused ? kUsage : kFailed);
   }
   if (!surveyed->is_needed) {
-    const std::string text = recovery_text(*surveyed) +
-                             "the database is not behind the stores: there is nothing to recover\n"
-                             "if nodes may still be using another copy of the database, add "
-                             "--force to stop them\n";
+    const std::string text = current_database_text(*surveyed, clusters);
     co_return finish(kRecoverCommand,
-                     print(request.is_json ? recovery_json(*surveyed, false) : text));
+                     print(request.is_json ? recovery_json(*surveyed, clusters, false) : text));
   }
   // The operator cannot accept findings that were not shown.
-  if (const auto shown = print(request.is_json ? "" : recovery_text(*surveyed)); !shown) {
+  if (const auto shown = print(request.is_json ? "" : recovery_text(*surveyed, clusters)); !shown) {
     co_return complain(kRecoverCommand, shown.error().context, kFailed);
   }
   if (const std::string reason = why_not_recover(request, *surveyed); !reason.empty()) {
-    if (request.is_json) (void)print(recovery_json(*surveyed, false));
+    if (request.is_json) (void)print(recovery_json(*surveyed, clusters, false));
     co_return complain(kRecoverCommand, "nothing was changed; " + reason, kUsage);
   }
   const auto report = co_await replace_log(stores, request, *surveyed);
@@ -143,8 +174,9 @@ ports::Task<int> run_recovery(ports::asio::any_io_executor executor, RecoverRequ
                            "command has succeeded",
                        kFailed);
   }
-  co_return finish(kRecoverCommand, print(request.is_json ? recovery_json(*report, true)
-                                                          : recovered_text(*report, *surveyed)));
+  co_return finish(kRecoverCommand,
+                   print(request.is_json ? recovery_json(*report, clusters, true)
+                                         : recovered_text(*report, *surveyed, clusters)));
 }
 
 int recover_main(const Invocation& invocation) {

@@ -15,6 +15,7 @@ namespace {
 
 using stream::DatabaseState;
 using stream::RecoveryReport;
+using Json = nlohmann::ordered_json;
 
 constexpr std::array kEntrySourceNames{"snapshot", "archive", "wal", "database"};
 constexpr std::array kEntrySourceTexts{"the snapshot", "the log archive", "a write-ahead log",
@@ -73,12 +74,49 @@ std::string wal_line(const stream::ReportedWal& wal) {
                      state);
 }
 
+std::string finding_line(const char* name, const std::string& value) {
+  return fmt::format("{:<12}{}\n", name, without_controls(value));
+}
+
+std::string findings_json_line(const Json& json) {
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+Json clusters_json(const FoundClusters& clusters) {
+  Json list = Json::array();
+  for (const stream::StoredCluster& cluster : clusters) {
+    list.push_back({{"cluster", core::text_of(cluster.identity)},
+                    {"name", cluster.label ? Json(*cluster.label) : Json()},
+                    {"databases", cluster.databases}});
+  }
+  return list;
+}
+
+Json missing_records_json(const RecoveryReport& report) {
+  Json list = Json::array();
+  for (const stream::LostRange& range : report.missing_records) {
+    list.push_back({{"stream", range.stream}, {"start", range.base}, {"end", range.end}});
+  }
+  return list;
+}
+
 }  // namespace
 
-std::string recovery_text(const RecoveryReport& report) {
+std::string failed_survey_output(const FoundClusters& clusters, bool is_json) {
+  if (clusters.empty()) return {};
+  if (is_json)
+    return findings_json_line({{"recovered", false}, {"clusters", clusters_json(clusters)}});
+  std::string text;
+  for (const stream::StoredCluster& cluster : clusters) {
+    text += finding_line("found", "cluster " + describe_cluster(cluster));
+  }
+  return text;
+}
+
+std::string recovery_text(const RecoveryReport& report, const FoundClusters& clusters) {
   std::string text;
   const auto add = [&text](const char* name, const std::string& value) {
-    text += fmt::format("{:<12}{}\n", name, without_controls(value));
+    text += finding_line(name, value);
   };
   add("cluster", fmt::format("{} ({})", core::text_of(report.cluster), report.label));
   add("generation", report.is_needed ? fmt::format("{}, to be replaced by {}",
@@ -93,6 +131,11 @@ std::string recovery_text(const RecoveryReport& report) {
   add("streams", std::to_string(report.streams));
   add("database", database_text(report));
   for (const stream::ReportedWal& wal : report.wals) add("WAL", wal_line(wal));
+  for (const stream::StoredCluster& other : clusters) {
+    if (other.identity != report.cluster) add("also found", "cluster " + describe_cluster(other));
+  }
+  for (const std::string& name : report.missing_objects) add("missing", "data object " + name);
+  for (const stream::LostRange& range : report.missing_records) add("unreadable", describe(range));
   for (const std::string& warning : all_warnings(report)) add("warning", warning);
   for (const std::string& loss : report.losses) add(report.is_needed ? "LOSS" : "warning", loss);
   if (!report.is_needed) return text;
@@ -103,8 +146,8 @@ std::string recovery_text(const RecoveryReport& report) {
   return text;
 }
 
-std::string recovery_json(const RecoveryReport& report, bool is_recovered) {
-  using Json = nlohmann::ordered_json;
+std::string recovery_json(const RecoveryReport& report, const FoundClusters& clusters,
+                          bool is_recovered) {
   Json wals = Json::array();
   for (const stream::ReportedWal& wal : report.wals) {
     wals.push_back({{"node", raw(wal.life.node)},
@@ -130,8 +173,11 @@ std::string recovery_json(const RecoveryReport& report, bool is_recovered) {
       {"wals", wals},
       {"warnings", all_warnings(report)},
       {"losses", report.losses},
-      {"may_be_lost", std::vector<std::string>(kAlwaysAtRisk.begin(), kAlwaysAtRisk.end())}};
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+      {"may_be_lost", std::vector<std::string>(kAlwaysAtRisk.begin(), kAlwaysAtRisk.end())},
+      {"clusters", clusters_json(clusters)},
+      {"missing_objects", report.missing_objects},
+      {"missing_records", missing_records_json(report)}};
+  return findings_json_line(json);
 }
 
 }  // namespace app

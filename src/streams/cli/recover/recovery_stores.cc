@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <cstdio>
-#include <filesystem>
 #include <random>
 #include <utility>
 
@@ -26,51 +25,32 @@ core::Random recovery_random() {
 
 }  // namespace
 
-std::string RecoveryStores::log_folder() const {
-  const auto folder = std::filesystem::path(places_.meta.path).parent_path();
-  return folder.empty() ? "." : folder.string();
-}
-
 core::Result<drivers::RecoveryPorts> RecoveryStores::open_for_survey() {
   TRY_VOID(check_credentials("--storage", places_.storage_path));
   TRY_VOID(check_credentials("--wal", places_.wal.path));
-  if (places_.meta.postgres) {
-    TRY(log_, adapters::PostgresLog::open(executor_, *places_.meta.postgres));
+  auto inspected = inspect_log(executor_, places_.meta);
+  if (inspected) {
+    log_ = std::move(inspected->log);
+    surveyed_.emplace(std::move(*inspected));
+  } else if (!places_.meta.postgres && inspected.error().code == core::Errc::corrupt) {
+    log_damage_ = fmt::format("SQLite cannot read {}", places_.meta.path);
+    TRY(log_, adapters::SqliteLog::open(executor_, ":memory:"));
   } else {
-    TRY_VOID(open_sqlite_copy());
+    return tl::unexpected(inspected.error());
   }
   return open_stores(true);
 }
 
-core::Result<void> RecoveryStores::open_sqlite_copy() {
-  TRY(const bool has_folder, adapters::exists(log_folder()));
-  if (has_folder) {
-    TRY(lock_, adapters::DirectoryLock::take(log_folder()));
-  }
-  TRY(const bool has_file, adapters::exists(places_.meta.path));
-  if (has_file) {
-    TRY(LogCopy copy, LogCopy::make(places_.meta.path));
-    const std::string path = copy_.emplace(std::move(copy)).path();
-    const auto name_original = [&](std::string text) {
-      const std::size_t at = text.find(path);
-      return at == std::string::npos ? text : text.replace(at, path.size(), places_.meta.path);
-    };
-    auto log = adapters::SqliteLog::open(executor_, path);
-    if (log) {
-      log_ = std::move(*log);
-      return {};
-    }
-    if (log.error().code != core::Errc::corrupt) {
-      return core::fail(log.error().code, name_original(log.error().context));
-    }
-    log_damage_ = fmt::format("SQLite cannot read {}", places_.meta.path);
-  }
-  TRY(log_, adapters::SqliteLog::open(executor_, ":memory:"));
+core::Result<void> RecoveryStores::end_survey() {
+  log_.reset();
+  surveyed_.reset();
+  if (places_.meta.postgres || lock_) return {};
+  TRY(lock_, adapters::DirectoryLock::take(log_directory(places_.meta)));
   return {};
 }
 
 core::Result<std::string> RecoveryStores::move_log_aside() {
-  log_.reset();
+  TRY_VOID(end_survey());
   const std::string& path = places_.meta.path;
   std::string aside = fmt::format("{}.corrupt-{}", path, timers_.wall_now());
   // The journal goes first, because SQLite would apply it to a new file of the same name.
@@ -79,18 +59,16 @@ core::Result<std::string> RecoveryStores::move_log_aside() {
     if (std::rename(from.c_str(), (aside + suffix).c_str()) != 0 && errno != ENOENT) {
       return adapters::disk_failure("cannot rename", from);
     }
-    adapters::sync_directory_or_die(log_folder());
+    adapters::sync_directory_or_die(log_directory(places_.meta));
   }
   return aside;
 }
 
 core::Result<drivers::RecoveryPorts> RecoveryStores::open_for_writing() {
-  if (!places_.meta.postgres) {
-    log_.reset();
-    copy_.reset();
-    if (!lock_) {
-      TRY(lock_, adapters::DirectoryLock::take(log_folder()));
-    }
+  TRY_VOID(end_survey());
+  if (places_.meta.postgres) {
+    TRY(log_, adapters::PostgresLog::open(executor_, *places_.meta.postgres));
+  } else {
     // SQLite deletes a journal whose database file is missing.
     TRY(const bool has_file, adapters::exists(places_.meta.path));
     if (!has_file) TRY_VOID(move_log_aside());
@@ -112,8 +90,8 @@ core::Result<drivers::RecoveryPorts> RecoveryStores::open_stores(bool is_survey)
     return tl::unexpected(std::move(opened).error());
   }
   drivers::RecoveryPorts with{*log_, *store_, *wals_, timers_};
-  with.open_wals = [this](const std::string& url) {
-    return open_chains_of_another(url, places_.wal.path, timers_, recovery_random());
+  with.open_wals = [this, is_survey](const std::string& url) {
+    return open_chains_of_another(url, places_.wal.path, timers_, recovery_random(), is_survey);
   };
   return with;
 }
@@ -127,10 +105,9 @@ core::Result<void> RecoveryStores::open_wals(bool is_survey) {
     TRY(wals_, adapters::FileWalStore::open(path, recovery_random(), std::move(options)));
     return {};
   }
-  // A new PostgreSQL database needs its tables before it can be listed.
-  const bool is_as_found = is_survey && !is_postgres(path);
-  TRY(wal_objects_,
-      is_as_found ? open_objects_as_found(path, timers_) : open_objects(path, timers_));
+  // A missing directory may be a mistyped one, but a new PostgreSQL database just has no table.
+  const auto inspect = is_postgres(path) ? open_objects_or_empty : open_objects_as_found;
+  TRY(wal_objects_, is_survey ? inspect(path, timers_) : open_objects(path, timers_));
   wals_ = std::make_unique<adapters::ChainStore>(*wal_objects_, timers_, recovery_random(),
                                                  chain_url(path));
   return {};

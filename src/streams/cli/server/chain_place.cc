@@ -42,7 +42,8 @@ std::string chain_url(const std::string& place) {
 core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std::string& url,
                                                                       const std::string& own_place,
                                                                       ports::Timers& timers,
-                                                                      core::Random random) {
+                                                                      core::Random random,
+                                                                      bool is_read_only) {
   const bool is_directory = url.starts_with(kDirectory);
   const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
   std::error_code ignored;
@@ -58,7 +59,8 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
   if (is_postgres(url)) {
     TRY(opened->objects, open_database(url, own_place));
   } else {
-    TRY(opened->objects, open_objects(place, timers));
+    TRY(opened->objects,
+        is_read_only ? open_objects_as_found(place, timers) : open_objects(place, timers));
   }
   opened->chains = std::make_unique<adapters::ChainStore>(*opened->objects, timers, random, url);
   return std::shared_ptr<ports::WalStore>(opened, opened->chains.get());

@@ -16,13 +16,15 @@ std::string chain_url(const std::string& place);
 
 /// Another node's object chains by that URL, to be taken over. Makes no folder and no marker. The
 /// timers must outlive it. In PostgreSQL it connects as this node does to `own_place`, if its own
-/// are there too, else as libpq's environment says.
+/// are there too, else as libpq's environment says. With `is_read_only`, it also leaves the
+/// temporary files of a directory as they are.
 ///
 /// unavailable: it is no chain, or it is not to be reached from here; the line says where it would
 /// be.
 core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std::string& url,
                                                                       const std::string& own_place,
                                                                       ports::Timers& timers,
-                                                                      core::Random random);
+                                                                      core::Random random,
+                                                                      bool is_read_only = false);
 
 }  // namespace app

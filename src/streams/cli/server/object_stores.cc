@@ -4,13 +4,16 @@
 #include <spdlog/spdlog.h>
 
 #include <atomic>
+#include <filesystem>
 #include <map>
 #include <mutex>
 #include <random>
 #include <utility>
 
 #include "streams/adapters/files/file_store.h"
+#include "streams/adapters/memory/empty_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
+#include "streams/adapters/postgres/schema.h"
 #include "streams/adapters/s3/probe_bucket.h"
 #include "streams/adapters/s3/s3_store.h"
 
@@ -103,6 +106,20 @@ Opened open_objects_as_found(const std::string& place, ports::Timers& timers) {
     return adapters::PostgresStore::open_as_found(std::move(database));
   }
   return adapters::FileStore::open_as_found(place);
+}
+
+Opened open_objects_or_empty(const std::string& place, ports::Timers& timers) {
+  bool exists = true;
+  if (is_postgres(place)) {
+    TRY(const auto database, adapters::parse_postgres_url(place));
+    TRY(exists, adapters::has_object_table(database));
+  } else if (!is_s3(place)) {
+    std::error_code error;
+    const auto status = std::filesystem::status(place, error);
+    exists = std::filesystem::is_directory(status) || !std::filesystem::status_known(status);
+  }
+  if (exists) return open_objects_as_found(place, timers);
+  return std::make_unique<adapters::EmptyStore>();
 }
 
 ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& timers) {

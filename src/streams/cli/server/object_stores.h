@@ -27,6 +27,10 @@ core::Result<std::unique_ptr<ports::ObjectStore>> open_objects(
 core::Result<std::unique_ptr<ports::ObjectStore>> open_objects_as_found(const std::string& place,
                                                                         ports::Timers& timers);
 
+/// As open_objects_as_found, but a directory or a table that does not exist is an empty store.
+core::Result<std::unique_ptr<ports::ObjectStore>> open_objects_or_empty(const std::string& place,
+                                                                        ports::Timers& timers);
+
 /// Before a node rests on a bucket: proves that it keeps what it must, removes what dead uploads
 /// left, and logs what an operator should know of it. Nothing to do for a directory.
 ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& timers);

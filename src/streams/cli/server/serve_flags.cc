@@ -56,6 +56,10 @@ std::vector<FlagSpec> cluster_flags() {
       {"node-id", "N", "1", "ID of this node; must be unique in the cluster"},
       {"cluster-id", "NAME", "clouduler",
        "Cluster name; a node refuses to use the command log of a differently named cluster"},
+      {"leave-behind", "IDENTITY", "",
+       "Create a new cluster in an empty database although the stores hold this cluster, whose "
+       "data is then neither served nor deleted (repeatable, up to 1000)",
+       true},
       {"http-address", "URL", "",
        "URL at which clients and other nodes reach this node (default: derived from --listen)"},
       {"slots", "N", "1",

@@ -11,6 +11,7 @@
 #include "streams/adapters/postgres/place.h"
 #include "streams/adapters/s3/place.h"
 #include "streams/cli/server/listener_options.h"
+#include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/protocol/http/body.h"
 
@@ -25,6 +26,8 @@ constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
 constexpr core::Time kS3Flush = 50ms;
 // A takeover reads each WAL record with a request of its own.
 constexpr std::uint64_t kS3UploadRecords = 500;
+// Far more clusters than use one database in turn.
+constexpr std::size_t kMaxLeftBehind = 1000;
 
 bool has_scheme(const std::string& url, std::string_view scheme) {
   return url.starts_with(scheme);
@@ -134,6 +137,26 @@ core::Result<void> parse_stores(const Flags& flags, ServeOptions& options) {
   const bool is_bucket = has_scheme(options.wal.path, "s3://");  // Where names keep them apart.
   if (options.wal.path == options.storage_path && !is_bucket) {
     return flags.refuse("wal", "must not be the directory of --storage");
+  }
+  options.founding.database = database_name(options);
+  options.founding.is_volatile = options.meta.in_memory;
+  return {};
+}
+
+core::Result<void> parse_left_behind(const Flags& flags, ServeOptions& options) {
+  const std::vector<std::string> words = flags.list("leave-behind");
+  if (words.size() > kMaxLeftBehind) {
+    return flags.refuse("leave-behind",
+                        fmt::format("must list at most {} clusters", kMaxLeftBehind));
+  }
+  for (const std::string& word : words) {
+    const auto identity = core::parse_cluster_identity(word);
+    if (!identity) {
+      return flags.refuse("leave-behind",
+                          "each cluster identity must be 32 lower-case hexadecimal digits, as "
+                          "printed by the refused start");
+    }
+    options.founding.left_behind.insert(*identity);
   }
   return {};
 }
@@ -264,6 +287,7 @@ core::Result<ServeOptions> parse_serve_options(const Flags& flags) {
   TRY(options.slots, flags.count("slots", 1, 1'000'000));
   TRY_VOID(parse_listeners(flags, options));
   TRY_VOID(parse_stores(flags, options));
+  TRY_VOID(parse_left_behind(flags, options));
   TRY_VOID(parse_times(flags, options));
   TRY(options.relays, parse_routing(flags));
   TRY_VOID(parse_limits(flags, options));

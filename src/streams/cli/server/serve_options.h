@@ -12,6 +12,7 @@
 #include "base/core/time.h"
 #include "streams/adapters/postgres/place.h"
 #include "streams/kafka/groups/group_options.h"
+#include "streams/model/founding/founding_options.h"
 
 namespace app {
 
@@ -65,6 +66,7 @@ struct ServeOptions {
   MetaUrl meta;
   std::string storage_path;  // The object directory, or an s3:// URL.
   WalUrl wal;
+  stream::FoundingOptions founding;
 
   bool relays = false;  // --routing proxy: this node fetches what another one serves.
   core::Time heartbeat_interval{};

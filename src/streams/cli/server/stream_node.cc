@@ -9,7 +9,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstdlib>
-#include <filesystem>
 #include <random>
 #include <thread>
 #include <utility>
@@ -25,7 +24,9 @@
 #include "streams/adapters/postgres/replica_check.h"
 #include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/server/chain_place.h"
+#include "streams/cli/server/first_start.h"
 #include "streams/cli/server/format1_start.h"
+#include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/phase_file.h"
 #include "streams/node/topics/topic_appends.h"
@@ -137,7 +138,7 @@ int StreamNode::run() {
   for (const auto step : {&StreamNode::listen, &StreamNode::open_stores, &StreamNode::open_wals}) {
     if (const auto done = (this->*step)(); !done) {
       const bool is_broken =
-          done.error().code == core::Errc::corrupt ||
+          done.error().code == core::Errc::corrupt || done.error().code == core::Errc::unknown ||
           (options_.meta.postgres && done.error().code == core::Errc::unavailable);
       return complain("serve", done.error().context, is_broken ? kFailed : kUsage);
     }
@@ -191,6 +192,7 @@ void StreamNode::serve_kafka() {
 core::Result<void> StreamNode::open_stores() {
   TRY_VOID(check_credentials("--storage", options_.storage_path));
   TRY_VOID(check_credentials("--wal", options_.wal.path));
+  TRY_VOID(check_may_create_log(options_));
   if (options_.meta.postgres) {
     // Who may write is the log's business: nodes elsewhere have it open too.
     TRY(log_, adapters::PostgresLog::open(logic_.get_executor(), *options_.meta.postgres));
@@ -203,8 +205,7 @@ core::Result<void> StreamNode::open_stores() {
   } else if (options_.meta.in_memory) {
     TRY(log_, adapters::SqliteLog::open(logic_.get_executor(), ":memory:"));
   } else {
-    const auto folder = std::filesystem::path(options_.meta.path).parent_path();
-    TRY(lock_, adapters::DirectoryLock::take(folder.empty() ? "." : folder.string()));
+    TRY(lock_, adapters::DirectoryLock::take(log_directory(options_.meta)));
     TRY_VOID(convert_format1(options_, random_, timers_.wall_now()));
     TRY(log_, adapters::SqliteLog::open(logic_.get_executor(), options_.meta.path));
   }
@@ -369,6 +370,7 @@ void StreamNode::make_node() {
   drivers::NodeOptions node;
   node.node = options_.node_id;
   node.label = options_.cluster_id;
+  node.founding = options_.founding;
   node.address = listeners_.http_address();
   node.kafka = listeners_.kafka_address();
   node.slots = static_cast<std::uint32_t>(options_.slots);

@@ -6,6 +6,7 @@
 
 #include "base/core/identity.h"
 #include "base/core/ids.h"
+#include "streams/model/loss/lost_records.h"
 
 namespace stream {
 
@@ -48,6 +49,9 @@ struct RecoveryReport {
   std::vector<std::string> warnings{};
   /// Reasons why acknowledged records or requests may be lost. The operator must accept them.
   std::vector<std::string> losses{};
+  /// Committed data objects that the store lacks or has with another size, and their records.
+  std::vector<std::string> missing_objects{};
+  std::vector<LostRange> missing_records{};
   bool operator==(const RecoveryReport&) const = default;
 };
 

@@ -11,6 +11,7 @@
 #include "streams/model/recover/recovered_view.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/archive/archive_store.h"
+#include "streams/node/founding/database_recorder.h"
 #include "streams/node/recover/cluster_choice.h"
 #include "streams/node/recover/generation_markers.h"
 #include "streams/node/recover/recovery_scan.h"
@@ -108,6 +109,10 @@ ports::Task<core::Result<RecoveryReport>> complete_recovery(RecoveryPorts with,
                                                             RecoveryReport surveyed) {
   CO_TRY_VOID(check_may_recover(surveyed, options));
   const stream::LogIdentity log{surveyed.cluster, surveyed.generation};
+  // First, so that no node creates a cluster in this database if the recovery is interrupted.
+  const MarkerStores stores = marker_stores(with.store, with.wals);
+  const stream::DatabaseMarker marker{surveyed.label, options.database};
+  CO_TRY_VOID(co_await record_database(stores, log.cluster, marker));
   options.log_line(fmt::format("starting generation {}", log.generation));
   CO_TRY(const bool is_created,
          co_await create_generation_markers(with.store, log.cluster, log.generation));

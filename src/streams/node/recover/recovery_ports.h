@@ -35,6 +35,8 @@ struct RecoveryOptions {
   /// A node of another cluster in the database counts as running if it sends a heartbeat within
   /// this time.
   core::Time heartbeat_wait = std::chrono::seconds(6);
+  /// The name of the database, as in stream::FoundingOptions.
+  std::string database{};
   /// Receives one line for each step that begins.
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
 };

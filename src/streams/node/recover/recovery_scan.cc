@@ -26,11 +26,13 @@ ports::Task<core::Result<stream::RecoveryReport>> RecoveryScan::run() {
   CO_TRY_VOID(co_await list_objects());
   CO_TRY_VOID(co_await wals_.read_own());
   // The entries in a WAL can name further WALs and locations.
-  for (bool has_new_wals = true; has_new_wals;) {
+  for (bool is_incomplete = true; is_incomplete;) {
     CO_TRY_VOID(co_await archive_.refresh());
     CO_TRY(database_, co_await read_database(ports_.log));
     CO_TRY_VOID(rebuild());
-    CO_TRY(has_new_wals, co_await wals_.read_named(log_.state.view.nodes));
+    CO_TRY(const bool has_new_wals, co_await wals_.read_named(log_.state.view.nodes));
+    CO_TRY(const bool has_new_missing, co_await confirm_missing_objects());
+    is_incomplete = has_new_wals || has_new_missing;
   }
   CO_TRY_VOID(check_archive());
   CO_TRY_VOID(co_await read_uncommitted_objects());
@@ -50,10 +52,23 @@ ports::Task<core::Result<void>> RecoveryScan::list_objects() {
   }
   CO_TRY(const auto objects, co_await store.list(stream::data_prefix(cluster_)));
   for (const ports::ObjectInfo& info : objects) {
+    sizes_[info.name] = info.size;
     if (const auto object = stream::data_object_of(cluster_, info.name))
       objects_.push_back(*object);
   }
   co_return core::Result<void>();
+}
+
+/// A running node may have committed an object after the first listing, so the store is listed
+/// again. It may also have deleted one since the log was read, so this returns true if it has found
+/// a missing object that the next reading of the log must confirm.
+ports::Task<core::Result<bool>> RecoveryScan::confirm_missing_objects() {
+  const stream::View& view = log_.state.view;
+  if (std::ranges::includes(missing_, stream::find_missing_objects(view, sizes_))) co_return false;
+  CO_TRY(const auto objects, co_await ports_.store.list(stream::data_prefix(cluster_)));
+  for (const ports::ObjectInfo& info : objects) sizes_[info.name] = info.size;
+  const auto known = std::exchange(missing_, stream::find_missing_objects(view, sizes_));
+  co_return !std::ranges::includes(known, missing_);
 }
 
 bool RecoveryScan::is_database_usable() const {
@@ -178,6 +193,7 @@ stream::RecoveryReport RecoveryScan::make_report(DatabaseState database) const {
         raw(position.index)));
   }
   report_unreadable(report);
+  stream::report_missing_objects(view, missing_, report);
   return report;
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "streams/model/recover/missing_objects.h"
 #include "streams/model/recover/recovery_plan.h"
 #include "streams/node/recover/archive_source.h"
 #include "streams/node/recover/database_source.h"
@@ -37,6 +38,7 @@ class RecoveryScan {
 
  private:
   ports::Task<core::Result<void>> list_objects();
+  ports::Task<core::Result<bool>> confirm_missing_objects();
   core::Result<void> rebuild();
   core::Result<void> check_archive() const;
   ports::Task<core::Result<void>> read_uncommitted_objects();
@@ -55,6 +57,8 @@ class RecoveryScan {
   std::vector<LogPosition> rollback_markers_;
   std::vector<stream::DataObject> objects_;
   std::vector<stream::UncommittedObject> uncommitted_;
+  stream::ObjectSizes sizes_;
+  std::set<core::ObjectId> missing_;
   stream::RebuiltLog log_;
   stream::RecoveryPlan plan_;
 };
