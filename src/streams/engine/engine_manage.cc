@@ -7,6 +7,7 @@
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/engine/storage/uploader.h"
 #include "streams/model/rejection_text.h"
+#include "streams/model/rewind/rewinds.h"
 #include "streams/protocol/http/target.h"
 
 namespace drivers {
@@ -35,6 +36,7 @@ stream::StreamFacts Engine::facts_of(const FoundStream& found) {
   facts.tail = stream != nullptr ? stream->durable : found.row->end;
   facts.closed = stream != nullptr ? stream->ended.has_value() : found.row->ended.has_value();
   facts.damaged = stream != nullptr && stream->damage;
+  facts.timeline = stream::timeline_of(*found.view, *found.row);
   if (found.row->cleaner) {
     facts.revision = found.row->cleaner->revision;
     facts.compacted_end = found.row->cleaner->changed_end;

@@ -121,6 +121,7 @@ struct StreamFacts {
   /// Key compaction has removed records `revision` times, all of them before `compacted_end`.
   std::uint64_t revision = 0;
   core::Offset compacted_end = 0;
+  std::uint64_t timeline = 0;  // See timeline_of().
 };
 
 enum class ReadStart : std::uint8_t { offset, beginning, now };

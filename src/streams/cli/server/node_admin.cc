@@ -15,6 +15,7 @@
 #include "streams/http/admin_handler.h"
 #include "streams/http/cleaner/cleaner_metrics.h"
 #include "streams/model/balance/node_status.h"
+#include "streams/model/rewind/rewinds.h"
 #include "streams/node/backup/backup_metrics.h"
 #include "streams/protocol/http/stored_name.h"
 
@@ -297,7 +298,7 @@ std::vector<Sample> NodeAdmin::samples() {
       gauge("unrecovered_logs",
             "Write-ahead logs of fenced node incarnations that are not yet recovered", unrecovered),
       gauge("abandoned_logs", "Write-ahead logs that an operator abandoned with admin abandon-wal",
-            view->nodes.abandoned.size()),
+            stream::count_abandoned_wals(*view)),
       gauge("objects", "Data objects in the cluster", view->objects.size()),
       gauge("backlog_bytes",
             "Bytes in the write-ahead log that are not yet uploaded to the object store",

@@ -18,6 +18,7 @@
 #include "streams/model/groups/group.h"
 #include "streams/model/groups/group_ledger.h"
 #include "streams/model/groups/group_record.h"
+#include "streams/model/rewind/group_replay.h"
 #include "streams/model/topic.h"
 #include "streams/node/topics/marker_keeper.h"
 #include "streams/protocol/kafka/groups/consumer_groups.h"
@@ -144,6 +145,8 @@ class GroupCoordinator {
         : stream(std::move(name)), line(executor), changed(std::move(executor)) {}
     const std::string stream;
     core::Epoch epoch{};
+    std::size_t rewinds = 0;  // That the load took into account. A further one needs a new load.
+    bool has_corrections = false;  // The load corrected records, and no rewrite has stored that.
     bool is_loaded = false;
     bool is_gone = false;  // Another node's, or loaded anew: nothing in here counts any more.
     std::size_t in_flight = 0;
@@ -179,7 +182,8 @@ class GroupCoordinator {
   ports::Task<core::Result<ShardPtr>> shard(std::size_t index);
   ports::Task<core::Result<std::vector<ShardPtr>>> own_shards();
   ports::Task<core::Result<void>> load(ShardPtr shard);
-  core::Result<void> take_in(Shard& shard, const stream::ReadReply& read);
+  core::Result<void> take_in(Shard& shard, stream::GroupReplay& replay,
+                             const stream::ReadReply& read);
   void restore_entries(Shard& shard);
   /// False once the group is removed, even if another group has taken its name.
   static bool is_listed(const Shard& shard, const Entry& entry);

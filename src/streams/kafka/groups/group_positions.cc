@@ -73,6 +73,8 @@ kafka::OffsetCommitAnswer GroupCoordinator::answer_to(
       if (outcome != ErrorCode::none) continue;
       offsets.push_back({topic.name, one.index, one.offset, one.leader_epoch, one.metadata,
                          keeps_streams ? raw(partition.id) : 0});
+      // A member has joined since the last rewind, and may repeat an old epoch with new offsets.
+      if (request.generation < 0) stream::correct_by_leader_epoch(*view, offsets.back());
     }
   }
   return answer;

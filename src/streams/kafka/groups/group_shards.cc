@@ -46,7 +46,8 @@ bool GroupCoordinator::is_mine(const Shard& shard) const {
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = view->find(shard.stream);
   return !shard.is_gone && row != nullptr && !row->deleted &&
-         row->owner == engine_.context().life && !row->transfer && row->epoch == shard.epoch;
+         row->owner == engine_.context().life && !row->transfer && row->epoch == shard.epoch &&
+         view->nodes.abandoned.size() == shard.rewinds;
 }
 
 void GroupCoordinator::drop(Shard& shard) {
@@ -116,13 +117,16 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
 
 /// Its own record first: with it the stream is this life's, and what is read then is all there is.
 ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
-  const stream::StoredOpening opening{raw(engine_.context().life.node)};
+  shard->rewinds = engine_.context().view()->nodes.abandoned.size();
+  const auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
   std::vector<std::string> values{stream::encode_group_record(opening)};
   CO_TRY_VOID(co_await append(*shard, std::move(values)));
-  const stream::StreamRow* row = engine_.context().view()->find(shard->stream);
+  const stream::ViewPtr view = engine_.context().view();
+  const stream::StreamRow* row = view->find(shard->stream);
   if (row == nullptr)
     co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
   shard->epoch = row->epoch;
+  stream::GroupReplay replay(*view, *row, shard->ledger, wall_now());
   stream::ReadRequest request;
   request.name = shard->stream;
   request.from = stream::ReadStart::beginning;
@@ -134,18 +138,20 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
       co_return core::fail(core::Errc::unavailable,
                            "the internal consumer group stream cannot be read");
     }
-    CO_TRY_VOID(take_in(*shard, read));
+    CO_TRY_VOID(take_in(*shard, replay, read));
     if (read.next >= read.facts.tail) break;
     request.from = stream::ReadStart::offset;
     request.offset = read.next;
   }
   if (!is_mine(*shard))
     co_return core::fail(core::Errc::elsewhere, "the group coordinator moved to another node");
+  shard->has_corrections = replay.has_corrections();
   restore_entries(*shard);
   co_return core::Result<void>{};
 }
 
-core::Result<void> GroupCoordinator::take_in(Shard& shard, const stream::ReadReply& read) {
+core::Result<void> GroupCoordinator::take_in(Shard& shard, stream::GroupReplay& replay,
+                                             const stream::ReadReply& read) {
   for (const stream::BatchSlice& slice : read.slices) {
     std::string_view rest = slice.batches.view();
     while (!rest.empty()) {
@@ -153,8 +159,8 @@ core::Result<void> GroupCoordinator::take_in(Shard& shard, const stream::ReadRep
       stream::RecordReader reader(header, rest.substr(0, header.size));
       for (stream::Record record; reader.next(record);) {
         if (record.offset < slice.first || record.offset >= slice.end) continue;
-        TRY(const auto decoded, stream::decode_group_record(record.value.value_or("")));
-        shard.ledger.apply(decoded);
+        TRY(auto decoded, stream::decode_group_record(record.value.value_or("")));
+        replay.apply(std::move(decoded), header.epoch);
         shard.records += 1;
       }
       rest.remove_prefix(header.size);
@@ -215,8 +221,8 @@ ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
   std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
   if (batches.empty()) batches.emplace_back();
-  const stream::StoredOpening opening{raw(engine_.context().life.node)};
-  batches.back().push_back(stream::encode_group_record(opening));
+  const auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
+  batches.front().insert(batches.front().begin(), stream::encode_group_record(opening));
   std::optional<core::Offset> first;
   core::Result<void> written;
   std::uint64_t count = 0;
@@ -233,6 +239,7 @@ ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   shard->changed.notify_all();
   if (!written || !first || shard->is_gone) co_return;
   shard->records = count;
+  shard->has_corrections = false;
   (void)co_await engine_.trim(shard->stream, *first);
 }
 
@@ -297,7 +304,8 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
   }
   const bool is_long =
       shard->records > options_.snapshot_records && shard->records > 4 * shard->entries.size();
-  if (is_long && !shard->is_rewriting && !shard->is_gone) co_await rewrite(shard);
+  const bool is_due = is_long || shard->has_corrections;
+  if (is_due && !shard->is_rewriting && !shard->is_gone) co_await rewrite(shard);
 }
 
 ports::Task<void> GroupCoordinator::run_groups() {

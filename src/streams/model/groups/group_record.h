@@ -70,7 +70,7 @@ struct StoredRemoval {
 
 /// A coordinator has begun to work: nothing but a sign that the stream is its own.
 struct StoredOpening {
-  std::uint64_t node = 0;
+  std::uint64_t node = 0;  // The node ID in the low 32 bits; see opening_of().
   bool operator==(const StoredOpening&) const = default;
 };
 

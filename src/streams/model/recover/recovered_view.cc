@@ -4,16 +4,11 @@
 #include <vector>
 
 #include "base/core/check.h"
+#include "streams/model/rewind/client_identities.h"
+#include "streams/model/rewind/rewinds.h"
 
 namespace stream {
 namespace {
-
-/// Stops short of the last epoch, at which a stream can no longer be opened.
-core::Epoch raised_epoch(core::Epoch epoch, std::uint64_t generations) {
-  const std::uint64_t cap = raw(kLastStreamEpoch) - kStreamEpochsPerGeneration;
-  const std::uint64_t raised = raw(epoch) + generations * kStreamEpochsPerGeneration;
-  return std::max(epoch, core::Epoch{std::min(raised, cap)});
-}
 
 void fence_all_nodes(View& view, const NewGeneration& generation) {
   const std::uint32_t level = view.nodes.cluster.format_level;
@@ -45,33 +40,22 @@ void replace_wals(cluster::Nodes& nodes, const RecoveryPlan& plan, std::uint64_t
   std::ranges::sort(nodes.lives, {}, &cluster::LifeRow::life);
 }
 
-void renew_streams(View& view, const RecoveryPlan& plan, const NewGeneration& generation) {
-  std::vector<core::StreamId> ids;
-  ids.reserve(view.streams.size());
-  for (const auto& [id, row] : view.streams) ids.push_back(id);
-  for (const core::StreamId id : ids) {
-    StreamRow& row = view.streams.mutate(id);
-    row.epoch = raised_epoch(row.epoch, generation.number - view.archive.generation);
-    // The entries that record uses are archived late, so any stream may have been used just now.
-    if (row.config.ttl_s) row.touched_ms = std::max(row.touched_ms, generation.now_ms);
-  }
-  for (const auto& [id, loss] : plan.marks) {
-    view.streams.mutate(id).loss = Loss{loss.life, loss.offset, generation.now_ms};
-  }
-}
-
 }  // namespace
 
 View recover_view(View view, const RecoveryPlan& plan, const NewGeneration& generation) {
   CHECK(generation.number > view.archive.generation);
   fence_all_nodes(view, generation);
   replace_wals(view.nodes, plan, generation.number);
-  renew_streams(view, plan, generation);
+  for (const auto& [id, loss] : plan.marks) {
+    mark_loss(view, id, Loss{loss.life, loss.offset, generation.now_ms});
+  }
+  retire_client_identities(view, {.generations = generation.number - view.archive.generation,
+                                  .loses_writes = generation.has_losses || !plan.losses.empty(),
+                                  .now_ms = generation.now_ms});
   const std::uint64_t floor = generation.number * kIdsPerGeneration;
   view.applied = std::max(view.applied, core::Index{floor});
   view.next_stream = std::max(view.next_stream, core::StreamId{floor + 1});
   view.next_object = std::max(view.next_object, core::ObjectId{floor + 1});
-  view.next_producer = std::max(view.next_producer, floor + 1);
   view.archive = {generation.number, view.applied, view.applied, view.applied};
   view.backups.running.clear();
   return view;

@@ -7,13 +7,11 @@
 
 namespace stream {
 
-/// By how much each generation raises the epochs of all streams.
-inline constexpr std::uint64_t kStreamEpochsPerGeneration = 1'000;
-
 struct NewGeneration {
   std::uint64_t number = 0;  // Above that of the view.
   core::WallMs now_ms = 0;
   std::set<core::NodeId> nodes{};  // Those that the names of WALs and objects show.
+  bool has_losses = false;         // Also those that the plan does not list.
 };
 
 /// The first state of a new generation: all nodes are fenced, and every counter is beyond any value

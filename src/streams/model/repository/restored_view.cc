@@ -1,8 +1,8 @@
 #include "streams/model/repository/restored_view.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "streams/model/rewind/client_identities.h"
 #include "streams/model/state/ownership.h"
 
 namespace stream {
@@ -11,7 +11,6 @@ namespace {
 /// Node rows stay, because the names of data objects contain their epochs.
 void retire_source_nodes(View& view) {
   view.nodes.lives.clear();
-  view.nodes.abandoned.clear();
   view.balance.nodes.clear();
   for (auto& [id, row] : view.nodes.rows) {
     row = cluster::NodeRow{.epoch = row.epoch, .fenced = true, .address = ""};
@@ -26,7 +25,7 @@ core::Life expect_restored_node(View& view, core::NodeId id) {
   return {id, view.nodes.rows.try_emplace(id, stopped).first->second.epoch};
 }
 
-void hand_over_streams(View& view, const std::vector<core::NodeId>& owners, core::WallMs now_ms) {
+void hand_over_streams(View& view, const std::vector<core::NodeId>& owners) {
   std::vector<core::StreamId> ids;
   ids.reserve(view.streams.size());
   for (const auto& [id, row] : view.streams) ids.push_back(id);
@@ -34,10 +33,7 @@ void hand_over_streams(View& view, const std::vector<core::NodeId>& owners, core
   for (const core::StreamId id : ids) {
     if (view.find(id)->open) set_open(view, id, false);
     give_to(view, id, expect_restored_node(view, owners[turn++ % owners.size()]));
-    StreamRow& row = view.streams.mutate(id);
-    row.pinned_to.reset();
-    // No client could use the stream while it was only in the backup.
-    if (row.config.ttl_s) row.touched_ms = std::max(row.touched_ms, now_ms);
+    view.streams.mutate(id).pinned_to.reset();
   }
 }
 
@@ -70,7 +66,9 @@ View restored_view(View backup, const RestoredIdentity& identity) {
   }
   for (const core::ObjectId id : unused) view.objects.erase(id);
   retire_source_nodes(view);
-  hand_over_streams(view, identity.owners, identity.now_ms);
+  hand_over_streams(view, identity.owners);
+  retire_client_identities(
+      view, {.branch = identity.cluster.low, .loses_writes = true, .now_ms = identity.now_ms});
   return view;
 }
 

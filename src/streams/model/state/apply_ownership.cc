@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/cluster/apply.h"
+#include "streams/model/rewind/rewinds.h"
 #include "streams/model/state/apply_areas.h"
 #include "streams/model/state/lifetime.h"
 #include "streams/model/state/ownership.h"
@@ -203,8 +204,7 @@ Outcome apply_one(View& state, const cluster::AbandonWal& command) {
     if (row.open && row.owner.node == command.ended.node) marked.push_back(id);
   }
   for (const core::StreamId id : marked) {
-    StreamRow& row = state.streams.mutate(id);
-    row.loss = Loss{command.ended, row.end, command.at_ms};
+    mark_loss(state, id, Loss{command.ended, state.find(id)->end, command.at_ms});
   }
   return {.verdict = Verdict::applied, .value = marked.size()};
 }

@@ -71,6 +71,8 @@ struct StreamRow {
   core::Rare<std::vector<StreamAge>> ages{};  // Both ascending.
   std::optional<core::NodeId> pinned_to{};    // See PinStream. Since kArchiveFormat.
   core::Rare<CleanerRow> cleaner{};           // Since kCleanerFormat.
+  // Marks before `loss` with lower offsets, oldest first; never empty. Since kLossFormat.
+  core::Rare<std::vector<Loss>> earlier_losses{};
   static constexpr std::size_t kFieldsAtFirst = 20;
   bool operator==(const StreamRow&) const = default;
 };

@@ -42,8 +42,10 @@ std::string etag_of(const ReadQuery& query, const stream::ReadReply& reply, http
   // Key compaction changes the content of a range, but not its offsets.
   const std::string revision =
       reply.start < reply.facts.compacted_end ? fmt::format(":r{:x}", reply.facts.revision) : "";
-  return fmt::format("\"{:x}:{:x}:{:x}{}{}{}{}\"", core::raw(reply.facts.id), reply.start,
-                     reply.next, revision, state, suffix.empty() ? "" : "-", suffix);
+  const std::string timeline =
+      reply.facts.timeline == 0 ? "" : fmt::format(":t{:x}", reply.facts.timeline);
+  return fmt::format("\"{:x}:{:x}:{:x}{}{}{}{}{}\"", core::raw(reply.facts.id), reply.start,
+                     reply.next, timeline, revision, state, suffix.empty() ? "" : "-", suffix);
 }
 
 /// The coding that an ETag names is the one that the client is given whatever is long enough for

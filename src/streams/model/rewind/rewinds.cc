@@ -1,0 +1,91 @@
+#include "streams/model/rewind/rewinds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "streams/model/state/participation.h"
+
+namespace stream {
+namespace {
+
+void keep_earlier_marks(StreamRow& row, core::Offset new_offset) {
+  std::vector<Loss> marks = loss_marks(row);
+  std::erase_if(marks, [new_offset](const Loss& mark) { return mark.offset >= new_offset; });
+  if (marks.size() > kMaxEarlierLosses) {
+    marks[1].offset = marks[0].offset;
+    marks.erase(marks.begin());
+  }
+  row.earlier_losses.reset();
+  if (!marks.empty()) row.earlier_losses = std::move(marks);
+}
+
+void abort_transactions_in(View& view, core::StreamId id) {
+  auto at = view.participations.from(Participation{.stream = id});
+  for (; at != std::default_sentinel && (*at).key.stream == id; ++at) {
+    const std::uint64_t producer = (*at).key.producer;
+    if (view.transactions.find(producer)->state != TransactionState::ongoing) continue;
+    TransactionRow& row = view.transactions.mutate(producer);
+    row.epoch += 1;
+    row.before.reset();
+    decide_transaction(view, producer, false);
+  }
+}
+
+}  // namespace
+
+std::size_t count_abandoned_wals(const View& view) {
+  const auto& all = view.nodes.abandoned;
+  return all.size() - static_cast<std::size_t>(std::ranges::count_if(all, is_cluster_rewind));
+}
+
+void mark_loss(View& view, core::StreamId id, const Loss& loss) {
+  if (view.nodes.cluster.format_level >= kLossFormat) {
+    keep_earlier_marks(view.streams.mutate(id), loss.offset);
+    abort_transactions_in(view, id);
+  }
+  view.streams.mutate(id).loss = loss;
+}
+
+std::vector<Loss> loss_marks(const StreamRow& row) {
+  std::vector<Loss> marks;
+  if (row.earlier_losses) marks = *row.earlier_losses;
+  if (row.loss) marks.push_back(*row.loss);
+  return marks;
+}
+
+std::optional<core::Offset> rewound_end(const StreamRow& row, core::Epoch epoch) {
+  if (row.epoch < epoch) return std::nullopt;
+  const auto first = std::ranges::lower_bound(row.epochs, epoch, {}, &EpochStart::epoch);
+  if (first != row.epochs.end()) return first->start;
+  if (!row.open) return row.end;
+  // A WAL may still add records to the committed end.
+  if (row.loss && row.loss->offset >= row.end) return row.loss->offset;
+  return std::nullopt;
+}
+
+std::optional<core::Offset> first_reassigned(const View& view, const StreamRow& row,
+                                             core::Epoch leader_epoch) {
+  std::optional<core::Offset> first;
+  for (const core::Life entry : view.nodes.abandoned) {
+    if (!is_cluster_rewind(entry)) continue;
+    const bool follows = leader_epoch < entry.epoch;
+    if (follows || leader_epoch > row.epoch) first = rewound_end(row, entry.epoch);
+    if (follows) break;
+  }
+  for (const Loss& mark : loss_marks(row)) {
+    const auto reopened = std::ranges::lower_bound(row.epochs, mark.offset, {}, &EpochStart::start);
+    if (reopened != row.epochs.end() && reopened->epoch <= leader_epoch) continue;
+    first = std::min(first.value_or(mark.offset), mark.offset);
+  }
+  return first;
+}
+
+std::uint64_t timeline_of(const View& view, const StreamRow& row) {
+  // Even a recovery without loss can undo a compaction, whose revision is then assigned again.
+  const bool reuses_revisions = view.archive.generation > 0 && row.cleaner;
+  if (view.nodes.abandoned.empty() && !reuses_revisions) return 0;
+  return view.nodes.cluster.identity.low + (view.archive.generation << 32) +
+         view.nodes.abandoned.size();
+}
+
+}  // namespace stream
