@@ -7,6 +7,7 @@
 #include "streams/engine/engine.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/batch_load.h"
+#include "streams/model/loss/lost_records.h"
 #include "streams/model/record/gap_batch.h"
 #include "streams/model/record/record_batch.h"
 
@@ -51,7 +52,7 @@ constexpr std::uint64_t kNearEnd = std::uint64_t{4} << 20;
 /// The object after `extent`, if whoever reads on from `offset` is about to need it.
 std::optional<stream::Extent> soon_needed(const stream::StreamRow& row,
                                           const stream::Extent& extent, core::Offset offset) {
-  if (&extent == &row.extents.back()) return std::nullopt;
+  if (&extent == &row.extents.back() || (&extent + 1)->is_lost()) return std::nullopt;
   const auto records = static_cast<double>(extent.end - extent.base);
   const double left = static_cast<double>(extent.end - offset) / records;
   const bool is_near = left * static_cast<double>(extent.bytes) <= static_cast<double>(kNearEnd);
@@ -102,6 +103,20 @@ void place_reading(const stream::ReadRequest& request, stream::ReadReply& reply)
   if (reply.start > reply.facts.tail) reply.status = stream::ReadStatus::beyond_tail;
 }
 
+/// Refuses a read that begins in abandoned records, or notes where the next ones begin.
+void place_loss(const stream::View& view, stream::ReadReply& reply) {
+  for (const stream::OffsetRange& lost : stream::lost_ranges(view, reply.facts.id)) {
+    if (lost.end <= reply.start) continue;
+    if (lost.base > reply.start) {
+      reply.lost_from = lost.base;
+    } else {
+      reply.status = stream::ReadStatus::lost;
+      reply.next = lost.end;
+    }
+    return;
+  }
+}
+
 }  // namespace
 
 ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest request) {
@@ -127,19 +142,22 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest re
     }
     reply.facts = facts_of(*found);
     place_reading(request, reply);
+    if (reply.start < found->row->end) place_loss(*found->view, reply);
     if (reply.status != stream::ReadStatus::ok) co_return reply;
     if (reply.start == reply.facts.tail) {
       if (!reply.facts.damaged) co_return reply;
       co_return core::fail(core::Errc::corrupt, *context_.active.find(found->id)->damage);
     }
     const core::StreamId id = found->id;
-    auto slices = co_await collect(id, reply.start, reply.facts.tail, request.max_bytes);
+    const core::Offset until = reply.lost_from.value_or(reply.facts.tail);
+    auto slices = co_await collect(id, reply.start, until, request.max_bytes);
     if (!slices) {
       // Deleted, trimmed or handed over while this waited: then that is the answer.
       const stream::ViewPtr now = context_.view();
       const stream::StreamRow* row = now->find(id);
       const bool is_mine = row != nullptr && context_.owns(*row);
       if (!is_mine || row->deleted || row->start > reply.start) continue;
+      if (stream::lost_until(*now, id, reply.start)) continue;
       co_return tl::unexpected<core::Error>(std::move(slices).error());
     }
     // The ETag and the outcomes of transactions need records of exactly the revision in `facts`.
@@ -198,7 +216,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> Engine::collect_once(
       continue;
     }
     const stream::Extent* extent = extent_at(*holder.row, from);
-    if (extent == nullptr) {
+    if (extent == nullptr || extent->is_lost()) {
       if (!slices.empty()) break;
       co_return core::fail(core::Errc::corrupt, "stream " + holder.row->name +
                                                     ": neither the write-ahead log nor a data "

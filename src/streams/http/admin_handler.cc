@@ -160,6 +160,15 @@ Json loss_or_null(const std::optional<stream::Loss>& loss) {
               {"at_ms", loss->at_ms}};
 }
 
+Json lost_ranges_json(const std::vector<stream::OffsetRange>& ranges) {
+  Json list = Json::array();
+  for (const stream::OffsetRange& range : ranges) {
+    list.push_back(Json{{"lost_from", durable::offset_text(range.base)},
+                        {"continue_at", durable::offset_text(range.end)}});
+  }
+  return list;
+}
+
 core::HttpResponse stream_answer(const std::optional<StreamPlace>& place, const std::string& name) {
   if (!place) return error_answer(404, "not_found", fmt::format("there is no stream '{}'", name));
   return json_answer(200, Json{{"name", place->name},
@@ -173,7 +182,8 @@ core::HttpResponse stream_answer(const std::optional<StreamPlace>& place, const 
                                {"content_type", place->content_type},
                                {"pending_transfer", id_or_null(place->transfer_to)},
                                {"loss", loss_or_null(place->loss)},
-                               {"pinned_to", id_or_null(place->pinned_to)}});
+                               {"pinned_to", id_or_null(place->pinned_to)},
+                               {"lost_ranges", lost_ranges_json(place->lost_ranges)}});
 }
 
 /// What a path takes, as `Allow` says it.

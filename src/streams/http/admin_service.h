@@ -11,6 +11,7 @@
 #include "base/core/result.h"
 #include "base/drivers/metrics_text.h"
 #include "base/ports/task.h"
+#include "streams/model/loss/lost_records.h"
 #include "streams/model/state/view.h"
 #include "streams/node/fsck/findings.h"
 #include "streams/protocol/http/list.h"
@@ -67,7 +68,8 @@ struct StreamPlace {
   std::string content_type;
   std::optional<core::NodeId> transfer_to;
   std::optional<core::NodeId> pinned_to;
-  std::optional<stream::Loss> loss;  // An operator gave its write-ahead log up.
+  std::optional<stream::Loss> loss;              // An operator gave its write-ahead log up.
+  std::vector<stream::OffsetRange> lost_ranges;  // Abandoned with their data objects.
 };
 
 /// One of Kafka's topics: its partitions are streams.

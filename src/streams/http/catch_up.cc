@@ -131,8 +131,11 @@ ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchang
   if (reply->status != stream::ReadStatus::ok) {
     co_return respond(exchange, durable::answer_unreadable(*reply));
   }
-  if (!in_parts && reply->next < reply->facts.tail) {
-    Reading reading{std::move(name), reply->facts.id, reply->next, reply->facts.tail, {}};
+  // The response ends before abandoned records, so that the next request gets their error.
+  const core::Offset until =
+      std::min(reply->lost_from.value_or(reply->facts.tail), reply->facts.tail);
+  if (!in_parts && reply->next < until) {
+    Reading reading{std::move(name), reply->facts.id, reply->next, until, {}};
     auto second = co_await read_on(thread, reading);
     if (second) {
       stream::ReadReply whole;

@@ -111,6 +111,12 @@ ports::Task<TimeSearch::Result> TimeSearch::scan(std::string name, stream::Strea
       request.offset = read.facts.start;
       continue;
     }
+    if (read.status == stream::ReadStatus::lost) {
+      // An abandoned record matched. A consumer that starts there gets the error of the loss.
+      if (!wants_newest) state.offer(read.start, time);
+      request.offset = read.next;
+      continue;
+    }
     if (read.status != stream::ReadStatus::ok || read.next <= request.offset) break;
     for (const stream::BatchSlice& slice : read.slices) state.look_at(slice);
     request.offset = read.next;
@@ -145,6 +151,7 @@ ports::Task<core::Result<core::Offset>> TimeSearch::skip_older(core::StreamId id
 ports::Task<core::Result<core::Offset>> TimeSearch::skip_in_run(stream::StoredRun run,
                                                                 core::Offset from,
                                                                 core::WallMs time) {
+  if (run.extent.is_lost()) co_return run.extent.newest_ms < time ? run.end : from;
   if (stream::is_long_before(run, time)) co_return run.end;
   const stream::BatchTimes times = co_await object_times_.of(run.extent.object);
   const bool is_checked = times == stream::BatchTimes::checked;

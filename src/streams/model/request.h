@@ -156,6 +156,7 @@ struct ReadReply {
   core::Offset start = 0;  // Where the returned records begin...
   core::Offset next = 0;   // ...and the offset to go on from.
   std::vector<BatchSlice> slices;
+  std::optional<core::Offset> lost_from{};  // The first abandoned record after `start`.
 
   bool up_to_date() const { return next == facts.tail && !facts.damaged; }
   bool at_end() const { return facts.closed && up_to_date(); }

@@ -12,6 +12,7 @@
 #include "base/drivers/metrics_text.h"
 #include "base/drivers/slice.h"
 #include "streams/cli/stream_count.h"
+#include "streams/engine/storage/damage_watch.h"
 #include "streams/http/admin_handler.h"
 #include "streams/http/cleaner/cleaner_metrics.h"
 #include "streams/model/balance/node_status.h"
@@ -100,9 +101,11 @@ ports::Task<drivers::ClusterFacts> NodeAdmin::cluster() {
 /// What readers met so far, and what recovery found: known to this node alone.
 std::vector<std::string> NodeAdmin::damage() const {
   std::vector<std::string> found;
-  for (const auto& [id, why] : context().blocks.damaged()) {
-    const auto object = context().data_object(id);
-    if (object) found.push_back(fmt::format("object {}: {}", name_of(*object), why));
+  constexpr std::size_t kMaxObjectLines = 1'000;
+  for (const core::ObjectId id : damaged_objects(context())) {
+    if (found.size() == kMaxObjectLines) break;
+    found.push_back(fmt::format("object {}: {}", name_of(*context().data_object(id)),
+                                context().blocks.damaged().find(id)->reason));
   }
   for (const core::StreamId id : context().damaged_streams) {
     const drivers::ActiveStream* stream = context().active.find(id);
@@ -162,6 +165,7 @@ std::optional<drivers::StreamPlace> NodeAdmin::stream(const std::string& name) {
   place.transfer_to = row->transfer;
   place.pinned_to = row->pinned_to;
   place.loss = row->loss;
+  place.lost_ranges = stream::lost_ranges(*view, *id);
   return place;
 }
 
@@ -251,7 +255,7 @@ std::vector<Sample> NodeAdmin::samples() {
   const drivers::EngineStats& stats = context().stats;
   const drivers::BlockReaderStats& blocks = context().blocks.stats();
   const stream::ViewPtr view = context().view();
-  const std::size_t damaged = context().blocks.damaged().size();
+  const std::size_t damaged = damaged_objects(context()).size();
   const auto& lives = view->nodes.lives;
   const auto is_over = [&](const cluster::LifeRow& row) { return !view->nodes.is_live(row.life); };
   const auto unrecovered =

@@ -61,7 +61,7 @@ ports::Task<void> ErasureSearch::update() {
   auto at = known_.begin();
   for (const auto& [id, row] : view->objects) {
     if (slice_.is_full()) co_await slice_.pause();
-    if (row.state != stream::ObjectState::committed) continue;
+    if (!row.is_needed()) continue;
     while (at != known_.end() && at->first < id) at = known_.erase(at);
     at = known_.try_emplace(at, id);
     Known& known = (at++)->second;

@@ -48,6 +48,7 @@ ports::Task<void> Caretaker::stop() {
 ports::Task<void> Caretaker::pass() {
   context_.blocks.forget_unread(context_.ports.timers.now());
   settle_doubts();
+  co_await damage_.pass();
   co_await expire_due();
   co_await uses_.save();
   co_await give_up_reservations();

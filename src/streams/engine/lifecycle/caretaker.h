@@ -6,6 +6,7 @@
 #include "streams/engine/context.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/compactor.h"
+#include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/storage/deletion_guard.h"
 
 namespace drivers {
@@ -53,6 +54,7 @@ class Caretaker {
   UseKeeper& uses_;
   std::function<void(const stream::View&, core::StreamId)> forget_;
   Compactor compactor_;
+  DamageWatch damage_{context_};
   DeletionGuard deletions_;
   core::Time next_search_{0};         // For orphans.
   core::StreamId next_unwatched_{1};  // Streams from here on are not watched for expiry yet.

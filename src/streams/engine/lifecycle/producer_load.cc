@@ -39,6 +39,12 @@ stream::ProducerTable lost_table(EngineContext& context, const stream::StreamRow
   return table;
 }
 
+bool has_same_extents(const EngineContext& context, core::StreamId id,
+                      const stream::StreamRow& before) {
+  const stream::StreamRow* now = context.view()->find(id);
+  return now != nullptr && now->extents == before.extents;
+}
+
 }  // namespace
 
 ports::Task<core::Result<stream::ProducerTable>> stored_producers(
@@ -70,7 +76,7 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
       const core::ObjectId last = row->extents.back().object;
       auto found = co_await stored_producers(context, id, row->extents);
       const bool is_gone = !found && found.error().code == core::Errc::not_found;
-      if (is_gone && context.view() != view) continue;  // Compacted away meanwhile.
+      if (is_gone && !has_same_extents(context, id, *row)) continue;  // Merged meanwhile.
       const bool is_lost = is_gone || (!found && found.error().code == core::Errc::corrupt);
       if (!found && !is_lost) co_return tl::unexpected<core::Error>(found.error());
       if (is_gone) found = missing_object(context, last);
@@ -90,6 +96,25 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
     stream->has_producers = true;
     co_return core::Result<void>{};
   }
+}
+
+ports::Task<bool> reload_lost_producers(EngineContext& context, core::StreamId id) {
+  const auto lacks_producers = [&context, id] {
+    const ActiveStream* active = context.active.find(id);
+    return active != nullptr && active->has_producers && active->producers.has_loss();
+  };
+  const stream::ViewPtr view = context.view();
+  const stream::StreamRow* row = view->find(id);
+  if (row == nullptr || row->extents.empty() || !lacks_producers()) co_return true;
+  auto table = co_await stored_producers(context, id, row->extents);
+  if (!has_same_extents(context, id, *row)) co_return false;
+  if (!table) co_return table.error().code != core::Errc::unavailable;
+  if (table->has_loss() || !lacks_producers()) co_return true;
+  ActiveStream& active = *context.active.find(id);
+  if (active.undo) co_return false;  // Rolling back an append would erase a reloaded producer.
+  table->take_later(active.producers);
+  active.producers = std::move(*table);
+  co_return true;
 }
 
 }  // namespace drivers

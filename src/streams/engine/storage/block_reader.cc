@@ -8,6 +8,7 @@
 
 #include "streams/model/object/layout.h"
 #include "streams/ports/checked_reads.h"
+#include "streams/ports/store_claim.h"
 
 namespace drivers {
 namespace {
@@ -27,6 +28,17 @@ bool is_soon_through(const stream::BlockInfo& block, core::Offset from, std::siz
       block.length / std::max<std::uint64_t>(block.end - block.base, 1);
   const std::uint64_t left = block.end - std::max(from, block.base);
   return left <= kFewReads || left * record_bytes / kFewReads <= max_bytes;
+}
+
+/// An unmounted directory or a deleted bucket also reports every object as not found.
+ports::Task<core::Result<void>> confirm_missing(ports::ObjectStore& store,
+                                                stream::DataObject object) {
+  const ports::StoreClaim claim{core::StoreKind::objects, object.cluster, {}, false};
+  CO_TRY_VOID(co_await ports::claim_store(store, claim));
+  const auto again = co_await store.head(name_of(object));
+  if (!again && again.error().code == core::Errc::not_found) co_return core::Result<void>{};
+  co_return core::fail(core::Errc::unavailable,
+                       again ? "the object has reappeared; retry" : again.error().context);
 }
 
 }  // namespace
@@ -61,12 +73,14 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
   for (; at < blocks.size() && blocks[at].base < until && (bytes == 0 || bytes < max_bytes); ++at) {
     const std::size_t further = is_soon_through(blocks[at], from, max_bytes) ? readahead_ : 0;
     for (std::size_t ahead = at; ahead < std::min(at + 1 + further, blocks.size()); ++ahead) {
+      if (blocks[ahead].base >= extent.end) break;  // The block was abandoned.
       if (find(Key{extent.object, blocks[ahead].position}) == nullptr) {
-        (void)start_block(extent.object, blocks[ahead]);
+        (void)start_block(extent.object, {id, blocks[ahead]});
       }
     }
     const stream::BlockInfo wanted = blocks[at];
-    auto content = co_await block(extent.object, wanted);
+    const StreamBlock located{id, wanted};
+    auto content = co_await block(extent.object, located);
     if (!content) {
       if (slices.empty()) co_return tl::unexpected<core::Error>(std::move(content).error());
       break;  // The next read begins at the bad block and says so.
@@ -96,9 +110,8 @@ ports::Task<core::Result<stream::BatchSlice>> BlockReader::read_uncached(core::S
     slice.batches = held->second.block;
     co_return slice;
   }
-  auto content = co_await load_block(object, *info);
-  note(object, content ? nullptr : &content.error());
-  CO_TRY(slice.batches, std::move(content));
+  const StreamBlock wanted{id, *info};
+  CO_TRY(slice.batches, co_await read_block(object, wanted));
   co_return slice;
 }
 
@@ -134,34 +147,33 @@ ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> BlockReade
 }
 
 ports::Task<core::Result<core::Bytes>> BlockReader::block(core::ObjectId object,
-                                                          stream::BlockInfo info) {
-  if (const Held* held = find(Key{object, info.position})) {
+                                                          StreamBlock wanted) {
+  if (const Held* held = find(Key{object, wanted.info.position})) {
     stats_.block_hits += 1;
     co_return held->block;
   }
-  const std::shared_ptr<Fetch> fetch = start_block(object, info);
+  const std::shared_ptr<Fetch> fetch = start_block(object, wanted);
   while (!fetch->is_done) co_await fetch->done.wait();
   co_return fetch->block;
 }
 
 std::shared_ptr<BlockReader::Fetch> BlockReader::start_block(core::ObjectId object,
-                                                             const stream::BlockInfo& info) {
-  const Key key{object, info.position};
+                                                             const StreamBlock& wanted) {
+  const Key key{object, wanted.info.position};
   std::shared_ptr<Fetch> fetch = fetches_[key];
   if (!fetch) {
     stats_.block_misses += 1;
     fetch = std::make_shared<Fetch>(executor_);
     fetches_[key] = fetch;  // As above.
-    asio::co_spawn(executor_, fetch_block(object, info, fetch), asio::detached);
+    asio::co_spawn(executor_, fetch_block(object, wanted, fetch), asio::detached);
   }
   return fetch;
 }
 
-ports::Task<void> BlockReader::fetch_block(core::ObjectId object, stream::BlockInfo info,
+ports::Task<void> BlockReader::fetch_block(core::ObjectId object, StreamBlock wanted,
                                            std::shared_ptr<Fetch> fetch) {
-  const Key key{object, info.position};
-  auto content = co_await load_block(object, info);
-  note(object, content ? nullptr : &content.error());
+  const Key key{object, wanted.info.position};
+  auto content = co_await read_block(object, wanted);
   if (content)
     hold(key, Held{.block = *content, .index = nullptr, .bytes = content->size(), .age = {}});
   fetch->block = std::move(content);
@@ -172,7 +184,8 @@ ports::Task<void> BlockReader::fetch_block(core::ObjectId object, stream::BlockI
 
 ports::Task<void> BlockReader::fetch_index(core::ObjectId object, std::shared_ptr<Fetch> fetch) {
   fetch->index = co_await load_index(object);
-  note(object, fetch->index ? nullptr : &fetch->index.error());
+  core::Error* const failure = fetch->index ? nullptr : &fetch->index.error();
+  co_await note(object, std::nullopt, failure);
   const Key key{object, kIndex};
   if (fetch->index) {
     const auto& parsed = *fetch->index;
@@ -206,19 +219,44 @@ ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> BlockReade
   co_return std::make_shared<const stream::ObjectIndex>(std::move(parsed));
 }
 
-/// An object that is put back is whole again.
-void BlockReader::note(core::ObjectId object, const core::Error* failure) {
-  constexpr std::size_t kMostNoted = 1000;
-  if (failure == nullptr) {
-    damaged_.erase(object);
-    return;
+ports::Task<core::Result<core::Bytes>> BlockReader::read_block(core::ObjectId object,
+                                                               StreamBlock wanted) {
+  auto content = co_await load_block(object, wanted.info);
+  core::Error* const failure = content ? nullptr : &content.error();
+  co_await note(object, wanted, failure);
+  co_return content;
+}
+
+ports::Task<void> BlockReader::recheck(core::ObjectId object) {
+  if (damaged_.find(object) == nullptr) co_return;
+  const DamagedObjects::Damage damage = *damaged_.find(object);
+  if (damage.is_whole()) {
+    auto loaded = co_await load_index(object);
+    core::Error* const failure = loaded ? nullptr : &loaded.error();
+    co_await note(object, std::nullopt, failure);
+    if (!loaded) co_return;
   }
-  const bool is_damage =
-      failure->code == core::Errc::corrupt || failure->code == core::Errc::not_found;
-  // One that the log does not know any more was removed in order.
-  if (is_damage && lookup_(object) && damaged_.size() < kMostNoted) {
-    damaged_[object] = failure->code == core::Errc::not_found ? "missing" : failure->context;
+  for (const auto& [position, corrupt] : damage.blocks) {
+    const auto content = co_await read_block(object, corrupt);
+    if (!content) co_return;
   }
+}
+
+/// Records the result of a read. Turns `failure` into `unavailable` if the store does not confirm
+/// that the object is missing.
+ports::Task<void> BlockReader::note(core::ObjectId object, DamagedObjects::Part part,
+                                    core::Error* failure) {
+  if (failure == nullptr) co_return damaged_.clear(object, part);
+  const std::optional<stream::DataObject> known = lookup_(object);
+  if (!known) co_return;  // It was deleted after a merge or a trim.
+  const DamagedObjects::Damage* damage = damaged_.find(object);
+  if (failure->code == core::Errc::not_found && (damage == nullptr || !damage->is_missing)) {
+    const core::Result<void> confirmed = co_await confirm_missing(store_, *known);
+    if (!confirmed) {
+      *failure = {core::Errc::unavailable, failure->context + ": " + confirmed.error().context};
+    }
+  }
+  damaged_.add(object, part, *failure);
 }
 
 core::Result<stream::DataObject> BlockReader::look_up(core::ObjectId object) const {

@@ -15,6 +15,7 @@
 #include "base/core/time.h"
 #include "base/ports/signal.h"
 #include "streams/engine/storage/block_marks.h"
+#include "streams/engine/storage/damaged_objects.h"
 #include "streams/model/object/index.h"
 #include "streams/model/request.h"
 #include "streams/ports/object_store.h"
@@ -64,9 +65,13 @@ class BlockReader {
   /// served a large read must not hold that memory for ever.
   void forget_unread(core::Time now);
 
-  /// Objects that the command log knows and that are missing or damaged, as far as somebody asked
-  /// for them, each with the newest reason.
-  const std::map<core::ObjectId, std::string>& damaged() const { return damaged_; }
+  /// Reads a block from the store, even if it is cached, and updates damaged().
+  ports::Task<core::Result<core::Bytes>> read_block(core::ObjectId object, StreamBlock wanted);
+  /// Reads the parts of an object that damaged() lists, until one of them fails again.
+  ports::Task<void> recheck(core::ObjectId object);
+
+  DamagedObjects& damaged() { return damaged_; }
+  const DamagedObjects& damaged() const { return damaged_; }
   const BlockReaderStats& stats() const { return stats_; }
 
  private:
@@ -92,18 +97,18 @@ class BlockReader {
   };
   static constexpr std::uint64_t kIndex = ~std::uint64_t{0};
 
-  ports::Task<core::Result<core::Bytes>> block(core::ObjectId object, stream::BlockInfo info);
+  ports::Task<core::Result<core::Bytes>> block(core::ObjectId object, StreamBlock wanted);
   tl::unexpected<core::Error> no_block(core::ObjectId object, core::StreamId id,
                                        core::Offset offset) const;
   void narrow(const Key& key, std::size_t max_bytes, stream::BatchSlice& slice);
-  std::shared_ptr<Fetch> start_block(core::ObjectId object, const stream::BlockInfo& info);
-  ports::Task<void> fetch_block(core::ObjectId object, stream::BlockInfo info,
+  std::shared_ptr<Fetch> start_block(core::ObjectId object, const StreamBlock& wanted);
+  ports::Task<void> fetch_block(core::ObjectId object, StreamBlock wanted,
                                 std::shared_ptr<Fetch> fetch);
   ports::Task<void> fetch_index(core::ObjectId object, std::shared_ptr<Fetch> fetch);
   ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> load_index(
       core::ObjectId object);
   core::Result<stream::DataObject> look_up(core::ObjectId object) const;
-  void note(core::ObjectId object, const core::Error* failure);
+  ports::Task<void> note(core::ObjectId object, DamagedObjects::Part part, core::Error* failure);
   ports::Task<core::Result<core::Bytes>> load_block(core::ObjectId object, stream::BlockInfo info);
   Held* find(const Key& key);
   void hold(const Key& key, Held held);
@@ -119,7 +124,7 @@ class BlockReader {
   std::map<Key, std::shared_ptr<Fetch>> fetches_;
   std::uint64_t bytes_ = 0;
   core::Time now_{};  // When forget_unread was called last.
-  std::map<core::ObjectId, std::string> damaged_;
+  DamagedObjects damaged_;
   BlockReaderStats stats_;
 };
 

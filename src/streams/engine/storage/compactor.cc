@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "streams/engine/lifecycle/producer_load.h"
+#include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/storage/object_writer.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 
@@ -23,8 +24,11 @@ constexpr std::size_t kBytesPerStep = 1'024;
 }  // namespace
 
 ports::Task<core::Result<void>> Compactor::pass() {
+  const std::size_t damaged = damaged_objects(context_).size();
   const core::Result<void> erased = co_await erase_removed_records();
   const core::Result<void> merged = co_await merge_once();
+  // DamageWatch reports the object, and the next pass avoids it.
+  if (damaged_objects(context_).size() > damaged) co_return core::Result<void>{};
   co_return erased ? merged : erased;
 }
 
@@ -37,6 +41,10 @@ ports::Task<core::Result<void>> Compactor::erase_removed_records() {
     if (erase_from_ > now + context_.options.sweep_interval) break;
     const stream::ObjectRow* row = context_.view()->objects.find(object);
     if (row == nullptr) continue;
+    if (context_.blocks.damaged().find(object) != nullptr) {
+      erasures_.postpone(object);
+      continue;
+    }
     moved += row->live;
     // Each byte is read and written.
     erase_from_ = std::max(erase_from_, now) + context_.options.cleaner.time_for(2 * row->live);
@@ -70,7 +78,7 @@ ports::Task<core::Result<void>> Compactor::merge_once() {
   stream::CompactionSearch search(limits(), stuck_);
   const stream::ViewPtr view = context_.view();
   for (const auto& [id, row] : view->objects) {
-    search.look(id, row);
+    if (context_.blocks.damaged().find(id) == nullptr) search.look(id, row);
     if (slice_.is_full()) co_await slice_.pause();
   }
   if (auto small = search.small_ones(); !small.empty()) {
@@ -113,12 +121,13 @@ ports::Task<std::vector<stream::StreamRewrite>> Compactor::find_fragmented() {
   std::uint64_t bytes = 0;
   std::size_t extents = 0;
   std::size_t looked = 0;
+  const std::set<core::ObjectId> damaged = damaged_objects(context_);
   auto at = view->streams.from(next_looked_at_);
   for (; at != std::default_sentinel && looked < kRowsPerPass; ++at, ++looked) {
     const auto [id, row] = *at;
     if (slice_.is_full(1 + row.extents.size() / kExtentsPerStep)) co_await slice_.pause();
     stream::StreamRewrite run =
-        stream::plan_defragmentation(id, row, context_.options.object_bytes);
+        stream::plan_defragmentation(id, row, context_.options.object_bytes, damaged);
     if (run.from.empty()) continue;
     for (const stream::Extent& extent : run.from) bytes += extent.bytes;
     extents += run.from.size();
@@ -134,9 +143,13 @@ ports::Task<std::vector<stream::StreamRewrite>> Compactor::find_fragmented() {
 ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrites(
     std::vector<core::ObjectId> objects) {
   std::set<core::StreamId> streams;
+  std::vector<core::ObjectId> readable;
   for (const core::ObjectId object : objects) {
-    CO_TRY(const auto index, co_await context_.blocks.index(object));
-    for (const stream::ObjectStream& part : index->streams()) {
+    const auto index = co_await context_.blocks.index(object);
+    if (context_.blocks.damaged().find(object) != nullptr) continue;
+    if (!index) co_return tl::unexpected<core::Error>(index.error());
+    readable.push_back(object);
+    for (const stream::ObjectStream& part : (*index)->streams()) {
       streams.insert(part.id);
       if (slice_.is_full()) co_await slice_.pause();
     }
@@ -147,7 +160,7 @@ ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrite
     if (slice_.is_full()) co_await slice_.pause();
     const stream::StreamRow* row = view->find(id);
     if (row == nullptr) continue;
-    stream::StreamRewrite rewrite = stream::plan_rewrite(id, *row, objects);
+    stream::StreamRewrite rewrite = stream::plan_rewrite(id, *row, readable);
     if (!rewrite.from.empty()) found.push_back(std::move(rewrite));
   }
   co_return found;

@@ -14,7 +14,7 @@ constexpr std::size_t kFragments = 32;
 
 void CompactionSearch::look(core::ObjectId id, const ObjectRow& row) {
   constexpr std::uint64_t kWorth = 4;  // Three quarters are garbage.
-  if (row.state != ObjectState::committed || stuck_.contains(id)) return;
+  if (!row.is_needed() || stuck_.contains(id)) return;
   if (row.bytes < limits_.small_bytes) look_at_small(id, {row.bytes, row.extents});
   if (row.live * kWorth < row.bytes) look_at_hollow(id, {row.live, row.extents});
 }
@@ -49,19 +49,22 @@ std::vector<core::ObjectId> CompactionSearch::small_ones() const {
 }
 
 StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,
-                                   std::uint64_t output_bytes) {
+                                   std::uint64_t output_bytes,
+                                   const std::set<core::ObjectId>& damaged) {
   constexpr std::array<std::uint64_t, 3> kTiers{64 << 10, 1 << 20, 16 << 20};
   for (const std::uint64_t tier : kTiers) {
     StreamRewrite run{.stream = id, .from = {}, .to = {}};
     std::uint64_t bytes = 0;
     for (const Extent& extent : row.extents) {
-      const bool fits = extent.bytes < tier && bytes + extent.bytes <= output_bytes;
+      const bool may_move =
+          extent.bytes < tier && !extent.is_lost() && !damaged.contains(extent.object);
+      const bool fits = may_move && bytes + extent.bytes <= output_bytes;
       if (!fits && run.from.size() >= kFragments) break;
       if (!fits) {
         run.from.clear();
         bytes = 0;
       }
-      if (extent.bytes >= tier) continue;
+      if (!may_move) continue;
       run.from.push_back(extent);
       bytes += extent.bytes;
     }
@@ -73,7 +76,7 @@ StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,
 StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
                            const std::vector<core::ObjectId>& objects) {
   const auto is_chosen = [&objects](const Extent& extent) {
-    return std::binary_search(objects.begin(), objects.end(), extent.object);
+    return !extent.is_lost() && std::binary_search(objects.begin(), objects.end(), extent.object);
   };
   StreamRewrite longest{.stream = id, .from = {}, .to = {}};
   for (auto at = row.extents.begin(); at != row.extents.end();) {
@@ -86,13 +89,13 @@ StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
 }
 
 std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& rewrites) {
-  std::map<core::ObjectId, std::uint32_t> moved;
+  std::map<core::ObjectId, std::uint64_t> moved;
   for (const StreamRewrite& rewrite : rewrites) {
-    for (const Extent& extent : rewrite.from) moved[extent.object] += 1;
+    for (const Extent& extent : rewrite.from) moved[extent.object] += extent.bytes;
   }
   return static_cast<std::size_t>(std::count_if(moved.begin(), moved.end(), [&](const auto& one) {
     const ObjectRow* row = view.objects.find(one.first);
-    return row != nullptr && row->extents == one.second;
+    return row != nullptr && row->live == one.second;
   }));
 }
 

@@ -64,18 +64,19 @@ class CompactionSearch {
 /// A run of consecutive extents of one stream that are worth one: many, and all of a size. Sizes go
 /// by tiers, so that no byte is moved more than a few times, and a stream has at most so many
 /// extents of each tier, however old it is. The target is yet to be filled in. No extents: there is
-/// no such run.
+/// no such run. A run has no lost extent, and none in a `damaged` object.
 StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,
-                                   std::uint64_t output_bytes);
+                                   std::uint64_t output_bytes,
+                                   const std::set<core::ObjectId>& damaged = {});
 
 /// The longest run of consecutive extents of one stream that lie in `objects` (ascending), as a
 /// rewrite whose target is yet to be filled in. No extents: the stream has none there.
 StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
                            const std::vector<core::ObjectId>& objects);
 
-/// How many objects have no extents left once `rewrites` are made. An object may have at most one
-/// run of each stream, so runs that others interrupt cannot all move: a merge that does not leave
-/// fewer objects behind would be repeated for ever.
+/// How many objects have no live bytes left once `rewrites` are made. An object may have at most
+/// one run of each stream, so runs that others interrupt cannot all move: a merge that does not
+/// leave fewer objects behind would be repeated for ever.
 std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& rewrites);
 
 }  // namespace stream

@@ -216,7 +216,7 @@ std::string RollbackAudit::why_ahead(const View& view, const Uncommitted& uncomm
   }
   if (row == nullptr) return {};
   for (const core::ObjectId copy : committed_copies(view, uncommitted.runs)) {
-    if (!uncommitted.missing.contains(copy)) continue;
+    if (!uncommitted.missing.contains(copy) || !view.objects.find(copy)->is_needed()) continue;
     const DataObject gone{uncommitted.object.cluster, view.objects.find(copy)->life, copy};
     return fmt::format("its commit is missing, and it replaced object {}, which is gone",
                        name_of(gone));

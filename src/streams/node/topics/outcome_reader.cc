@@ -29,7 +29,7 @@ ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::ab
     for (;;) {
       const auto commits = window->outcome(producer, run.next, run.tail);
       if (commits) scan.end(producer, *commits);
-      if (commits || window->until() >= run.tail) break;
+      if (commits || window->until() >= run.tail || window->ends_at_loss) break;
       CO_TRY_VOID(co_await look_on(window, run.name));
     }
   }
@@ -49,6 +49,10 @@ ports::Task<core::Result<void>> OutcomeReader::look_on(std::shared_ptr<Window> w
   request.offset = window->until();
   request.max_bytes = kLookBytes;
   CO_TRY(const stream::ReadReply read, co_await service_.read(std::move(request)));
+  if (read.status == stream::ReadStatus::lost) {
+    if (window->until() == read.start) window->ends_at_loss = true;
+    co_return core::Result<void>{};
+  }
   if (read.status != stream::ReadStatus::ok || read.next <= read.start) {
     co_return core::fail(core::Errc::unavailable,
                          "the stream changed while its transactions were being read; retry");

@@ -33,6 +33,9 @@ class OutcomeReader {
   struct Window : stream::MarkerWindow {
     using MarkerWindow::MarkerWindow;
     std::uint64_t revision = 0;  // The newest one that was read.
+    /// Abandoned records follow. They may have held any marker, so a transaction that is still open
+    /// here has no known outcome, and counts as aborted.
+    bool ends_at_loss = false;
   };
 
   ports::Task<core::Result<void>> look_on(std::shared_ptr<Window> window, std::string name);

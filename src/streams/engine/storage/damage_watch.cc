@@ -1,0 +1,103 @@
+#include "streams/engine/storage/damage_watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "streams/engine/lifecycle/producer_load.h"
+#include "streams/model/plan/time_plan.h"
+
+namespace drivers {
+namespace {
+
+// Each check costs requests to the store, and the caretaker's other work waits for them.
+constexpr int kSweepsBetweenRechecks = 5;
+constexpr std::size_t kRechecksPerPass = 16;
+
+bool is_live_block(const stream::View& view, core::ObjectId object, const StreamBlock& block) {
+  const auto run = stream::stored_run_at(view, block.stream, block.info.base);
+  return run && run->extent.object == object && !run->extent.is_lost();
+}
+
+}  // namespace
+
+std::set<core::ObjectId> damaged_objects(const EngineContext& context) {
+  const stream::ViewPtr view = context.view();
+  std::set<core::ObjectId> objects;
+  for (const auto& [id, damage] : context.blocks.damaged().all()) {
+    const stream::ObjectRow* row = view->objects.find(id);
+    if (row != nullptr && row->is_needed()) objects.insert(id);
+  }
+  return objects;
+}
+
+ports::Task<void> DamageWatch::pass() {
+  forget_unneeded();
+  report_new();
+  co_await recheck_some();
+}
+
+/// Damage ends without a repair when its records are deleted, trimmed or abandoned.
+void DamageWatch::forget_unneeded() {
+  const stream::ViewPtr view = context_.view();
+  const std::set<core::ObjectId> needed = damaged_objects(context_);
+  DamagedObjects& damaged = context_.blocks.damaged();
+  for (auto at = damaged.all().begin(); at != damaged.all().end();) {
+    const auto [id, damage] = *at++;  // A copy, because the entry may be erased.
+    if (!needed.contains(id)) damaged.forget(id);
+    for (const auto& [position, block] : damage.blocks) {
+      if (!damage.is_missing && !is_live_block(*view, id, block)) damaged.clear(id, block);
+    }
+    if (damaged.find(id) == nullptr) reported_.erase(id);
+  }
+}
+
+void DamageWatch::report_new() {
+  for (const auto& [id, damage] : context_.blocks.damaged().all()) {
+    if (!reported_.try_emplace(id, context_.ports.timers.now()).second) continue;
+    context_.log_line(fmt::format(
+        "a data object is missing or corrupt: {}: {}; other records are not affected. List the "
+        "unreadable records with `clouduler admin abandon-objects`, and restore them with "
+        "`clouduler admin repair`",
+        name_of(*context_.data_object(id)), damage.reason));
+  }
+}
+
+ports::Task<void> DamageWatch::recheck_some() {
+  const core::Time now = context_.ports.timers.now();
+  std::vector<std::pair<core::Time, core::ObjectId>> due;
+  for (const auto& [id, at] : reported_) {
+    if (at <= now) due.emplace_back(at, id);
+  }
+  std::ranges::sort(due);
+  due.resize(std::min(due.size(), kRechecksPerPass));
+  for (const auto& [at, id] : due) {
+    reported_[id] = now + kSweepsBetweenRechecks * context_.options.sweep_interval;
+    co_await context_.blocks.recheck(id);
+    if (context_.blocks.damaged().find(id) == nullptr) co_await resume(id);
+    // In an outage, each check lasts until the store's timeout.
+    if (context_.ports.timers.now() > now + context_.options.sweep_interval) break;
+  }
+}
+
+/// Restores the producer state that the object's streams went on without. After a failure the
+/// object stays in `reported_`, so a later pass retries.
+ports::Task<void> DamageWatch::resume(core::ObjectId object) {
+  const auto known = context_.data_object(object);
+  if (known) {
+    const auto index = co_await context_.blocks.index(object);
+    if (!index) co_return;
+    bool is_done = true;
+    for (const stream::ObjectStream& part : (*index)->streams()) {
+      const bool is_reloaded = co_await reload_lost_producers(context_, part.id);
+      is_done = is_done && is_reloaded;
+    }
+    if (!is_done) co_return;
+    context_.log_line("data object " + name_of(*known) + " is readable again");
+  }
+  reported_.erase(object);
+}
+
+}  // namespace drivers
