@@ -232,6 +232,7 @@ void History::judge_refusal(const Moment& moment, const Append& append,
       reached["producers lost"] += 1;
       if (!was_damaged_) fail(what + ": nothing was lost, and its producers are");
       return;
+    case AppendStatus::wrong_version: fail(what + ": no version was expected"); return;
     case AppendStatus::not_in_transaction: fail(what + ": nobody begins transactions"); return;
     case AppendStatus::stale_seq:
       if (!request.stream_seq || append.fate != Fate::unknown) fail(what + ": stale_seq");

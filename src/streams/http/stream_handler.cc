@@ -13,6 +13,7 @@
 #include "streams/protocol/http/append.h"
 #include "streams/protocol/http/create.h"
 #include "streams/protocol/http/list.h"
+#include "streams/protocol/http/precondition.h"
 #include "streams/protocol/http/read.h"
 #include "streams/protocol/http/stored_name.h"
 
@@ -39,6 +40,18 @@ ports::Task<stream::CreateRequest> add_large(stream::CreateRequest create, std::
   durable::BodyFramer framer;
   durable::add_content(create, body, framer);
   co_return create;
+}
+
+/// The response to a deletion or trim whose If-Match does not hold.
+ports::Task<std::optional<core::HttpResponse>> refuse_if_stale(ServeThread& thread,
+                                                               const core::HttpRequest& request,
+                                                               std::string name) {
+  const auto tags = durable::if_match_of(request.fields);
+  if (!tags) co_return std::nullopt;
+  const auto facts = co_await thread.on_logic(thread.service().facts(std::move(name)));
+  if (!facts) co_return durable::answer_error(facts.error(), request.target);
+  if (facts->deleted || durable::names_current_state(*tags, *facts)) co_return std::nullopt;
+  co_return durable::answer_precondition_failed(facts->tail);
 }
 
 }  // namespace
@@ -128,6 +141,8 @@ ports::Task<void> StreamHandler::handle(ports::HttpExchange& exchange) {
       co_return finish(exchange, method, std::move(response));
     }
     case HttpMethod::remove: {
+      auto refusal = co_await refuse_if_stale(thread, request, *name);
+      if (refusal) co_return finish(exchange, method, std::move(*refusal));
       auto response = co_await remove(thread, std::move(*name), request.target);
       co_return finish(exchange, method, std::move(response));
     }
@@ -158,7 +173,11 @@ ports::Task<core::HttpResponse> StreamHandler::append(ServeThread& thread,
                                                       std::string name, std::string_view query) {
   const auto before = durable::parse_trim(query, request);
   if (!before) co_return durable::answer_refusal(before.error());
-  if (*before) co_return co_await trim(thread, std::move(name), **before, request.target);
+  if (*before) {
+    auto refusal = co_await refuse_if_stale(thread, request, name);
+    if (refusal) co_return std::move(*refusal);
+    co_return co_await trim(thread, std::move(name), **before, request.target);
+  }
   const bool is_large = options_.aside && request.body.size() >= kLargeBody;
   durable::Parsed<stream::AppendRequest> append;
   if (is_large) {
@@ -168,6 +187,13 @@ ports::Task<core::HttpResponse> StreamHandler::append(ServeThread& thread,
     append = durable::parse_append(std::move(name), request, thread.framer, clock_.wall_now());
   }
   if (!append) co_return durable::answer_refusal(append.error());
+  if (const auto tags = durable::if_match_of(request.fields)) {
+    const auto facts = co_await thread.on_logic(service_.facts(append->name));
+    if (!facts) co_return durable::answer_error(facts.error(), request.target);
+    // The engine decides even about a stale tag, because the request may be a producer's retry.
+    const bool is_current = durable::names_current_state(*tags, *facts);
+    append->expected_version = {is_current ? facts->id : core::StreamId{}, facts->tail};
+  }
   const durable::AppendEcho echo = durable::echo_of(*append);
   const std::size_t bytes = append->batch.bytes.size();
   const auto reply = co_await thread.on_logic(service_.append(std::move(*append)));

@@ -38,6 +38,7 @@ ErrorCode error_of(stream::AppendStatus status) {
     case AppendStatus::wrong_type:
     case AppendStatus::stale_seq:
     case AppendStatus::wrong_offset:
+    case AppendStatus::wrong_version:
     case AppendStatus::invalid_body: return ErrorCode::invalid_record;
   }
   return ErrorCode::invalid_record;

@@ -42,6 +42,14 @@ enum class AppendStatus : std::uint8_t {
   producer_lost,    // Refused: what was known of this producer, or of Stream-Seq, was lost, so this
                     // may be a repeat. The first request of an epoch that expects the tail is none.
   not_in_transaction,  // Refused: of a transaction that this stream has no part in, or no longer.
+  wrong_version,       // Refused: the stream is not at the expected version.
+};
+
+/// Changes with every append and with a new stream of the same name. No stream has the ID 0.
+struct StreamVersion {
+  core::StreamId id{};
+  core::Offset tail = 0;
+  bool operator==(const StreamVersion&) const = default;
 };
 
 struct AppendRequest {
@@ -57,6 +65,7 @@ struct AppendRequest {
   bool close = false;
   std::string invalid_body;  // Why the body is no good; judged after all the rest.
   core::WallMs at_ms = 0;
+  std::optional<StreamVersion> expected_version{};
 };
 
 struct AppendReply {

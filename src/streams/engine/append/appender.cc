@@ -110,6 +110,7 @@ core::Result<stream::AppendDecision> Appender::decide(const Target& target,
   const stream::View& view = *target.found.view;
   stream::AppendFacts facts;
   facts.content_type = target.found.row->config.content_type;
+  facts.id = stream.id;
   facts.tail = stream.assigned;
   facts.ended = stream.assigned_end ? &*stream.assigned_end : nullptr;
   facts.producers = &stream.producers;

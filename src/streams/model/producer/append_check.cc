@@ -116,6 +116,10 @@ AppendDecision check_append(const AppendFacts& facts, const AppendRequest& reque
   // ended.
   if (facts.standing == Standing::fenced) return answer(reply, AppendStatus::stale_epoch);
   if (facts.standing == Standing::outsider) return answer(reply, AppendStatus::not_in_transaction);
+  if (request.expected_version &&
+      *request.expected_version != StreamVersion{facts.id, facts.tail}) {
+    return answer(reply, AppendStatus::wrong_version);
+  }
   if (request.expected_offset && *request.expected_offset != facts.tail) {
     return answer(reply, AppendStatus::wrong_offset);
   }

@@ -27,6 +27,7 @@ struct AppendFacts {
   core::WallMs losses_since_ms = 0;          // Producers lost before then would be forgotten.
   bool deleted = false;                      // Soft-deleted.
   Standing standing = Standing::none;
+  core::StreamId id{};
 };
 
 enum class AppendAction : std::uint8_t {

@@ -10,6 +10,7 @@
 #include "streams/model/content_type.h"
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/offset_text.h"
+#include "streams/protocol/http/precondition.h"
 #include "streams/protocol/http/target.h"
 
 namespace durable {
@@ -181,6 +182,7 @@ core::HttpResponse answer_append(const AppendEcho& echo, const stream::AppendRep
       return conflict(reply,
                       "Sequence conflict: Stream-Seq must be greater than the last sequence");
     case stream::AppendStatus::wrong_offset: return conflict(reply, "Expected offset conflict");
+    case stream::AppendStatus::wrong_version: return answer_precondition_failed(reply.next_offset);
     case stream::AppendStatus::invalid_body: return answer_text(400, echo.invalid_body);
     case stream::AppendStatus::producer_lost: return producer_lost(reply);
     case stream::AppendStatus::not_in_transaction:

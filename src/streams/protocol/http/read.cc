@@ -251,6 +251,11 @@ core::HttpResponse answer_nothing_new(core::Offset tail, bool closed, std::uint6
   return response;
 }
 
+std::string etag_to_tail(const stream::StreamFacts& facts, core::Offset start,
+                         http::Coding coding) {
+  return etag_of({}, {.facts = facts, .start = start, .next = facts.tail, .slices = {}}, coding);
+}
+
 core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFacts& facts) {
   if (facts.deleted) return answer_text(410, "the stream was deleted");
   stream::ReadReply whole;

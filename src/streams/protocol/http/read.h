@@ -61,6 +61,9 @@ core::HttpResponse answer_unreadable(const stream::ReadReply& reply);
 /// A long poll that saw nothing new: at the tail, after the timeout or at the stream's end.
 core::HttpResponse answer_nothing_new(core::Offset tail, bool closed, std::uint64_t cursor);
 
+/// The ETag of a response with all records from `start` on.
+std::string etag_to_tail(const stream::StreamFacts& facts, core::Offset start, http::Coding coding);
+
 /// HEAD: with the ETag that a GET with the same query and headers has, if all that it asks for is
 /// answered at once.
 core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFacts& facts);

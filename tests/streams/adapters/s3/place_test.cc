@@ -11,6 +11,12 @@ std::string refusal(const std::string& url) {
   return place ? "accepted" : place.error().context;
 }
 
+TEST(S3PlaceTest, TheDefaultEndpointIsInTheRegionsPartition) {
+  EXPECT_EQ(aws_endpoint("s3", "eu-west-1"), "https://s3.eu-west-1.amazonaws.com");
+  EXPECT_EQ(aws_endpoint("s3", "cn-north-1"), "https://s3.cn-north-1.amazonaws.com.cn");
+  EXPECT_EQ(aws_endpoint("s3", "eusc-de-east-1"), "https://s3.eusc-de-east-1.amazonaws.eu");
+}
+
 TEST(S3PlaceTest, AUrlSaysBucketPrefixAndOptions) {
   const std::string url =
       "s3://my-bucket/some/where?region=eu-west-1&endpoint=http://127.0.0.1:9000&path-style=true";
