@@ -8,6 +8,7 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/cli/client/client_loop.h"
 #include "base/core/marker.h"
+#include "streams/cli/server/format1_start.h"
 #include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/node/founding/cluster_search.h"
@@ -69,6 +70,8 @@ core::Result<void> check_may_create_log(const ServeOptions& options) {
   const auto exists = has_command_log(options.meta);
   if (!exists && options.meta.postgres) return tl::unexpected(exists.error());
   if (exists.value_or(true)) return {};  // Opening the file explains why its path is unusable.
+  // An interrupted conversion refuses a missing file with its own remedy.
+  if (!options.meta.postgres && has_unfinished_conversion(options)) return {};
   core::Result<void> checked;
   run_client([&](const auto&) { return check_first_start(options, checked); });
   // The stored cluster may be one that another node has just created in this database.

@@ -1,5 +1,6 @@
 #include "streams/cli/server/format1_start.h"
 
+#include "base/adapters/files/file.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/format1/conversion.h"
 
@@ -21,6 +22,10 @@ core::Result<void> convert_format1(const ServeOptions& options, core::Random& ra
        .objects_id = {random.next() | 1, random.next()},
        .wal_id = {random.next() | 1, random.next()},
        .now_ms = now_ms});
+}
+
+bool has_unfinished_conversion(const ServeOptions& options) {
+  return adapters::exists(options.meta.path + ".conversion").value_or(false);
 }
 
 }  // namespace app

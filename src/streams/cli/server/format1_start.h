@@ -12,4 +12,7 @@ namespace app {
 core::Result<void> convert_format1(const ServeOptions& options, core::Random& random,
                                    core::WallMs now_ms);
 
+/// Whether the journal of an interrupted conversion exists.
+bool has_unfinished_conversion(const ServeOptions& options);
+
 }  // namespace app
