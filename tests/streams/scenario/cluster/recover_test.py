@@ -1,4 +1,5 @@
 """`clouduler admin recover` with real nodes, whose command log is dropped, rolled back or corrupt."""
+import contextlib
 import json
 import os
 import pty
@@ -15,8 +16,10 @@ from kafka_verify_test import check, report_of, start_verify, wait_for_commits
 from postgres_server import PostgresServer
 from rollback_test import NO_UPLOADS, promote, replica  # noqa: F401
 from s3_server import ENV, S3Server
+from supervisor import supervise  # noqa: F401
 
 STORE_FLAGS = ("meta_url", "storage", "wal", "node_id")
+NO_FOUNDING = "refusing to create a new cluster"
 
 
 def recover_words(node, *more):
@@ -35,7 +38,13 @@ def recover(node, *more):
 
 
 def files_in(*dirs):
-    return {path: path.read_bytes() for dir in dirs for path in dir.rglob("*") if path.is_file() and path.name != "lock"}
+    """The content of each file, and b"" for each directory."""
+    return {path: path.read_bytes() if path.is_file() else b"" for dir in dirs for path in dir.rglob("*")}
+
+
+def identity_of(node):
+    """The cluster that a recovery with the node's flags would choose."""
+    return json.loads(attempt(node, "--json").stdout)["cluster"]
 
 
 def archive_of(dir):
@@ -47,7 +56,14 @@ def assert_intact(node):
 
 
 def drop_database(cluster):
-    cluster.server.query("DROP SCHEMA clouduler CASCADE")
+    def dropped():
+        with contextlib.suppress(subprocess.CalledProcessError):  # It can deadlock with a running node.
+            return cluster.server.query("DROP SCHEMA clouduler CASCADE")
+    wait_for("the schema to be dropped", dropped)
+
+
+def has_schema(cluster, name="clouduler"):
+    return cluster.server.query(f"SELECT count(*) FROM pg_namespace WHERE nspname = '{name}'") == "1"
 
 
 def lose_log_file(node):
@@ -66,11 +82,12 @@ def wait_for_appends(verify):
 
 
 class Load:
-    """Two nodes under `clouduler verify` over HTTP, and over Kafka with transactions and group offsets."""
+    """Two supervised nodes under `clouduler verify` over HTTP, and over Kafka with transactions and group offsets."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, supervise):
         addresses = [f"127.0.0.1:{free_port()}" for _ in range(2)]
         self.nodes = [cluster.add(id, no_kafka=None, kafka_listen=address) for id, address in enumerate(addresses, 1)]
+        self.supervisors = [supervise(node) for node in self.nodes]
         self.servers, self.journal = ",".join(addresses), cluster.dir / "journal"
         self.http = cluster.verify("--rate", 50)
         self.kafka = start_verify(self.servers, "--duration", 600, "--rate", 50, "--timeout", 180, "--journal", self.journal)
@@ -79,9 +96,16 @@ class Load:
         wait_for_commits(self.kafka, self.journal)
         wait_for_appends(self.http)
 
-    def restart_and_check(self):
-        for node in self.nodes:
-            node.start()
+    def wait_for_refusals(self, phrase):
+        for supervisor in self.supervisors:
+            supervisor.wait_refusal(phrase)
+
+    def wait_for_nodes(self):
+        for supervisor in self.supervisors:
+            supervisor.wait_ready()
+
+    def check(self):
+        self.wait_for_nodes()
         self.wait_for_progress()
         self.kafka.send_signal(signal.SIGINT)
         self.http.assert_good(40)
@@ -92,8 +116,8 @@ class Load:
 
 
 @pytest.fixture
-def load(cluster):
-    made = Load(cluster)
+def load(cluster, supervise):
+    made = Load(cluster, supervise)
     yield made
     made.kafka.kill()
     made.kafka.wait()
@@ -103,11 +127,25 @@ def test_nothing_is_lost_when_a_lagging_replica_is_promoted_under_load(cluster, 
     replica.stop_when_current()
     load.wait_for_progress()
     promote(cluster, replica)
-    for node in load.nodes:
-        assert node.wait_exit() == 1
+    load.wait_for_refusals("clouduler admin recover")
+    assert [supervisor.exits[0][0] for supervisor in load.supervisors] == [1, 1]
     report = recover(load.nodes[0])
     assert report["database"] in ("outdated", "diverged") and report["last_entry"] > report["database_last_entry"]
-    load.restart_and_check()
+    load.check()
+
+
+def test_nothing_is_lost_when_the_database_is_dropped_under_running_nodes(cluster, load):
+    load.wait_for_progress()
+    drop_database(cluster)
+    assert b"add --yes" in attempt(load.nodes[0]).stderr
+    assert not has_schema(cluster)
+    crashed, survivor = load.supervisors
+    crashed.crash()
+    assert crashed.wait_refusal(NO_FOUNDING)[0] == 2
+    assert not has_schema(cluster) and survivor.exits == []
+    assert recover(load.nodes[0])["database"] == "empty"
+    wait_for("the node of the old generation to exit", lambda: survivor.exits)
+    load.check()
 
 
 @pytest.fixture
@@ -122,30 +160,28 @@ def bucket(cluster):
 def test_the_bucket_is_enough_when_the_database_is_dropped_twice_under_load(cluster, bucket, load):
     for generation in (1, 2):
         load.wait_for_progress()
-        kill_all(load.nodes)
         drop_database(cluster)
+        for supervisor in load.supervisors:
+            supervisor.crash()
+        load.wait_for_refusals(NO_FOUNDING)
         report = recover(load.nodes[0])
         assert (report["database"], report["generation"]) == ("empty", generation)
-        if generation == 1:
-            for node in load.nodes:
-                node.start()
-    load.restart_and_check()
+        load.wait_for_nodes()
+    load.check()
 
 
 @pytest.mark.long
-def test_nodes_of_a_surviving_old_primary_stop_and_cannot_return(cluster, load):
+def test_nodes_of_a_surviving_old_primary_stop_and_cannot_return(cluster, load, new_node):
     load.wait_for_progress()
-    old_url, new_url = cluster.server.url(), cluster.server.url(options="&schema=recovered")
+    new_url = cluster.server.url(options="&schema=recovered")
+    recover(new_node("operator", **cluster.stores, meta_url=new_url))
+    load.wait_for_refusals("admin recover")
+    assert [supervisor.exits[0][0] for supervisor in load.supervisors] == [1, 1]
+    drop_database(cluster)
+    load.wait_for_refusals(NO_FOUNDING)
     for node in load.nodes:
         node.flags["meta_url"] = new_url
-    recover(load.nodes[0])
-    for node in load.nodes:
-        assert node.wait_exit() == 1
-    stale = load.nodes[0].start(wait=False, meta_url=old_url)
-    assert stale.wait_exit() != 0
-    assert "admin recover" in stale.output().splitlines()[-1]
-    stale.flags["meta_url"] = new_url
-    load.restart_and_check()
+    load.check()
 
 
 def test_a_killed_recovery_is_run_again_and_one_node_takes_over_the_wals_of_all_locations(cluster):
@@ -181,8 +217,7 @@ def test_a_current_database_is_left_alone_and_an_accidental_empty_cluster_is_rep
     assert done.returncode == 0 and b"nothing to recover" in done.stdout
     assert append(node, "s", "two") == 204
     node.kill9()
-    drop_database(cluster)
-    node.start()
+    node.start(meta_url=cluster.server.url(options="&schema=new"))
     refused = attempt(node, "--yes", "--heartbeat-interval-sec=2")
     assert refused.returncode == 2 and b"a node of that cluster is running" in refused.stderr
     node.kill9()
@@ -202,6 +237,7 @@ def test_one_of_several_clusters_must_be_chosen_and_a_used_database_is_not_repla
     lose_log_file(nodes[0])
     refused = attempt(nodes[0], "--yes")
     assert refused.returncode == 2 and all(identity.encode() in refused.stderr for identity in identities)
+    assert [found["cluster"] for found in json.loads(attempt(nodes[0], "--json").stdout)["clusters"]] == sorted(identities)
     assert attempt(nodes[0], "--cluster", "x").returncode == 2
     recover(nodes[0], "--cluster", identities[0])
     for node in nodes:
@@ -209,7 +245,7 @@ def test_one_of_several_clusters_must_be_chosen_and_a_used_database_is_not_repla
 
 
 @pytest.mark.long
-def test_a_wal_in_a_lost_database_needs_consent_and_marks_its_streams(cluster, tmp_path):
+def test_a_wal_in_a_lost_database_needs_consent_and_marks_its_streams(cluster, tmp_path, supervise):
     wals = PostgresServer(tmp_path / "wals")
     try:
         (node,) = cluster.grow(1, wal=wals.url(), **NO_UPLOADS)
@@ -222,11 +258,13 @@ def test_a_wal_in_a_lost_database_needs_consent_and_marks_its_streams(cluster, t
         node.kill9()
         drop_database(cluster)
         wals.query("DROP SCHEMA clouduler CASCADE")
+        supervisor = supervise(node)
+        supervisor.wait_refusal(NO_FOUNDING)
         refused = attempt(node, "--yes")
         assert refused.returncode == 2 and b"--i-accept-loss" in refused.stderr
         assert b"outside the recovery guarantee" in refused.stdout and b"is missing" in refused.stdout
         assert recover(node, "--i-accept-loss")["last_entry"] > last
-        assert text_of(node.start(), "s") == "uploaded"
+        assert text_of(supervisor.wait_ready(), "s") == "uploaded"
         assert cluster.place(node, "s")["loss"]
         assert append(node, "s", "new") == 204
     finally:
@@ -236,7 +274,7 @@ def test_a_wal_in_a_lost_database_needs_consent_and_marks_its_streams(cluster, t
 # ---- a single node
 
 @pytest.mark.parametrize("fate", ["missing", "outdated", "corrupt"])
-def test_a_single_node_recovers_its_command_log(new_node, tmp_path, fate):
+def test_a_single_node_recovers_its_command_log(new_node, tmp_path, supervise, fate):
     node = new_node(**NO_UPLOADS).start()
     data = node.dir / "data"
     assert create(node, "old") == 201
@@ -257,6 +295,9 @@ def test_a_single_node_recovers_its_command_log(new_node, tmp_path, fate):
     unconfirmed = attempt(node)
     assert unconfirmed.returncode == 2 and b"add --yes" in unconfirmed.stderr and b"may be lost" in unconfirmed.stdout
     assert files_in(data) == before
+    supervisor = supervise(node)
+    supervisor.wait_refusal({"missing": NO_FOUNDING, "outdated": "admin recover", "corrupt": "not a database"}[fate])
+    supervisor.stop()  # Each start locks the directory.
     report = recover(node)
     assert report["database"] == {"missing": "empty", "outdated": "outdated", "corrupt": "unreadable"}[fate]
     assert [path.read_bytes() for path in data.glob("meta.db.corrupt-*")] == [b"garbage" * 1000] * (fate == "corrupt")

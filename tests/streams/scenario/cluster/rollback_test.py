@@ -13,6 +13,7 @@ from conftest import BINARY, wait_for
 from damage_test import flip_byte_of, urls
 from fsck_test import damage_of, fsck
 from postgres_server import Replica
+from supervisor import supervise  # noqa: F401
 
 NO_UPLOADS = {"upload_interval_sec": 3600}
 # Nobody is fenced on a busy machine, so the command log has only what a test puts there.
@@ -54,32 +55,38 @@ def refusal_of(node, phrase="Restore the newest command log", status=1):
     return line
 
 
+def supervised_refusal(supervisor):
+    status, line = supervisor.wait_refusal("Restore the newest command log")
+    assert status == 1 and "clouduler admin recover" in line, line
+    return line
+
+
 def stored(dir):
     return {path for place in ("objects/data", "wal") for path in (dir / place).rglob("*") if path.is_file()}
 
 
-def test_a_stream_that_the_replica_lacks_stops_the_cluster_until_the_primary_is_back(cluster, replica):
+def test_a_stream_that_the_replica_lacks_stops_the_cluster_until_the_primary_is_back(cluster, replica, supervise):
     nodes = cluster.grow(2, **NO_UPLOADS, **NO_FENCING)
     replica.stop_when_current()
     assert create(nodes[0], "s") == 201
     assert append(nodes[0], "s", "one") == 204
     before = stored(cluster.dir)
+    supervisors = [supervise(node) for node in nodes]
     promote(cluster, replica)
-    for node in nodes:
-        assert node.wait_exit() == 1
-    for node in nodes:
-        line = refusal_of(node)
+    for supervisor in supervisors:
+        line = supervised_refusal(supervisor)
+        assert supervisor.exits[0][0] == 1
         assert "records of stream ID 1, which the command log never assigned" in line
         assert "rollback marker clusters/" in line
     assert stored(cluster.dir) >= before
     bring_back_the_primary(cluster, replica)
-    for node in nodes:
-        node.start()
+    for supervisor in supervisors:
+        supervisor.wait_ready()
     assert text_of(nodes[1], "s") == "one"
     assert ASYNCHRONOUS in nodes[0].output()
 
 
-def test_the_old_owner_is_refused_when_the_replica_lacks_a_transfer(cluster, replica):
+def test_the_old_owner_is_refused_when_the_replica_lacks_a_transfer(cluster, replica, supervise):
     nodes = cluster.grow(2, **NO_UPLOADS, **NO_FENCING)
     (name,) = cluster.owned_by(nodes[0], 1)
     assert create(nodes[0], "other") == 201
@@ -92,24 +99,26 @@ def test_the_old_owner_is_refused_when_the_replica_lacks_a_transfer(cluster, rep
     for node in nodes:  # No node sees the rollback.
         node.kill9()
     promote(cluster, replica)
-    line = refusal_of(nodes[1])
+    supervisors = [supervise(node) for node in nodes]
+    line = supervised_refusal(supervisors[1])
     assert "write-ahead log of node 1 epoch 1" in line and f"{name} at epoch" in line
     bring_back_the_primary(cluster, replica)
-    for node in nodes:
-        node.start()
+    for supervisor in supervisors:
+        supervisor.wait_ready()
     assert text_of(nodes[1], name) == "onetwo"
 
 
-def test_a_node_starts_again_when_the_replica_lacks_only_heartbeats(cluster, replica):
+def test_a_node_starts_again_when_the_replica_lacks_only_heartbeats(cluster, replica, supervise):
     (node,) = cluster.grow(1, **NO_UPLOADS)
     assert create(node, "s") == 201
     assert append(node, "s", "one") == 204
     replica.stop_when_current()
     beats = cluster.rows(node)[1]["heartbeats"]
     wait_for("heartbeats", lambda: cluster.rows(node)[1]["heartbeats"] > beats + 2)
+    supervisor = supervise(node)
     promote(cluster, replica)
-    assert node.wait_exit() == 1
-    node.start()
+    assert wait_for("the node to exit", lambda: supervisor.exits)[0][0] == 1
+    supervisor.wait_ready()
     assert text_of(node, "s") == "one"
     assert b" 0 damaged" in node.cli("fsck", "--online", "--admin-endpoint", node.admin_url)
 
@@ -263,7 +272,7 @@ def test_a_single_node_is_refused_by_the_archive_until_the_log_is_recovered(new_
     assert any("log archive object log/" in line for line in damage_of(tmp_path))
     for path in tmp_path.glob("meta.db*"):
         path.unlink()
-    assert "rebuild it with `clouduler admin recover`" in refusal_of(node, "of cluster", status=2)
+    assert "rebuild it with `clouduler admin recover`" in refusal_of(node, "already holds cluster", status=2)
     subprocess.run([BINARY, "admin", "recover", "--yes", "--meta-url", f"sqlite:{tmp_path}/meta.db",
                     "--wal", f"file://{tmp_path}/wal", "--storage", f"file://{tmp_path}/objects"], check=True, timeout=120)
     assert fsck(tmp_path).returncode == 0

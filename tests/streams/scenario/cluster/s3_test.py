@@ -182,7 +182,7 @@ def test_two_clusters_share_a_bucket_and_never_meet(new_s3_node, s3):
     one.start()
     two.start()
     assert text_of(one, "same") == "of one" and text_of(two, "same") == "of two"
-    assert len(s3.keys("records", "clusters/")) == 4  # Two markers each.
+    assert len(s3.keys("records", "clusters/")) == 6  # Two store markers and a database marker each.
 
 
 def test_another_bucket_than_the_log_speaks_of_is_refused(new_s3_node, s3):

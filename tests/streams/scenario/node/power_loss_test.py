@@ -24,6 +24,7 @@ SEED = seed_of("CLOUDULER_POWER_SEED")
 # Syncs without which nothing is lost, and why they are there all the same.
 COVERED = "the next sync of the same folder comes before anything is promised"
 SPACE = "what comes back takes space until it is removed again"
+UNRECORDED = "the next start writes the database marker again, and until then the cluster matches any database"
 NOT_NEEDED = {
     "/data synced: +lock +meta.db +meta.db-journal": COVERED,
     "/data synced: +meta.db-wal": COVERED,
@@ -31,6 +32,8 @@ NOT_NEEDED = {
     "/data/meta.db-journal synced: contents": "SQLite's; it goes back to a file that was empty",
     "/data/objects synced: +log": "the first upload syncs the same folder before a WAL file is deleted",
     "/data/objects synced: +~tmp": COVERED,
+    "/data/objects/clusters/ID synced: +database": COVERED,
+    "/data/objects/clusters/ID/database synced: +NUMBER": UNRECORDED,
     "/data/objects/data/ID/N/N synced: -NUMBER": SPACE,
     "/data/objects/log/ID synced: +deletion-reserve": "the lease holder creates the reserve again",
     "/data/objects/log/ID synced: +reserve": "the lease holder creates the reserve again",
@@ -41,6 +44,8 @@ NOT_NEEDED = {
     "/data/wal/N/N.making synced: +NUMBER.wal": COVERED,
     "/data/wal synced: +wal": COVERED,
     "/data/wal synced: +~tmp": COVERED,
+    "/data/wal/clusters/ID synced: +database": COVERED,
+    "/data/wal/clusters/ID/database synced: +NUMBER": UNRECORDED,
     "/data/wal/wal synced: +probe": "only tells whether the store keeps its promises",
     "/data/wal/wal/probe synced: +NUMBER": "the same",
     "/data/wal/wal/probe synced: -NUMBER": "the same",
