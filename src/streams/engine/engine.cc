@@ -6,6 +6,7 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "streams/engine/append/idle_opener.h"
 #include "streams/engine/lifecycle/caretaker.h"
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/engine/lifecycle/recovery.h"
@@ -24,6 +25,7 @@ namespace asio = ports::asio;
 // How long after a failure to make a write-ahead log it is tried again.
 constexpr core::Time kWalAgain = std::chrono::seconds(1);
 
+constexpr core::Time kOpeningRetry = std::chrono::milliseconds(100);
 constexpr core::Time kGenerationRetry = std::chrono::milliseconds(100);
 
 /// What may be over by itself: space is freed, a disk is mounted again.
@@ -47,6 +49,7 @@ Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options)
       line_(context_.ports.executor),
       finder_(context_),
       opener_(context_, finder_, releasing_),
+      idle_opener_(std::make_unique<IdleOpener>(context_, finder_, releasing_)),
       queue_(context_, *uploader_),
       appender_(context_, finder_, opener_, queue_, *uses_, creations_,
                 [this](core::StreamId id, std::string batch) {
@@ -92,6 +95,7 @@ ports::Task<core::Result<void>> Engine::start(bool has_left) {
   if (wal) {
     begin_writing(std::move(*wal));
     (void)co_await uses_->mark();
+    co_await open_adopted();
   } else {
     queue_.refuse(wal.error());
     is_opening_wal_ = true;
@@ -104,6 +108,18 @@ ports::Task<core::Result<void>> Engine::start(bool has_left) {
   is_moving_ = true;
   asio::co_spawn(context_.ports.executor, run_transfers(), asio::detached);
   co_return core::Result<void>{};
+}
+
+/// Waits for an unavailable command log, like the other steps of a start. Other failures, such as a
+/// full disk, must not keep the node down, so run_transfers() reports and retries them.
+ports::Task<void> Engine::open_adopted() {
+  for (;;) {
+    const auto opened = co_await idle_opener_->open_all();
+    if (opened) co_return;
+    const core::Errc code = opened.error().code;
+    if (code != core::Errc::unavailable && code != core::Errc::unknown) co_return;
+    co_await context_.ports.timers.sleep_until(context_.ports.timers.now() + kOpeningRetry);
+  }
 }
 
 /// A clean stop tells the command log all uses of streams with a TTL. After anything else it may

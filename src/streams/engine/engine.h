@@ -16,6 +16,7 @@
 namespace drivers {
 
 class Caretaker;
+class IdleOpener;
 class Uploader;
 class Recovery;
 class UseKeeper;
@@ -112,6 +113,7 @@ class Engine final : public StreamService {
   ports::Task<core::Result<void>> has_begun();
   void begin_writing(std::unique_ptr<ports::Wal> wal);
   ports::Task<void> open_wal_later();
+  ports::Task<void> open_adopted();
   bool did_last_life_write() const;
   void assume_uses(const Recovery& recovery, bool has_left);
   ports::Task<core::Result<std::uint64_t>> leave_mark();
@@ -173,6 +175,7 @@ class Engine final : public StreamService {
   AppendLine line_;
   StreamFinder finder_;
   StreamOpener opener_;
+  std::unique_ptr<IdleOpener> idle_opener_;
   AppendQueue queue_;
   Appender appender_;
 };

@@ -4,9 +4,11 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "streams/engine/append/idle_opener.h"
 #include "streams/engine/engine.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/uploader.h"
+#include "streams/model/leadership/opening.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -74,19 +76,24 @@ ports::Task<void> Engine::run_transfers() {
   std::string told;
   while (!context_.is_stopping) {
     const core::Index seen = context_.view()->applied;
+    const auto opened = co_await idle_opener_->open_all();
+    if (context_.is_stopping) break;
     std::vector<core::StreamId> streams = leaving();
-    if (streams.empty()) {
+    if (opened && streams.empty()) {
       co_await (wal_change_.wait() || context_.ports.proposer.changed(seen));
       continue;
     }
-    const auto done = co_await hand_over(std::move(streams));
+    core::Result<void> done = opened;
+    if (opened) done = co_await hand_over(std::move(streams));
     if (done) {
       told.clear();
       continue;
     }
     if (told != done.error().context) {
       told = done.error().context;
-      context_.log_line("streams could not be handed over, will be tried again: " + told);
+      context_.log_line((opened ? "streams could not be handed over, will be tried again: "
+                                : "opening idle streams failed and will be retried: ") +
+                        told);
     }
     co_await (wal_change_.wait() ||
               context_.ports.timers.sleep_until(context_.ports.timers.now() + kTryAgain));
@@ -177,6 +184,7 @@ ports::Task<core::Result<void>> Engine::release(std::vector<core::StreamId> stre
   }
   for (const core::StreamId id : streams) forget_released(id);
   if (command.streams.empty()) co_return core::Result<void>{};
+  idle_opener_->note_release();
   const std::set<core::StreamId> in_doubt = releasing_;
   for (const stream::StreamRelease& one : command.streams) releasing_.insert(one.stream);
   const stream::Command proposal = command;
@@ -199,6 +207,7 @@ void Engine::forget_released(core::StreamId id) {
   const stream::StreamRow* row = view->find(id);
   if (row != nullptr && context_.owns(*row)) {
     finder_.forget_if_stale(id, *row);
+    if (stream::awaits_opening(*row)) idle_opener_->note_closed();
     if (row->open || row->transfer) return;  // It was not released, or it is back.
   }
   releasing_.erase(id);

@@ -97,7 +97,7 @@ ErrorCode config_error(const core::Error& error) {
     case core::Errc::invalid: return ErrorCode::invalid_config;
     case core::Errc::conflict: return ErrorCode::policy_violation;
     case core::Errc::not_found: return ErrorCode::unknown_topic_or_partition;
-    default: return ErrorCode::request_timed_out;
+    default: return change_error(error);
   }
 }
 

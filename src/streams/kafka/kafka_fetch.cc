@@ -178,6 +178,7 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
     told.error = ErrorCode::unknown_topic_or_partition;
     co_return told;
   }
+  if (partition.row->transfer) co_await await_transfer(partition.id);
   stream::ReadRequest request;
   request.name = partition.row->name;
   request.from = stream::ReadStart::offset;

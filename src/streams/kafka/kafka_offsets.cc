@@ -67,6 +67,7 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
       } else if (wanted.timestamp < kafka::kEarliestLocal) {
         one.error = ErrorCode::unsupported_version;
       } else {
+        co_await await_transfer(partition.id);
         auto found =
             co_await offset_at(partition.row->name, wanted.timestamp, request.is_committed);
         if (found) {
@@ -97,6 +98,7 @@ ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
         one.error = ErrorCode::unknown_topic_or_partition;
         continue;
       }
+      co_await await_transfer(partition.id);
       const std::string name = partition.row->name;
       const auto facts = co_await engine_.facts(name);
       if (!facts) {

@@ -94,6 +94,7 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
   const core::WallMs at_ms = request.at_ms;
   const auto reply = co_await engine_.append_in_line(std::move(request));
   if (!reply) {
+    co_await await_transfer(partition.id);
     answer.error = kafka_error(reply.error());
     answer.message = reply.error().context;
     answer.leader = other_leader(batch.topic, batch.partition);

@@ -1,11 +1,13 @@
 #include "streams/kafka/kafka_service.h"
 
 #include <algorithm>
+#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/encoding/number.h"
 #include "base/core/identity.h"
 #include "streams/kafka/leader_epochs.h"
+#include "streams/model/leadership/leaders.h"
 
 namespace drivers {
 
@@ -55,6 +57,11 @@ ErrorCode kafka_error(const core::Error& error) {
   return ErrorCode::kafka_storage_error;
 }
 
+ErrorCode change_error(const core::Error& error) {
+  const bool is_outage = error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
+  return is_outage ? ErrorCode::not_leader_or_follower : ErrorCode::request_timed_out;
+}
+
 KafkaService::KafkaService(Engine& engine, KafkaOptions options)
     : engine_(engine),
       outcomes_(engine),
@@ -76,7 +83,6 @@ std::vector<kafka::Broker> KafkaService::brokers(const stream::View& view) {
   return found;
 }
 
-/// The node that answers for the stream: as a redirect over HTTP would say.
 kafka::Leader KafkaService::leader_of(const stream::View& view, const stream::StreamRow& row) {
   const auto live = [&view](core::NodeId id) {
     const cluster::NodeRow* node = view.nodes.find(id);
@@ -84,7 +90,8 @@ kafka::Leader KafkaService::leader_of(const stream::View& view, const stream::St
   };
   kafka::Leader leader;
   leader.epoch = current_leader_epoch(row);
-  if (row.transfer && live(*row.transfer)) {
+  // Older releases name a transfer's target, and all nodes of a cluster must name the same leader.
+  if (!stream::opens_ahead(view) && row.transfer && live(*row.transfer)) {
     leader.id = static_cast<std::int32_t>(raw(*row.transfer));
   } else if (view.nodes.is_live(row.owner)) {
     leader.id = static_cast<std::int32_t>(raw(row.owner.node));
@@ -92,9 +99,30 @@ kafka::Leader KafkaService::leader_of(const stream::View& view, const stream::St
   return leader;
 }
 
-std::int32_t KafkaService::stand_in_leader(const stream::View& view) {
-  const std::vector<kafka::Broker> live = brokers(view);
-  return live.empty() ? -1 : live.front().id;
+kafka::Leader KafkaService::reported_leader(const stream::View& view,
+                                            const stream::StreamRow& row) {
+  const kafka::Leader owner = leader_of(view, row);
+  if (owner.id >= 0) return owner;
+  const std::optional<core::NodeId> broker = stream::first_broker(view);
+  if (!broker) return owner;
+  if (!stream::opens_ahead(view)) return {static_cast<std::int32_t>(raw(*broker)), owner.epoch};
+  const stream::StreamLeader stand_in = stream::leader_of(view, row);
+  return {static_cast<std::int32_t>(raw(stand_in.node)),
+          static_cast<std::int32_t>(raw(stand_in.epoch))};
+}
+
+ports::Task<void> KafkaService::await_transfer(core::StreamId id) {
+  using namespace ports::asio::experimental::awaitable_operators;
+  EngineContext& context = engine_.context();
+  const core::Time deadline = context.ports.timers.now() + context.options.transfer_patience;
+  while (!is_ending_ && context.ports.timers.now() < deadline) {
+    const stream::ViewPtr now = view();
+    const stream::StreamRow* row = now->find(id);
+    if (row == nullptr || !context.owns(*row) || !stream::opens_ahead(*now)) break;
+    if (stream::route_to(*now, context.life, *row).kind == stream::RouteKind::here) break;
+    co_await (context.ports.proposer.changed(now->applied) || ending_.wait() ||
+              context.ports.timers.sleep_until(deadline));
+  }
 }
 
 MetadataAnswer::Topic KafkaService::describe(const stream::View& view,
@@ -103,12 +131,11 @@ MetadataAnswer::Topic KafkaService::describe(const stream::View& view,
   told.name = topic;
   if (const auto id = stream::id_of_topic(view, topic)) told.id = {id->first, id->second};
   for (const stream::Partition& partition : stream::partitions_of(view, topic)) {
-    const kafka::Leader leader = leader_of(view, *partition.row);
+    const kafka::Leader leader = reported_leader(view, *partition.row);
     MetadataAnswer::Partition one;
     one.index = static_cast<std::int32_t>(told.partitions.size());
     one.leader = leader.id;
     one.leader_epoch = leader.epoch;
-    if (one.leader < 0) one.leader = stand_in_leader(view);
     if (one.leader < 0) one.error = ErrorCode::leader_not_available;
     told.partitions.push_back(one);
   }
@@ -139,7 +166,9 @@ ports::Task<MetadataAnswer::Topic> KafkaService::describe_or_create(std::string 
   stream::TopicSettings none;
   co_await make_partitions(topic, 0, options_.default_partitions, std::move(none), outcome);
   told = describe(*view(), topic);
-  if (told.error != ErrorCode::none && outcome.error == ErrorCode::request_timed_out) {
+  const bool may_retry = outcome.error == ErrorCode::request_timed_out ||
+                         outcome.error == ErrorCode::not_leader_or_follower;
+  if (told.error != ErrorCode::none && may_retry) {
     told.error = ErrorCode::leader_not_available;  // Not now: ask again.
   }
   co_return told;
@@ -194,16 +223,20 @@ std::optional<kafka::Leader> KafkaService::other_leader(const std::string& topic
   return leader;
 }
 
+ports::Task<core::Result<void>> KafkaService::reserve_producer_ids() {
+  if (next_producer_ != last_producer_) co_return core::Result<void>{};
+  CO_TRY(const std::uint64_t first, co_await engine_.reserve_producers(kProducersAtOnce));
+  next_producer_ = first;
+  last_producer_ = first + kProducersAtOnce;
+  co_return core::Result<void>{};
+}
+
 ports::Task<kafka::ProducerIdAnswer> KafkaService::producer_id() {
   kafka::ProducerIdAnswer answer;
-  while (next_producer_ == last_producer_) {
-    const auto first = co_await engine_.reserve_producers(kProducersAtOnce);
-    if (!first) {
-      answer.error = ErrorCode::coordinator_not_available;
-      co_return answer;
-    }
-    next_producer_ = *first;
-    last_producer_ = *first + kProducersAtOnce;
+  const auto reserved = co_await reserve_producer_ids();
+  if (!reserved) {
+    answer.error = ErrorCode::coordinator_not_available;
+    co_return answer;
   }
   answer.id = static_cast<std::int64_t>(next_producer_++);
   answer.epoch = 0;

@@ -74,10 +74,13 @@ class KafkaService {
   static std::vector<kafka::Broker> brokers(const stream::View& view);
   /// The node that answers for a stream; -1: nobody does.
   static kafka::Leader leader_of(const stream::View& view, const stream::StreamRow& row);
-  /// Returns the leader to report for a partition without an owner, because some librdkafka
-  /// versions do not recover from -1. All nodes choose the same broker: if the leader alternates
-  /// within an epoch, librdkafka can stay attached to the wrong one. Returns -1 without brokers.
-  static std::int32_t stand_in_leader(const stream::View& view);
+  /// Returns the leader for Metadata. A partition without an owner has a stand-in, because some
+  /// librdkafka versions do not recover from -1. The ID is -1 only if the cluster has no broker.
+  static kafka::Leader reported_leader(const stream::View& view, const stream::StreamRow& row);
+
+  /// Reserves producer IDs unless some are left, so that producers can start in a command log
+  /// outage.
+  ports::Task<core::Result<void>> reserve_producer_ids();
 
   /// Fetches that wait are answered now, and new ones do not wait (S32).
   void end_waits();
@@ -96,6 +99,9 @@ class KafkaService {
   ports::Task<kafka::MetadataAnswer::Topic> describe_or_create(std::string topic, bool may_create);
   kafka::MetadataAnswer head(const stream::View& view) const;
   std::optional<kafka::Leader> other_leader(const std::string& topic, std::int32_t index) const;
+  /// Waits while this node is transferring the stream, for at most the transfer timeout. Until the
+  /// stream has moved, a client that receives an error would retry on this node.
+  ports::Task<void> await_transfer(core::StreamId id);
 
   ports::Task<void> create_one(kafka::CreateTopicsRequest::Topic topic, bool validate_only,
                                kafka::TopicOutcome& outcome);
@@ -153,6 +159,9 @@ class KafkaService {
 
 /// What a client is told of a failure that it may try again, or may not.
 kafka::ErrorCode kafka_error(const core::Error& error);
+
+/// The error for a failed change of the command log, such as the creation of a topic.
+kafka::ErrorCode change_error(const core::Error& error);
 
 /// The same of a configuration.
 kafka::ErrorCode config_error(const core::Error& error);

@@ -41,8 +41,13 @@ std::vector<TopicOutcome> refuse_twins(std::vector<Topic>& topics) {
 
 /// Whether the stream may as well have been made now: earlier releases made partitions one by one,
 /// and may have left some.
-bool is_as_new(const stream::StreamRow& row) {
-  return !row.deleted && !row.fork && row.epoch == core::Epoch{} && row.end == 0 &&
+bool is_as_new(const EngineContext& context, core::StreamId id, const stream::StreamRow& row) {
+  // Only the owner of an open stream knows whether its write-ahead log has records.
+  const ActiveStream* active = context.active.find(id);
+  const bool is_unwritten =
+      row.epoch == core::Epoch{} || (context.owns(row) && row.epoch == core::Epoch{1} &&
+                                     (active == nullptr || active->submitted == 0));
+  return !row.deleted && !row.fork && is_unwritten && row.end == 0 &&
          row.config.content_type == "application/octet-stream";
 }
 
@@ -64,7 +69,7 @@ std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
     const std::string name = stream::partition_name(topic, index);
     const stream::StreamRow* row = now->find(name);
     if (row == nullptr || (index == upto && row->deleted)) continue;
-    if (index < upto && is_as_new(*row)) continue;
+    if (index < upto && is_as_new(engine_.context(), *now->names.find(name), *row)) continue;
     if (row->deleted)
       return "the stream " + name + " was deleted, but its name stays reserved while it has forks";
     return "the stream " + name + " already exists and would become a partition of the topic";
@@ -84,7 +89,7 @@ ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t 
   const auto made =
       co_await create_streams(engine_.context(), std::move(names), std::move(settings));
   if (!made) {
-    outcome.error = ErrorCode::request_timed_out;
+    outcome.error = change_error(made.error());
     outcome.message = made.error().context;
   } else if (!made->back()) {
     outcome.error = ErrorCode::topic_already_exists;
@@ -225,7 +230,7 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
     const auto removed = co_await remove_streams(engine_, std::move(names));
     if (removed) continue;
     const bool was_gone = removed.error().code == core::Errc::not_found;
-    outcome.error = was_gone ? unknown : ErrorCode::request_timed_out;
+    outcome.error = was_gone ? unknown : change_error(removed.error());
     outcome.message = removed.error().context;
   }
   co_return outcomes;

@@ -9,6 +9,7 @@
 
 #include "base/cli/server/access_samples.h"
 #include "base/cli/server/process_samples.h"
+#include "base/core/encoding/duration.h"
 #include "base/drivers/metrics_text.h"
 #include "base/drivers/slice.h"
 #include "streams/cli/stream_count.h"
@@ -313,6 +314,9 @@ std::vector<Sample> NodeAdmin::samples() {
             context().blocks.cached_bytes()),
       gauge("epoch", "Epoch of this node, which increases with each start",
             core::raw(context().life.epoch)),
+      gauge("heartbeat_age_milliseconds",
+            "Age of this node's newest heartbeat in the command log, in milliseconds",
+            core::ms_of(context().ports.timers.now() - context().alive_at)),
       gauge("fenced", "1 if this node is fenced and about to exit, otherwise 0",
             is_fenced() ? 1 : 0),
   };

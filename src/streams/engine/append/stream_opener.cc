@@ -7,6 +7,7 @@
 
 #include "base/core/check.h"
 #include "streams/engine/lifecycle/producer_load.h"
+#include "streams/model/leadership/leaders.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -82,7 +83,13 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
   if (known == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
   if (take_opened(id)) co_return core::Result<void>{};
   const stream::Command command = stream::OpenStream{context_.life, id, known->durable};
-  CO_TRY(const cmdlog::Outcome outcome, co_await context_.ports.proposer.propose(command));
+  auto proposed = co_await context_.ports.proposer.propose(command);
+  if (!proposed && !stream::opens_ahead(*context_.view())) {
+    proposed.error().context +=
+        "; the first append to an idle stream needs the command log until you run `clouduler admin "
+        "finalize-upgrade`";
+  }
+  CO_TRY(const cmdlog::Outcome outcome, std::move(proposed));
   ActiveStream* stream = context_.active.find(id);
   if (stream == nullptr || outcome.verdict == cmdlog::Verdict::not_found) {
     co_return core::fail(core::Errc::not_found, "the stream was deleted");
@@ -100,7 +107,7 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
   co_return core::Result<void>{};
 }
 
-/// Takes over the epoch of a stream that was already open when it became this node's.
+/// Takes over the epoch of a stream that was opened ahead of its first append.
 bool StreamOpener::take_opened(core::StreamId id) {
   const stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id);

@@ -49,7 +49,7 @@ ports::Task<kafka::TopicPage> ClusterReports::topic_page(const KafkaSender* send
                                                          kafka::TopicPageRequest request) {
   if (!has_valid_cursor(request)) co_return refuse_cursor(request);
   const stream::ViewPtr view = context_.view();
-  TopicPager pager(*view, sender, request, KafkaService::stand_in_leader(*view));
+  TopicPager pager(*view, sender, request);
   if (request.topics.empty()) {
     std::string from = request.cursor ? request.cursor->topic : std::string();
     request.topics = co_await visible_topics(sender, view, std::move(from), pager.topics_needed());

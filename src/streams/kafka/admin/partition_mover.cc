@@ -82,7 +82,7 @@ class PartitionMover::Batch {
     for (const Pending& pending : pending_) {
       auto& result = results_.topics[pending.topic].partitions[pending.partition];
       if (!outcomes) {
-        result.error = kafka::ErrorCode::request_timed_out;
+        result.error = kafka::ErrorCode::not_leader_or_follower;
         result.message = "the command log did not confirm the change: " + outcomes.error().context;
       } else if (const cmdlog::Outcome& outcome = (*outcomes)[pending.command]; !outcome.holds()) {
         report_rejected_transfer(outcome.verdict, result);
@@ -128,7 +128,9 @@ ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::admit_change
                                 partitions, kafka::kMaxChangedPartitions)};
     co_return refusal;
   }
-  co_return co_await sync();
+  std::optional<Refusal> refusal = co_await sync();
+  if (refusal) refusal->error = kafka::ErrorCode::not_leader_or_follower;
+  co_return refusal;
 }
 
 ports::Task<kafka::PartitionResults> PartitionMover::reassign(const KafkaSender* sender,

@@ -36,11 +36,10 @@ bool has_valid_cursor(const kafka::TopicPageRequest& request) {
 }
 
 TopicPager::TopicPager(const stream::View& view, const KafkaSender* sender,
-                       const kafka::TopicPageRequest& request, std::int32_t stand_in)
+                       const kafka::TopicPageRequest& request)
     : view_(view),
       sender_(sender),
       start_(request.cursor.value_or(kafka::TopicCursor{})),
-      stand_in_(stand_in),
       remaining_(static_cast<std::size_t>(
           std::clamp(request.partition_limit, 1, kafka::kMaxPagePartitions))) {}
 
@@ -73,9 +72,9 @@ std::size_t TopicPager::describe(const std::string& topic) {
   const std::vector<stream::Partition> partitions = stream::partitions_of(view_, topic);
   std::size_t index = topic == start_.topic ? static_cast<std::size_t>(start_.partition) : 0;
   for (; index < partitions.size() && remaining_ > 0; ++index, --remaining_) {
-    const kafka::Leader leader = KafkaService::leader_of(view_, *partitions[index].row);
+    const kafka::Leader leader = KafkaService::reported_leader(view_, *partitions[index].row);
     described.partitions.push_back({.index = static_cast<std::int32_t>(index),
-                                    .leader = leader.id < 0 ? stand_in_ : leader.id,
+                                    .leader = leader.id,
                                     .leader_epoch = leader.epoch});
   }
   if (index < partitions.size()) {

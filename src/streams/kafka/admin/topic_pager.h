@@ -17,9 +17,8 @@ bool has_valid_cursor(const kafka::TopicPageRequest& request);
 /// Builds one DescribeTopicPartitions response. The view and the sender must outlive the pager.
 class TopicPager {
  public:
-  /// `stand_in` is reported as the leader of partitions that have no owner, as in Metadata.
   TopicPager(const stream::View& view, const KafkaSender* sender,
-             const kafka::TopicPageRequest& request, std::int32_t stand_in);
+             const kafka::TopicPageRequest& request);
 
   /// The number of existing topics that is sufficient to fill the page and to set its cursor.
   std::size_t topics_needed() const { return remaining_ + 2; }
@@ -35,7 +34,6 @@ class TopicPager {
   const stream::View& view_;
   const KafkaSender* const sender_;
   const kafka::TopicCursor start_;
-  const std::int32_t stand_in_;
   std::size_t remaining_;  // Partitions that still fit on the page.
   kafka::TopicPage page_;
   std::vector<std::string> denied_;

@@ -76,7 +76,7 @@ std::optional<ResourceError> check_new_group_config(const stream::View& view) {
 }
 
 ResourceError retry_later(std::string_view why) {
-  return {ErrorCode::request_timed_out,
+  return {ErrorCode::not_leader_or_follower,
           fmt::format("could not confirm the change of the group configuration: {}; retry", why)};
 }
 

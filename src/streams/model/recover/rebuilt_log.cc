@@ -23,9 +23,9 @@ bool is_any_of(const Command& command) {
 /// Nodes propose these by themselves, and repeat them after a recovery as far as necessary.
 bool is_housekeeping(const Command& command) {
   return is_any_of<cluster::FenceNode, cluster::FenceSelf, cluster::OpenWal, cluster::RecoverLife,
-                   OpenStream, ReleaseStream, ReleaseStreams, PlaceStreams, MoveStreams,
-                   ExpireStream, ReserveProducers, MarkStreams, ForgetProducers, BeginBackup,
-                   EndBackup>(command);
+                   OpenStream, OpenStreams, ReleaseStream, ReleaseStreams, PlaceStreams,
+                   MoveStreams, ExpireStream, ReserveProducers, MarkStreams, ForgetProducers,
+                   BeginBackup, EndBackup>(command);
 }
 
 /// Empty unless a client or an operator requested the entry.

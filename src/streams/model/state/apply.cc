@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "base/cluster/apply.h"
+#include "streams/model/leadership/leaders.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
@@ -50,6 +51,13 @@ cmdlog::Outcome dispatch(View& state, const One& command) {
   return apply_one(state, command);
 }
 
+bool affects_stand_ins(const Command& command) {
+  return std::holds_alternative<cluster::RegisterNode>(command) ||
+         std::holds_alternative<cluster::FenceNode>(command) ||
+         std::holds_alternative<cluster::FenceSelf>(command) ||
+         std::holds_alternative<cluster::SetFormatLevel>(command);
+}
+
 }  // namespace
 
 cmdlog::Outcome apply(View& state, const Command& command) {
@@ -57,7 +65,12 @@ cmdlog::Outcome apply(View& state, const Command& command) {
   if (!founds && !state.nodes.cluster.identity.is_known()) {
     return {.verdict = cmdlog::Verdict::invalid};
   }
-  return std::visit([&state](const auto& one) { return dispatch(state, one); }, command);
+  const cmdlog::Outcome outcome =
+      std::visit([&state](const auto& one) { return dispatch(state, one); }, command);
+  if (outcome.verdict == cmdlog::Verdict::applied && affects_stand_ins(command)) {
+    update_stand_ins(state);
+  }
+  return outcome;
 }
 
 }  // namespace stream

@@ -21,6 +21,9 @@ cmdlog::Outcome apply_one(View& state, const ReleaseStreams& command);
 cmdlog::Outcome apply_one(View& state, const PlaceStreams& command);
 cmdlog::Outcome apply_one(View& state, const TransferStream& command);
 
+// leadership/opening.cc
+cmdlog::Outcome apply_one(View& state, const OpenStreams& command);
+
 // apply_commit.cc
 cmdlog::Outcome apply_one(View& state, const CommitObject& command);
 

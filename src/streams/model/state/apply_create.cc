@@ -1,4 +1,6 @@
 #include "streams/model/content_type.h"
+#include "streams/model/leadership/leaders.h"
+#include "streams/model/leadership/opening.h"
 #include "streams/model/state/apply_areas.h"
 #include "streams/model/state/ownership.h"
 #include "streams/model/state/retention.h"
@@ -75,6 +77,10 @@ Outcome apply_one(View& state, const CreateStream& command) {
   count_owned(state, id, row);
   state.streams.put(id, std::move(row));
   if (command.fork) add_fork(state, id);
+  const StreamRow& created = *state.find(id);
+  if (opens_ahead(state) && awaits_opening(created) && state.nodes.find(created.owner) != nullptr) {
+    open_stream(state, {id, first_unused_epoch(created), created.end});
+  }
   return {.verdict = Verdict::applied, .value = core::raw(id)};
 }
 

@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "base/cluster/apply.h"
+#include "streams/model/leadership/leaders.h"
+#include "streams/model/leadership/opening.h"
 #include "streams/model/rewind/rewinds.h"
 #include "streams/model/state/apply_areas.h"
 #include "streams/model/state/lifetime.h"
@@ -38,18 +40,15 @@ std::optional<core::Life> live_life(const View& state, core::NodeId node) {
   return core::Life{node, row->epoch};
 }
 
-/// The closed stream is `to`'s, at its next epoch; and open, if it ever was and `to` has a log to
-/// write it into: thousands of streams that move at once then cost no command of their own (P05).
+/// Gives the closed stream to `to`, and opens it there if `to` has a write-ahead log (P05).
 void give_open(View& state, core::StreamId id, core::Life to) {
   const bool was_used = state.find(id)->epoch != core::Epoch{};
   const bool has_next = state.find(id)->epoch < kLastStreamEpoch;
   give_to(state, id, to);
   const StreamRow& row = *state.find(id);
-  if (!was_used || !has_next || row.deleted || state.nodes.find(to) == nullptr) return;
-  set_open(state, id, true);
-  StreamRow& opened = state.streams.mutate(id);
-  opened.opened_by = to;
-  begin_epoch(opened, opened.end);
+  const bool is_wanted = opens_ahead(state) ? !row.ended : was_used;
+  if (!is_wanted || !has_next || row.deleted || state.nodes.find(to) == nullptr) return;
+  open_stream(state, {id, row.epoch, row.end});
 }
 
 /// Closes it. Where it was to be transferred, its target gets it; if that is not live, a live owner
@@ -87,12 +86,9 @@ Outcome apply_one(View& state, const OpenStream& command) {
     return {.verdict = Verdict::invalid};
   }
 
-  if (!row->open) set_open(state, command.stream, true);
-  StreamRow& opened = state.streams.mutate(command.stream);
-  opened.opened_by = command.life;
-  opened.epoch = next(opened.epoch);
-  begin_epoch(opened, command.start);
-  return {.verdict = Verdict::applied, .value = core::raw(opened.epoch)};
+  const core::Epoch epoch = next(row->epoch);
+  open_stream(state, {command.stream, epoch, command.start});
+  return {.verdict = Verdict::applied, .value = core::raw(epoch)};
 }
 
 Outcome apply_one(View& state, const AdoptLife& command) {
@@ -117,10 +113,15 @@ Outcome apply_one(View& state, const AdoptLife& command) {
   give_all(state, adopted, command.from, command.to);
   for (const core::StreamId id : leaving) {
     const std::optional<core::NodeId> transfer = state.find(id)->transfer;
+    const std::optional<core::Life> target = live_life(state, *transfer);
+    if (target && !state.find(id)->open && opens_ahead(state)) {
+      give_open(state, id, *target);
+      continue;
+    }
     give_to(state, id, command.to);
     if (state.find(id)->open) {
       set_transfer(state, id, transfer);
-    } else if (const auto target = live_life(state, *transfer)) {
+    } else if (target) {
       give_to(state, id, *target);
     }
   }

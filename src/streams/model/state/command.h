@@ -16,6 +16,7 @@
 #include "streams/model/balance/balance_state.h"
 #include "streams/model/cleaner/cleaner_state.h"
 #include "streams/model/groups/group_config_state.h"
+#include "streams/model/leadership/leadership_state.h"
 #include "streams/model/loss/loss_state.h"
 #include "streams/model/producer/producer.h"
 #include "streams/model/state/extent.h"
@@ -266,9 +267,9 @@ struct ReleaseStreams {
 
 /// Closed streams of a node that is fenced, `of` being its last life, go to live nodes: to the
 /// target of their transfer, else each to the node with the fewest streams for its slots, those
-/// that this command placed before included. Those that were ever open are open there at once, at
-/// their next epoch. Others are passed over; outcome.value says how many went. changed_since: the
-/// node registered again. not_found: there is no live node.
+/// that this command placed before included. They are open there at once, at a higher epoch (before
+/// kLossFormat, only if they were ever open). Others are passed over; outcome.value says how many
+/// went. changed_since: the node registered again. not_found: there is no live node.
 struct PlaceStreams {
   core::Life life;
   core::Life of;
@@ -388,6 +389,6 @@ using Command =
                  EndTransaction, MarkStreams, ForgetProducers, NoteArchived, BeginBackup,
                  ReportBackupCut, EndBackup, SetBalancing, SetNodeMode, ReportTimeouts,
                  ReportTraffic, MoveStreams, PinStream, EnableCompaction, RequestCompaction,
-                 CleanExtents, FinishCleaning, ConfigureGroup, AbandonRecords>;
+                 CleanExtents, FinishCleaning, ConfigureGroup, AbandonRecords, OpenStreams>;
 
 }  // namespace stream

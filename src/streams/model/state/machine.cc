@@ -7,6 +7,7 @@ namespace stream {
 bool Machine::may_use_reserve(const Command& command) {
   return !std::holds_alternative<CreateStream>(command) &&
          !std::holds_alternative<OpenStream>(command) &&
+         !std::holds_alternative<OpenStreams>(command) &&
          !std::holds_alternative<ReserveObjects>(command) &&
          !std::holds_alternative<ReserveProducers>(command) &&
          !std::holds_alternative<CompactObjects>(command) &&

@@ -1,6 +1,7 @@
 #include "streams/model/state/ownership.h"
 
 #include "base/core/check.h"
+#include "streams/model/leadership/leaders.h"
 
 namespace stream {
 namespace {
@@ -81,9 +82,9 @@ void set_topic(View& state, core::StreamId id, const TopicSettings& settings) {
 void give_to(View& state, core::StreamId id, core::Life to) {
   StreamRow& row = state.streams.mutate(id);
   uncount_owned(state, id, row);
+  row.epoch = epoch_after_move(state, row, to.node);
   row.owner = to;
   row.transfer.reset();
-  if (row.epoch < kLastStreamEpoch) row.epoch = next(row.epoch);
   count_owned(state, id, row);
 }
 
@@ -92,8 +93,8 @@ void give_all(View& state, const std::vector<core::StreamId>& ids, core::Life fr
   for (const core::StreamId id : ids) {
     StreamRow& row = state.streams.mutate(id);
     CHECK(row.owner == from && !row.transfer);
+    row.epoch = epoch_after_move(state, row, to.node);
     row.owner = to;
-    if (row.epoch < kLastStreamEpoch) row.epoch = next(row.epoch);
     moved.streams += 1;
     if (row.open) moved.open += 1;
   }

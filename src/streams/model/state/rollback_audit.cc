@@ -6,6 +6,7 @@
 
 #include "base/core/check.h"
 #include "streams/model/archive/archive_format.h"
+#include "streams/model/leadership/opening.h"
 
 namespace stream {
 namespace {
@@ -75,6 +76,11 @@ std::string why_entry_is_ahead(const View& view, core::Life writer, core::Stream
     return fmt::format(
         "it has records of stream {} at epoch {}, which the command log assigned to {}", row->name,
         raw(epoch), text_of(row->owner));
+  }
+  if (row != nullptr && epoch == row->epoch && !has_epoch_begun(*row)) {
+    return fmt::format(
+        "it has records of stream {} at epoch {}, which the command log never opened", row->name,
+        raw(epoch));
   }
   return why_epoch_is_ahead(view, stream, epoch);
 }

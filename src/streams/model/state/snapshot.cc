@@ -33,6 +33,7 @@ struct Head {
   BalanceState balance{};
   CleanerState cleaner{};
   std::uint64_t group_configs = 0;
+  std::vector<StandIn> stand_ins{};
   static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
@@ -80,7 +81,7 @@ SnapshotWriter::SnapshotWriter(ViewPtr view, std::size_t part_bytes)
   parts_.put_head(Head{view_->applied, view_->next_stream, view_->next_object, view_->nodes,
                        view_->streams.size(), view_->objects.size(), view_->next_producer,
                        view_->transactions.size(), view_->archive, view_->backups, view_->balance,
-                       view_->cleaner, view_->group_configs.size()});
+                       view_->cleaner, view_->group_configs.size(), view_->stand_ins});
 }
 
 bool SnapshotWriter::step(std::size_t rows) {
@@ -117,6 +118,7 @@ core::Result<View> decode_snapshot(const std::vector<std::string>& parts) {
   view.backups = std::move(head.backups);
   view.balance = std::move(head.balance);
   view.cleaner = head.cleaner;
+  view.stand_ins = std::move(head.stand_ins);
   core::StreamId stream{};
   core::ObjectId object{};
   std::uint64_t producer = 0;

@@ -131,6 +131,7 @@ struct View {
   BalanceState balance;
   CleanerState cleaner;
   core::Table<std::string, GroupSettings> group_configs;  // By group; no row is empty.
+  std::vector<StandIn> stand_ins;                         // Since kLossFormat.
   // These follow from the rows, and are not in snapshots:
   core::Table<Inheritance, Nothing> inheritances;
   core::Table<core::StreamId, Nothing> transfers;     // Pending ones.

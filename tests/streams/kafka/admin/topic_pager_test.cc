@@ -32,7 +32,7 @@ class TopicPagerTest : public testing::Test, public stream::BalanceWorld {
 
   kafka::TopicPage page(const kafka::TopicPageRequest& request,
                         const KafkaSender* sender = nullptr) const {
-    TopicPager pager(view, sender, request, 9);
+    TopicPager pager(view, sender, request);
     const std::string from = request.cursor ? request.cursor->topic : "";
     const Names topics =
         request.topics.empty() ? scan(from, pager.topics_needed()) : request.topics;
@@ -102,6 +102,7 @@ TEST_F(TopicPagerTest, ADeniedTopicLooksTheSameWhetherOrNotItExists) {
 }
 
 TEST_F(TopicPagerTest, APartitionWithoutAnOwnerHasTheStandInAsItsLeader) {
+  run(cluster::RegisterNode{.node = core::NodeId{9}, .address = "http://n", .kafka = "n:9092"});
   fence(1);
   EXPECT_EQ(page({{"b"}, 1, std::nullopt}).topics.at(0).partitions.at(0).leader, 9);
 }

@@ -106,7 +106,7 @@ def test_any_node_starts_lists_and_cancels_reassignments(cluster):
     assert (trio.place()["owner"], trio.place()["pinned_to"]) == (3, None)
 
     cluster.server.stop()
-    assert trio.reassign(1, [1]) == KafkaError.REQUEST_TIMED_OUT
+    assert trio.reassign(1, [1]) == KafkaError.NOT_LEADER_FOR_PARTITION
     assert trio.call(1, "ListPartitionReassignments", 0)["ErrorCode"] == KafkaError.REQUEST_TIMED_OUT
     assert trio.call(1, "DescribeQuorum", 2, TopicName="__cluster_metadata", PartitionIndex=0)["ErrorCode"] == KafkaError.REQUEST_TIMED_OUT
     assert trio.call(1, "DescribeTopicPartitions", 0, Name="t")["Topics"][0]["Partitions"][0]["LeaderId"] == 3

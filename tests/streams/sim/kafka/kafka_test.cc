@@ -289,11 +289,11 @@ TEST_F(KafkaTest, WithoutTheCommandLogTopicsAreWrittenAndReadButNotMade) {
   LogFaults away;
   away.is_cut = true;
   node.set_log_faults(away);
-  EXPECT_EQ(create("new"), ErrorCode::request_timed_out) << "clients try again";
+  EXPECT_EQ(create("new"), ErrorCode::not_leader_or_follower) << "clients try again";
   kafka::DeleteTopicsRequest removal;
   removal.topics.emplace_back().name = "t";
   EXPECT_EQ(world.run(kNode, service->delete_topics(std::move(removal))).at(0).error,
-            ErrorCode::request_timed_out);
+            ErrorCode::not_leader_or_follower);
   EXPECT_EQ(world.run(kNode, service->producer_id()).error, ErrorCode::coordinator_not_available);
   EXPECT_EQ(produce("t", batch(1)).base_offset, 1);
   EXPECT_EQ(fetch("t", 0).high_watermark, 2);
