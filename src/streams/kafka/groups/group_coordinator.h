@@ -18,6 +18,7 @@
 #include "streams/model/groups/group.h"
 #include "streams/model/groups/group_ledger.h"
 #include "streams/model/groups/group_record.h"
+#include "streams/model/loss/lost_commits.h"
 #include "streams/model/rewind/group_replay.h"
 #include "streams/model/topic.h"
 #include "streams/node/topics/marker_keeper.h"
@@ -157,6 +158,7 @@ class GroupCoordinator {
     core::Time leftovers_look{};            // Not before then again.
     std::map<std::string, std::shared_ptr<Entry>> entries;
     stream::GroupLedger ledger;
+    stream::LostCommits lost;
     AppendLine line;  // Keeps the records that wait for a rewrite in order.
     ports::Signal changed;
   };
@@ -196,6 +198,13 @@ class GroupCoordinator {
   ports::Task<void> look_after(ShardPtr shard);
   ports::Task<void> forget_leftovers(ShardPtr shard);
   ports::Task<core::Result<void>> remove_group(ShardPtr shard, std::string name);
+
+  // Missing and corrupt records, group_losses.cc.
+  core::Result<core::Offset> skip_unreadable(Shard& shard, core::Offset from,
+                                             const core::Result<stream::ReadReply>& read);
+  bool needs_reload(const Shard& shard) const;
+  void prevent_reset(const Shard& shard, const std::string& topic,
+                     kafka::OffsetFetchAnswer::Partition& fetched) const;
 
   // Groups whose partitions the server shares out, group_consumers.cc.
   stream::ConsumerGroup::FindTopics finder() const;

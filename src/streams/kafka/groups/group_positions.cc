@@ -134,6 +134,7 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
         named.name = topic.name;
         for (const std::int32_t index : topic.partitions) {
           named.partitions.push_back(tell(topic.name, index));
+          prevent_reset(*found.shard, topic.name, named.partitions.back());
         }
       }
     } else {

@@ -129,19 +129,19 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
   stream::GroupReplay replay(*view, *row, shard->ledger, wall_now());
   stream::ReadRequest request;
   request.name = shard->stream;
-  request.from = stream::ReadStart::beginning;
+  request.from = stream::ReadStart::offset;
+  request.offset = row->start;
   request.max_bytes = kReadBytes;
   for (;;) {
     request.at_ms = wall_now();
-    CO_TRY(const stream::ReadReply read, co_await engine_.read(request));
-    if (read.status != stream::ReadStatus::ok) {
-      co_return core::fail(core::Errc::unavailable,
-                           "the internal consumer group stream cannot be read");
+    const auto read = co_await engine_.read(request);
+    if (!read || read->status != stream::ReadStatus::ok) {
+      CO_TRY(request.offset, skip_unreadable(*shard, request.offset, read));
+      continue;
     }
-    CO_TRY_VOID(take_in(*shard, replay, read));
-    if (read.next >= read.facts.tail) break;
-    request.from = stream::ReadStart::offset;
-    request.offset = read.next;
+    CO_TRY_VOID(take_in(*shard, replay, *read));
+    if (read->next >= read->facts.tail) break;
+    request.offset = read->next;
   }
   if (!is_mine(*shard))
     co_return core::fail(core::Errc::elsewhere, "the group coordinator moved to another node");
@@ -160,6 +160,9 @@ core::Result<void> GroupCoordinator::take_in(Shard& shard, stream::GroupReplay& 
       for (stream::Record record; reader.next(record);) {
         if (record.offset < slice.first || record.offset >= slice.end) continue;
         TRY(auto decoded, stream::decode_group_record(record.value.value_or("")));
+        if (const auto* opening = std::get_if<stream::StoredOpening>(&decoded)) {
+          shard.lost.abandoned_ms = std::max(shard.lost.abandoned_ms, opening->abandoned_ms);
+        }
         replay.apply(std::move(decoded), header.epoch);
         shard.records += 1;
       }
@@ -221,7 +224,8 @@ ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
   std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
   if (batches.empty()) batches.emplace_back();
-  const auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
+  auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
+  opening.abandoned_ms = shard->lost.abandoned_ms;
   batches.front().insert(batches.front().begin(), stream::encode_group_record(opening));
   std::optional<core::Offset> first;
   core::Result<void> written;
@@ -288,6 +292,7 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
       entry->is_storing = false;
       if (done) entry->stored_generation = generation;
     }
+    if (!shard->lost.unreadable.empty()) continue;  // The group may have been used since.
     const auto age_ms = wall_now() - entry->used_ms;
     const auto kept_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
@@ -295,6 +300,8 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
                         !shard->ledger.offsets(name).has_transactions();
     if (is_old && is_listed(*shard, *entry)) (void)co_await remove_group(shard, name);
   }
+  // A removal or a snapshot would supersede the records that a repair brings back.
+  if (!shard->lost.unreadable.empty()) co_return;
   const stream::ViewPtr view = engine_.context().view();
   const std::uint64_t removals = raw(view->next_stream) - view->streams.size();
   if (shard->removals != removals && now() >= shard->leftovers_look && !shard->is_gone) {
@@ -318,7 +325,7 @@ ports::Task<void> GroupCoordinator::run_groups() {
     for (std::size_t index = 0; index < kStreams && !is_ending_; ++index) {
       const ShardPtr held = shards_[index];
       if (!held || !held->is_loaded) continue;
-      if (!is_mine(*held)) {
+      if (!is_mine(*held) || needs_reload(*held)) {
         drop(*held);
         shards_[index].reset();
         continue;

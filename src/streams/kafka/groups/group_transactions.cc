@@ -97,7 +97,10 @@ ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::Marker
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
-  if (!held->ledger.has_transaction(producer)) co_return core::Result<void>{};
+  // A repair may bring back staged offsets, which then need their outcome.
+  const bool may_have_offsets =
+      held->ledger.has_transaction(producer) || !held->lost.unreadable.empty();
+  if (!may_have_offsets) co_return core::Result<void>{};
   stream::GroupRecord record = stream::StoredOutcome{producer, debt.marker.commits};
   co_return co_await store(held, std::move(record));
 }

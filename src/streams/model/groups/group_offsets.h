@@ -31,6 +31,7 @@ class GroupOffsets {
   bool is_staged(const Place& place) const { return staged_.contains(place); }
   /// Whether the producer has staged offsets, discarded ones included, and has not ended.
   bool has_transaction(std::uint64_t producer) const { return producers_.contains(producer); }
+  const std::set<std::uint64_t>& producers() const { return producers_; }
   bool has_transactions() const { return !producers_.empty(); }
 
   /// Records that recreate this state. They must be stored in one batch, because the first record

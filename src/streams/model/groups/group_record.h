@@ -70,7 +70,9 @@ struct StoredRemoval {
 
 /// A coordinator has begun to work: nothing but a sign that the stream is its own.
 struct StoredOpening {
-  std::uint64_t node = 0;  // The node ID in the low 32 bits; see opening_of().
+  std::uint64_t node = 0;         // The node ID in the low 32 bits; see opening_of().
+  core::WallMs abandoned_ms = 0;  // See LostCommits. Since kLossFormat.
+  static constexpr std::size_t kFieldsAtFirst = 1;
   bool operator==(const StoredOpening&) const = default;
 };
 
