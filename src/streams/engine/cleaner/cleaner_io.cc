@@ -7,7 +7,9 @@
 #include <string>
 #include <utility>
 
+#include "streams/model/loss/lost_records.h"
 #include "streams/model/plan/time_plan.h"
+#include "streams/model/record/gap_batch.h"
 #include "streams/model/record/slice_batches.h"
 
 namespace drivers {
@@ -55,7 +57,9 @@ ports::Task<core::Result<BlockChunk>> CleanerIo::read(core::Offset from, core::O
 ports::Task<core::Result<BlockChunk>> CleanerIo::read_once(core::Offset from, core::Offset until) {
   const auto run = stream::stored_run_at(*context_.view(), id_, from);
   const auto object = run ? context_.data_object(run->extent.object) : std::nullopt;
-  if (!object) co_return core::fail(core::Errc::conflict, "the records are in no data object");
+  if (!object || run->extent.is_lost()) {
+    co_return core::fail(core::Errc::conflict, "the records are in no data object");
+  }
   CO_TRY(const auto index, co_await context_.blocks.index(object->id));
   const stream::BlockInfo* block = index->find_block(run->holder, from);
   if (block == nullptr) {
@@ -77,7 +81,10 @@ ports::Task<core::Result<BlockChunk>> CleanerIo::read_once(core::Offset from, co
   }
   chunk.end = std::min(until, chunk.blocks.back().end);
   const std::string name = name_of(*object);
-  CO_TRY(chunk.bytes, co_await context_.ports.store.get_range(name, block->position, length));
+  auto bytes = co_await context_.ports.store.get_range(name, block->position, length);
+  if (!bytes && bytes.error().code != core::Errc::unavailable)
+    co_await locate_damage(from, chunk.end);
+  CO_TRY(chunk.bytes, std::move(bytes));
   co_return chunk;
 }
 
@@ -89,14 +96,54 @@ ports::Task<core::Result<void>> CleanerIo::compute(ports::Worker::Work work) con
 
 ports::Task<core::Result<core::Offset>> CleanerIo::process(core::Offset from, core::Offset until,
                                                            BatchUse use) {
+  if (const auto lost_end = stream::lost_until(*context_.view(), id_, from)) {
+    until = std::min({until, *lost_end, from + stream::kMaxGapOffsets});
+    std::string gap;
+    stream::append_gap_batch(gap, from, until, core::Epoch{});
+    CO_TRY_VOID(use(core::Bytes(std::move(gap)), until));
+    co_return until;
+  }
   CO_TRY(BlockChunk chunk, co_await read(from, until));
   const core::Offset end = chunk.end;
   ports::Worker::Work work = [chunk = std::move(chunk), use = std::move(use)] {
     const core::Result<core::Bytes> batches = chunk.batches();
     return batches ? use(*batches, chunk.end) : tl::unexpected<core::Error>(batches.error());
   };
-  CO_TRY_VOID(co_await compute(std::move(work)));
+  const core::Result<void> used = co_await compute(std::move(work));
+  if (!used && used.error().code == core::Errc::corrupt) co_await locate_damage(from, end);
+  CO_TRY_VOID(used);
   co_return end;
+}
+
+/// Repeats a failed read block by block through the block reader, which records the damage.
+ports::Task<void> CleanerIo::locate_damage(core::Offset from, core::Offset until) {
+  const auto run = stream::stored_run_at(*context_.view(), id_, from);
+  if (!run) co_return;
+  const auto index = co_await context_.blocks.index(run->extent.object);
+  while (index && from < until) {
+    const stream::BlockInfo* info = (*index)->find_block(run->holder, from);
+    if (info == nullptr) co_return;
+    const StreamBlock block{run->holder, *info};
+    const auto content = co_await context_.blocks.read_block(run->extent.object, block);
+    if (!content) co_return;
+    from = info->end;
+  }
+}
+
+core::Offset CleanerIo::unreadable_end() const {
+  const DamagedObjects& damaged = context_.blocks.damaged();
+  const stream::ViewPtr view = context_.view();
+  const stream::StreamRow* row = view->find(id_);
+  if (row == nullptr || damaged.all().empty()) return 0;
+  // The newest extent stays after a trim, and a pass reads it.
+  const core::Offset from =
+      row->extents.empty() ? row->kept : std::min(row->kept, row->extents.front().base);
+  core::Offset end = 0;
+  for (auto run = stream::stored_run_at(*view, id_, from); run;
+       run = stream::stored_run_at(*view, id_, run->end)) {
+    if (damaged.affects(run->holder, run->extent)) end = run->end;
+  }
+  return end;
 }
 
 ports::Task<core::Result<void>> CleanerIo::pace(std::uint64_t bytes) {

@@ -38,15 +38,20 @@ class CleanerIo {
   ports::Task<core::Result<void>> compute(ports::Worker::Work work) const;
 
   /// Reads like `read`, passes the batches to `use` on the worker thread, and returns their end.
+  /// A gap batch stands for abandoned records.
   using BatchUse = std::function<core::Result<void>(const core::Bytes& batches, core::Offset end)>;
   ports::Task<core::Result<core::Offset>> process(core::Offset from, core::Offset until,
                                                   BatchUse use);
+
+  /// The end of the last records that are known to be in a damaged object; 0 if there are none.
+  core::Offset unreadable_end() const;
 
   /// Waits until the rate limit allows `bytes` more.
   ports::Task<core::Result<void>> pace(std::uint64_t bytes);
 
  private:
   ports::Task<core::Result<BlockChunk>> read_once(core::Offset from, core::Offset until);
+  ports::Task<void> locate_damage(core::Offset from, core::Offset until);
 
   EngineContext& context_;
   core::StreamId id_;

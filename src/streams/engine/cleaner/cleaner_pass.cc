@@ -7,6 +7,7 @@
 #include "streams/engine/cleaner/run_committer.h"
 #include "streams/model/cleaner/key_scan.h"
 #include "streams/model/cleaner/record_filter.h"
+#include "streams/model/loss/lost_records.h"
 #include "streams/model/plan/time_plan.h"
 #include "streams/model/rejection_text.h"
 
@@ -119,6 +120,9 @@ ports::Task<core::Result<void>> CleanerPass::scan_transactions(core::Offset from
     return shared->transactions->take(batches.view());
   };
   while (from < plan_.end && !shared_->transactions->is_done()) {
+    if (stream::lost_until(*context_.view(), plan_.stream, from)) {
+      shared_->transactions->end_at_loss(from);
+    }
     CO_TRY(from, co_await io_.process(from, plan_.end, take));
   }
   co_return core::Result<void>{};
@@ -156,6 +160,11 @@ ports::Task<core::Result<stream::PassResult>> CleanerPass::filter_records(RunCom
   for (core::Offset from = plan_.from; from < result.end;) {
     const auto stored = stream::stored_run_at(*context_.view(), plan_.stream, from);
     if (!stored) co_return core::fail(core::Errc::conflict, "the stream was trimmed");
+    if (stored->extent.is_lost()) {
+      CO_TRY_VOID(co_await commit_run(committer, run, extents));
+      from = stored->end;
+      continue;
+    }
     if (run.bytes + stored->extent.bytes > shared_->memory.output || extents == kMaxRunExtents) {
       CO_TRY_VOID(co_await commit_run(committer, run, extents));
     }

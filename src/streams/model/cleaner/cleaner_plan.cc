@@ -89,7 +89,8 @@ CleanerBacklog cleaner_backlog(const View& view, core::StreamId id) {
   return backlog_of(row, valid_progress(cleaner_row(row).progress, floor), floor);
 }
 
-std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now) {
+std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now,
+                                         core::Offset unreadable_end) {
   if (compaction_of(view, id) != Compaction::on) return std::nullopt;
   const StreamRow& row = *view.find(id);
   CleanerPlan plan{.stream = id,
@@ -97,13 +98,14 @@ std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, co
                    .seen = cleaner_row(row),
                    .now_ms = now,
                    .first = row.kept,
-                   .floor = fork_floor(view, id),
+                   .floor = std::max(fork_floor(view, id), unreadable_end),
                    .end = row.end};
   const CleanerProgress progress = valid_progress(plan.seen.progress, plan.floor);
   const core::Offset stored_from = row.extents.empty() ? row.end : row.extents.front().base;
   plan.from = std::min(std::max(plan.floor, stored_from), row.end);
   plan.dirty_from = std::max(plan.from, progress.end);
   plan.expired_end = expired_end_of(progress.passes, plan.rules.delete_retention_ms, now);
+  if (unreadable_end > 0) plan.expired_end = 0;
   // Trimmed records have lost their ages, and no consumer can read them.
   plan.aged_end = std::max(row.start, appended_until(row, now - plan.rules.min_lag_ms));
   plan.backlog = backlog_of(row, progress, plan.floor);

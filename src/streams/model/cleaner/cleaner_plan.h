@@ -42,8 +42,11 @@ struct CleanerPlan {
   bool is_due = false;
 };
 
-/// Returns nothing if the stream is not compacted.
-std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now);
+/// Returns nothing if the stream is not compacted. Unless `unreadable_end` is 0, records before it
+/// are in a damaged object. They may hold any key and any transaction, so the pass begins behind
+/// them and keeps all tombstones and markers.
+std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now,
+                                         core::Offset unreadable_end = 0);
 
 /// Whether the pass goes on after it has found `dirty_bytes` of cleanable records before `end`.
 bool has_work(const CleanerPlan& plan, core::Offset end, std::uint64_t dirty_bytes);

@@ -84,7 +84,8 @@ void RecordFilter::take_marker(const BatchHeader& header, std::string_view batch
 
 core::Result<void> RecordFilter::take_records(const BatchHeader& header, std::string_view batch) {
   const bool is_aborted = is_transaction_data(header) && rules_.transactions != nullptr &&
-                          rules_.transactions->is_aborted(header.producer, header.base);
+                          rules_.transactions->is_aborted(header.producer, header.base) &&
+                          !rules_.transactions->is_in_doubt(header.producer, header.base);
   BatchHeader kept = header;
   kept.records = 0;
   kept.max_timestamp = std::numeric_limits<core::WallMs>::min();

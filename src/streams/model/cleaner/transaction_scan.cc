@@ -41,4 +41,15 @@ bool TransactionScan::is_aborted(std::int64_t producer, core::Offset base) const
   return next != aborted_.end() && next->first.first == producer && next->second <= base;
 }
 
+void TransactionScan::end_at_loss(core::Offset offset) {
+  for (const auto& [producer, first] : open_) aborted_[{producer, offset}] = first;
+  open_.clear();
+  losses_.insert(offset);
+}
+
+bool TransactionScan::is_in_doubt(std::int64_t producer, core::Offset base) const {
+  return is_aborted(producer, base) &&
+         losses_.contains(aborted_.lower_bound({producer, base})->first.second);
+}
+
 }  // namespace stream

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -22,6 +23,10 @@ class TransactionScan {
   /// Takes the next whole batches. corrupt: they are malformed.
   core::Result<void> take(std::string_view batches);
 
+  /// Abandoned records begin at `offset`, and may have held the marker of any open transaction.
+  /// Those transactions count as aborted, as for readers, and are in doubt.
+  void end_at_loss(core::Offset offset);
+
   /// Whether a transaction was ignored.
   bool is_full() const { return ignored_from_.has_value(); }
   /// Whether further batches cannot change the result.
@@ -31,6 +36,7 @@ class TransactionScan {
   core::Offset decided_end() const;
   /// Whether the producer's batch at `base` is known to be aborted.
   bool is_aborted(std::int64_t producer, core::Offset base) const;
+  bool is_in_doubt(std::int64_t producer, core::Offset base) const;
 
  private:
   std::size_t max_aborted_;
@@ -39,6 +45,7 @@ class TransactionScan {
   std::map<std::int64_t, core::Offset> open_;  // The first offset, by producer.
   // The first offset, by producer and offset of the marker.
   std::map<std::pair<std::int64_t, core::Offset>, core::Offset> aborted_;
+  std::set<core::Offset> losses_;
 };
 
 }  // namespace stream
