@@ -1,5 +1,6 @@
 #include "streams/cli/stream_commands.h"
 
+#include "streams/cli/admin/abandon_objects_command.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/recover/recover_command.h"
 
@@ -13,7 +14,8 @@ std::vector<CommandSpec> stream_commands() {
 
 std::vector<CommandSpec> stream_backup_commands() {
   return {admin_backup_command(),        admin_backups_command(), admin_verify_backup_command(),
-          admin_prune_backups_command(), admin_restore_command(), recover_command()};
+          admin_prune_backups_command(), admin_restore_command(), recover_command(),
+          abandon_objects_command()};
 }
 
 }  // namespace app

@@ -4,6 +4,7 @@
 
 #include "base/http/target.h"
 #include "streams/http/cleaner/compaction_handler.h"
+#include "streams/http/loss/abandon_handler.h"
 #include "streams/kafka/groups/group_handler.h"
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/append.h"
@@ -66,6 +67,7 @@ std::vector<Need> admin_needs(const core::HttpRequest& request, const durable::S
   // For supervisors and load balancers, which have no tokens.
   if (path == "/health" || path == "/ready" || request.method == HttpMethod::options) return {};
   if (path.starts_with(kAdminTokens) || is_backup_session_path(path)) return {{Right::admin}};
+  if (path == AbandonHandler::kPath) return {{Right::admin}};
   const bool is_read = request.method == HttpMethod::get || request.method == HttpMethod::head;
   return {{is_read ? Right::view : Right::operate}};
 }

@@ -216,6 +216,11 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
   told.log_start = static_cast<std::int64_t>(read->facts.start);
   switch (read->status) {
     case stream::ReadStatus::ok: break;
+    case stream::ReadStatus::lost:  // OFFSET_OUT_OF_RANGE would reset consumers past intact
+                                    // records.
+      fail({core::Errc::corrupt,
+            "the records were abandoned; continue at offset " + std::to_string(read->next)});
+      break;
     case stream::ReadStatus::trimmed:
     case stream::ReadStatus::beyond_tail: told.error = ErrorCode::offset_out_of_range; break;
     case stream::ReadStatus::not_found:

@@ -19,19 +19,22 @@ Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
   const std::uint64_t tail_at = size > kTailBytes ? size - kTailBytes : 0;
   CO_TRY(const core::Bytes tail, co_await store.get_range(name, tail_at, size - tail_at));
   CO_TRY(const stream::ObjectFooter footer, stream::parse_footer(object, tail.view(), size));
-  if (!footer.is_segment) {
-    CO_TRY(const core::Bytes head, co_await store.get_range(name, 0, stream::kObjectHeaderSize));
-    CO_TRY_VOID(stream::check_object_header(object, head.view()));
-  }
   CO_TRY(core::Bytes bytes,
          co_await store.get_range(name, footer.index_position, footer.index_length));
   co_return stream::parse_index(footer, std::move(bytes));
+}
+
+Task<core::Result<void>> check_header(ports::ObjectStore& store, stream::DataObject object) {
+  const std::string name = stream::name_of(object);
+  CO_TRY(const core::Bytes head, co_await store.get_range(name, 0, stream::kObjectHeaderSize));
+  co_return stream::check_object_header(object, head.view());
 }
 
 Task<core::Result<std::vector<stream::ObjectRun>>> load_runs(ports::ObjectStore& store,
                                                              stream::DataObject object) {
   CO_TRY(const ports::ObjectInfo info, co_await store.head(stream::name_of(object)));
   CO_TRY(const stream::ObjectIndex index, co_await load_index(store, object, info.size));
+  if (!index.is_segment()) CO_TRY_VOID(co_await check_header(store, object));
   std::vector<stream::ObjectRun> runs;
   for (const stream::ObjectStream& part : index.streams()) {
     runs.push_back({part.id, part.epoch, part.base, part.end});

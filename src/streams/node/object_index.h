@@ -10,11 +10,14 @@
 
 namespace drivers {
 
-/// Reads and checks the header, footer and index of an object of `size` bytes, without a cache.
+/// Reads and checks the footer and index of an object of `size` bytes, without a cache.
 /// Errors are those of the decoders and the store.
 ports::Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
                                                           stream::DataObject object,
                                                           std::uint64_t size);
+
+/// Reads and checks the header of an object that is not a segment object.
+ports::Task<core::Result<void>> check_header(ports::ObjectStore& store, stream::DataObject object);
 
 /// The records that an object contains. not_found: the store does not have it.
 ports::Task<core::Result<std::vector<stream::ObjectRun>>> load_runs(ports::ObjectStore& store,

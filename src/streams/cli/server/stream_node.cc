@@ -354,8 +354,10 @@ ports::HttpHandler& StreamNode::admin_front() {
       std::make_unique<drivers::BalanceHandler>(*admin_handler_, *node_, logic_.get_executor());
   compaction_handler_ =
       std::make_unique<drivers::CompactionHandler>(*balance_handler_, node_->engine()->context());
-  backup_handler_ = std::make_unique<drivers::BackupHandler>(*compaction_handler_, *backups_,
-                                                             logic_.get_executor());
+  abandon_handler_ =
+      std::make_unique<drivers::AbandonHandler>(*compaction_handler_, node_->engine()->context());
+  backup_handler_ =
+      std::make_unique<drivers::BackupHandler>(*abandon_handler_, *backups_, logic_.get_executor());
   ports::HttpHandler& admin =
       doorkeeper_.with_tokens(*backup_handler_, *node_->engine(), logic_.get_executor());
   operator_handler_ =

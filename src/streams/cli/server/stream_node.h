@@ -23,6 +23,7 @@
 #include "streams/http/backup/backup_handler.h"
 #include "streams/http/balance/balance_handler.h"
 #include "streams/http/cleaner/compaction_handler.h"
+#include "streams/http/loss/abandon_handler.h"
 #include "streams/http/metrics.h"
 #include "streams/http/operator_handler.h"
 #include "streams/http/relay_handler.h"
@@ -115,6 +116,7 @@ class StreamNode {
   std::unique_ptr<drivers::AdminHandler> admin_handler_;
   std::unique_ptr<drivers::BalanceHandler> balance_handler_;
   std::unique_ptr<drivers::CompactionHandler> compaction_handler_;
+  std::unique_ptr<drivers::AbandonHandler> abandon_handler_;
   std::unique_ptr<drivers::BackupCoordinator> backups_;
   std::unique_ptr<drivers::BackupHandler> backup_handler_;
   std::unique_ptr<drivers::OperatorHandler> operator_handler_;

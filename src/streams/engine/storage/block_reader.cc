@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "streams/model/object/layout.h"
+#include "streams/node/loss/object_inspection.h"
 #include "streams/ports/checked_reads.h"
-#include "streams/ports/store_claim.h"
 
 namespace drivers {
 namespace {
@@ -33,8 +33,7 @@ bool is_soon_through(const stream::BlockInfo& block, core::Offset from, std::siz
 /// An unmounted directory or a deleted bucket also reports every object as not found.
 ports::Task<core::Result<void>> confirm_missing(ports::ObjectStore& store,
                                                 stream::DataObject object) {
-  const ports::StoreClaim claim{core::StoreKind::objects, object.cluster, {}, false};
-  CO_TRY_VOID(co_await ports::claim_store(store, claim));
+  CO_TRY_VOID(co_await check_store_identity(store, object.cluster));
   const auto again = co_await store.head(name_of(object));
   if (!again && again.error().code == core::Errc::not_found) co_return core::Result<void>{};
   co_return core::fail(core::Errc::unavailable,

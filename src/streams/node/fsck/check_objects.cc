@@ -27,7 +27,7 @@ Task<core::Result<void>> Checker::check_objects(ports::ObjectStore& store) {
   CO_TRY_VOID(co_await check_object_marker(store));
   const ExpectedRuns runs = expected_runs(view());
   for (const auto& [id, row] : view().objects) {
-    if (row.state != stream::ObjectState::committed) continue;
+    if (!row.is_needed()) continue;
     const stream::DataObject object{view().nodes.cluster.identity, row.life, id};
     const auto found = runs.find(id);
     std::vector<ExpectedRun> mine =
@@ -69,6 +69,14 @@ Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream
     sink_.add(damaged_object(object, index.error().context, names_of(runs)));
     co_return core::Result<void>();
   }
+  if (!index->is_segment()) {
+    const auto header = co_await check_header(store, object);
+    if (!header && !is_damage(header.error())) co_return header;
+    if (!header) {
+      note("data object", stream::name_of(object),
+           header.error().context + "; no record depends on the header");
+    }
+  }
   add_all(check_runs(object, *index, runs));
   co_return co_await check_blocks(store, object, std::move(*index), std::move(runs));
 }
@@ -79,10 +87,6 @@ Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream
                                                std::vector<ExpectedRun> runs) {
   const std::string name = stream::name_of(object);
   for (const stream::ObjectStream& part : index.streams()) {
-    std::vector<std::string> streams;
-    for (const ExpectedRun& run : runs) {
-      if (run.stream == part.id) streams.push_back(run.name);
-    }
     for (const stream::BlockInfo block : index.blocks(part)) {
       const auto bytes = co_await store.get_range(name, block.position, block.length);
       if (!bytes && !is_damage(bytes.error())) {
@@ -99,8 +103,16 @@ Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream
       sink_.counts().bytes += block.length;
       if (rule.empty()) continue;
       rule += fmt::format(", records {} to {}", block.base, block.end);
-      if (streams.empty()) rule += fmt::format(" of deleted stream ID {}", raw(part.id));
-      sink_.add(damaged_object(object, rule, streams));
+      const auto live = std::ranges::find_if(runs, [&](const ExpectedRun& run) {
+        return run.stream == part.id && run.extent.base < block.end && block.base < run.extent.end;
+      });
+      if (live != runs.end()) {
+        sink_.add(damaged_object(object, rule, {live->name}));
+      } else {
+        note("data object", name,
+             fmt::format("{} of stream ID {}, which were deleted, moved or abandoned", rule,
+                         raw(part.id)));
+      }
     }
   }
   co_return core::Result<void>();

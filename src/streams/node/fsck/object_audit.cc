@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "streams/model/loss/object_damage.h"
 #include "streams/model/record/record_batch.h"
 
 namespace drivers {
@@ -10,7 +11,7 @@ ExpectedRuns expected_runs(const stream::View& view) {
   ExpectedRuns runs;
   for (const auto& [id, row] : view.streams) {
     for (const stream::Extent& extent : row.extents) {
-      runs[extent.object].push_back(ExpectedRun{id, row.name, extent});
+      if (!extent.is_lost()) runs[extent.object].push_back(ExpectedRun{id, row.name, extent});
     }
   }
   return runs;
@@ -30,8 +31,7 @@ std::vector<Finding> check_runs(const stream::DataObject& object, const stream::
     std::string rule;
     if (part == nullptr) {
       rule = fmt::format("its index does not list stream ID {}", raw(run.stream));
-    } else if (part->base != run.extent.base || part->end != run.extent.end ||
-               part->position != run.extent.position || part->bytes != run.extent.bytes) {
+    } else if (stream::blocks_of(index, {run.stream, run.extent}).empty()) {
       rule = fmt::format(
           "its index has records {} to {} ({} bytes at position {}), but the command log expects "
           "{} to {} ({} bytes at position {})",

@@ -20,7 +20,7 @@ struct ExpectedRun {
   stream::Extent extent;
 };
 
-/// All runs of committed objects.
+/// All runs of committed objects, except for abandoned ones.
 using ExpectedRuns = std::map<core::ObjectId, std::vector<ExpectedRun>>;
 ExpectedRuns expected_runs(const stream::View& view);
 

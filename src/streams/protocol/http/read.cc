@@ -229,6 +229,15 @@ core::HttpResponse answer_unreadable(const stream::ReadReply& reply) {
       response.headers.add(kStartOffset, start);
       return response;
     }
+    case stream::ReadStatus::lost: {
+      const std::string next = offset_text(reply.next);
+      core::HttpResponse response =
+          answer_text(410, fmt::format("the stream's records from {} were lost with a data object "
+                                       "and abandoned; continue at offset {}",
+                                       offset_text(reply.start), next));
+      response.headers.add(kNextOffset, next);
+      return response;
+    }
     case stream::ReadStatus::beyond_tail: {
       core::HttpResponse response = answer_text(400, "the offset is beyond the stream's tail");
       response.headers.add(kNextOffset, offset_text(reply.facts.tail));
