@@ -216,6 +216,11 @@ ports::Task<core::Result<std::vector<core::Bytes>>> SimWalStore::read(
   co_return found;
 }
 
+ports::Task<core::Result<std::uint64_t>> SimWalStore::trimmed_records(core::Life life) {
+  const Log& log = logs_[life];
+  co_return log.next_sequence - log.records.size();
+}
+
 std::optional<core::Bytes> SimWalStore::bytes_at(const Log& log,
                                                  const ports::WalLocation& location) {
   for (const Record& record : log.records) {
@@ -282,6 +287,14 @@ std::optional<std::string> SimWalStore::finished_segment(core::Life life,
   if (bytes.empty()) return std::nullopt;
   bytes.resize(std::max<std::uint64_t>(bytes.size(), segment_bytes));
   return bytes;
+}
+
+void SimWalStore::lose_newest(core::Life life, std::size_t count) {
+  Log& log = logs_[life];
+  for (; count > 0 && !log.records.empty(); --count) {
+    log.records.pop_back();
+    log.next_sequence -= 1;
+  }
 }
 
 void SimWalStore::lose_everything() {

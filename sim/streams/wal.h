@@ -44,6 +44,7 @@ class SimWalStore final : public ports::WalStore {
   ports::Task<core::Result<std::vector<ports::WalRecord>>> replay(core::Life ended,
                                                                   std::uint64_t from,
                                                                   std::size_t max_bytes) override;
+  ports::Task<core::Result<std::uint64_t>> trimmed_records(core::Life life) override;
   ports::Task<core::Result<std::vector<core::Bytes>>> read(
       core::Life life, std::vector<ports::WalLocation> locations) override;
   ports::Task<core::Result<void>> remove(core::Life ended) override;
@@ -62,6 +63,11 @@ class SimWalStore final : public ports::WalStore {
 
   /// Puts a whole record at the end of a log, whoever wrote it. For tests.
   void forge(core::Life life, core::Bytes payload);
+
+  /// Loses up to `count` of the newest records without a trace.
+  void lose_newest(core::Life life, std::size_t count);
+  /// Loses one whole WAL.
+  void lose(core::Life life) { logs_.erase(life); }
 
   /// As if the place had been emptied, marker and all.
   void lose_everything();

@@ -59,6 +59,8 @@ Outcome apply(Nodes& nodes, const Heartbeat& command) {
   row.beats += 1;
   row.used = std::max(row.used, command.used);
   row.stuck_ms = command.stuck_ms;
+  const auto wal = std::ranges::find(nodes.lives, command.life, &LifeRow::life);
+  if (wal != nodes.lives.end()) wal->wal_length = std::max(wal->wal_length, command.wal_length);
   return {.verdict = Verdict::applied, .value = row.beats};
 }
 

@@ -48,6 +48,9 @@ struct Heartbeat {
   core::Life life;
   core::Index used{};          // The oldest view that the node may still read from (rule P15).
   std::uint64_t stuck_ms = 0;  // How long its oldest unconfirmed WAL write waits (rule P13).
+  /// The number of records that were ever durable in its WAL. Since stream format level 11.
+  std::uint64_t wal_length = 0;
+  static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const Heartbeat&) const = default;
 };
 

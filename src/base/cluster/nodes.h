@@ -38,6 +38,8 @@ struct LifeRow {
   core::Life life;
   core::WalPlace wal;
   std::uint32_t newest_format = 0;  // That its build could read; of the level that it wrote.
+  std::uint64_t wal_length = 0;     // The highest Heartbeat::wal_length.
+  static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const LifeRow&) const = default;
 };
 

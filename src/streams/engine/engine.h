@@ -95,6 +95,8 @@ class Engine final : public StreamService {
   bool is_wal_failing() const { return has_wal() && queue_.writer()->is_failing(); }
   /// Whether the write-ahead log has been trimmed up to its newest record.
   bool is_wal_trimmed() const;
+  /// The number of records that were ever durable in this incarnation's WAL.
+  std::uint64_t wal_length() const;
   /// False before the start, after the stop, and while a log for this life cannot be made.
   bool has_wal() const { return queue_.writer() != nullptr; }
   /// Writes to the write-ahead log, at most once a second however many ask. Success proves that

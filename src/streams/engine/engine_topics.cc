@@ -53,6 +53,10 @@ ports::Task<core::Result<DeleteStatus>> Engine::remove_anywhere(std::string name
   co_return co_await remove(std::move(name));
 }
 
+std::uint64_t Engine::wal_length() const {
+  return uploader_->next_sequence();
+}
+
 bool Engine::is_wal_trimmed() const {
   return uploader_ && uploader_->is_trimmed();
 }

@@ -165,9 +165,11 @@ cluster::Heartbeat Node::beat(core::Life life) {
   const core::Time waits =
       engine_->has_wal() && !is_unable ? engine_->wal_stuck_for() : options_.node_timeout;
   const auto stuck = std::chrono::duration_cast<std::chrono::milliseconds>(waits);
+  const bool records_length = proposer_->view()->nodes.cluster.format_level >= stream::kLossFormat;
   return {.life = life,
           .used = proposer_->view()->applied,
-          .stuck_ms = static_cast<std::uint64_t>(stuck.count())};
+          .stuck_ms = static_cast<std::uint64_t>(stuck.count()),
+          .wal_length = records_length ? engine_->wal_length() : 0};
 }
 
 EnginePorts Node::engine_ports(const Admission::Admitted& admitted) {

@@ -21,6 +21,10 @@ class SharedWalStore : public WalStore {
   /// The store that holds the WALs. It also holds generation markers (ports/generation.h).
   virtual ObjectStore& objects() = 0;
 
+  /// As `take_over`, but fails with `corrupt` if the WAL ends before `length` records. It then
+  /// writes no seal, which would take the name of the object that an operator has to restore.
+  virtual Task<core::Result<void>> take_over_complete(core::Life ended, std::uint64_t length) = 0;
+
   /// The WALs of all nodes of the cluster, removed ones included, ordered by life.
   virtual Task<core::Result<std::vector<ListedWal>>> list_all() = 0;
 

@@ -109,6 +109,10 @@ class WalStore {
   virtual Task<core::Result<std::vector<WalRecord>>> replay(core::Life ended, std::uint64_t from,
                                                             std::size_t max_bytes) = 0;
 
+  /// The number of records that precede the first one that `replay` returns, because they were
+  /// trimmed or removed. If no record is left, the result may be too high, but is never too low.
+  virtual Task<core::Result<std::uint64_t>> trimmed_records(core::Life life) = 0;
+
   /// Reads payloads, or parts of them, back: one answer for each location, in their order. What
   /// lies close together is read in one go, so ask for many at once; the answers may share memory.
   /// Nothing is checked against a checksum. The life may be the running one.

@@ -14,6 +14,7 @@
 #include "streams/adapters/store_probe.h"
 #include "streams/adapters/wal_read_plan.h"
 #include "streams/ports/store_claim.h"
+#include "streams/ports/wal_length.h"
 
 namespace adapters {
 
@@ -178,11 +179,17 @@ ports::Task<void> ChainStore::seal_ahead(core::Life ended, const ChainWalk& walk
   (void)co_await put_seal(ended, newest.record + kSealAhead, newest.first, newest.confirmed);
 }
 
-ports::Task<core::Result<void>> ChainStore::take_over(core::Life ended) {
+ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
+                                                               std::uint64_t length) {
   const std::shared_ptr<ChainWalk> walk = take_walk(ended);
   Backoff backoff(timers_, random_, options_.backoff);
   for (;;) {
     auto chain = co_await walk->follow();
+    if (chain && chain->length() < length) {
+      const std::string place =
+          fmt::format("{} before object {}", url_, chain_name(owner_of(ended), chain->next_number));
+      co_return tl::unexpected(ports::truncated_wal(ended, place, chain->length(), length));
+    }
     if (chain && chain->is_sealed) {
       sealed_[ended] = std::make_shared<const Chain>(std::move(*chain));
       co_return core::Result<void>();
@@ -254,6 +261,13 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::replay(core
                                                                             std::size_t max_bytes) {
   CO_TRY(const ChainPtr chain, co_await sealed_chain(ended));
   co_return co_await read_records(ended, chain, from, max_bytes);
+}
+
+ports::Task<core::Result<std::uint64_t>> ChainStore::trimmed_records(core::Life life) {
+  if (const auto found = sealed_.find(life); found != sealed_.end())
+    co_return found->second->trimmed;
+  CO_TRY(const Chain chain, co_await follow(life));
+  co_return chain.trimmed;
 }
 
 ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_records(

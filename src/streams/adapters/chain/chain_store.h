@@ -38,10 +38,15 @@ class ChainStore final : public ports::SharedWalStore {
   /// Puts a seal where the writer's next object would have to go. If the writer lives and is
   /// faster, one further on stops it: it must come by there, or fail before. corrupt: see
   /// ChainWalk.
-  ports::Task<core::Result<void>> take_over(core::Life ended) override;
+  ports::Task<core::Result<void>> take_over(core::Life ended) override {
+    return take_over_complete(ended, 0);
+  }
+  ports::Task<core::Result<void>> take_over_complete(core::Life ended,
+                                                     std::uint64_t length) override;
   ports::Task<core::Result<std::vector<ports::WalRecord>>> replay(core::Life ended,
                                                                   std::uint64_t from,
                                                                   std::size_t max_bytes) override;
+  ports::Task<core::Result<std::uint64_t>> trimmed_records(core::Life life) override;
   ports::Task<core::Result<std::vector<core::Bytes>>> read(
       core::Life life, std::vector<ports::WalLocation> locations) override;
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "streams/adapters/chain/side_by_side.h"
@@ -27,11 +28,15 @@ ports::Task<core::Result<Chain>> ChainWalk::follow() {
   newest_.reset();
   std::erase_if(headers_, [](const auto& read) { return !read.second; });
   CO_TRY_VOID(co_await list(chain));
-  if (chain.is_removed) co_return chain;
+  if (chain.is_removed) {
+    chain.trimmed = std::numeric_limits<std::uint64_t>::max();
+    co_return chain;
+  }
   CO_TRY_VOID(co_await read_origin(chain));
   if (sizes_.empty()) co_return chain;
   CO_TRY_VOID(co_await look_at_newest(chain));
   chain.next_number = chain.first;
+  chain.trimmed = max_sequence_at(chain.first);
   for (bool is_first = true; !chain.is_sealed; is_first = false) {
     if (!sizes_.contains(chain.next_number)) {
       CO_TRY_VOID(check_missing(chain));
@@ -210,6 +215,16 @@ core::Result<ChainHeader> ChainWalk::check_header(std::uint64_t number, std::str
   return *header;
 }
 
+/// A chain has no records if it was trimmed completely, its next write failed, and a later write
+/// arrived and declared the trim. The sequence in that later object then bounds the chain's length.
+std::uint64_t ChainWalk::max_sequence_at(std::uint64_t number) const {
+  for (auto at = headers_.upper_bound(number); at != headers_.end(); ++at) {
+    const Header& header = at->second;
+    if (header && header->kind == ChainKind::record) return std::min(number, header->sequence - 1);
+  }
+  return 0;
+}
+
 /// Nothing stands at the next number. That is the chain's end, unless a later object knows that
 /// something was there.
 core::Result<void> ChainWalk::check_missing(const Chain& chain) const {
@@ -235,6 +250,7 @@ core::Result<void> ChainWalk::add(Chain& chain, const ChainHeader& header, bool 
                             chain_name(owner_, header.number), header.previous, chain.previous,
                             header.sequence, chain.next_sequence));
   }
+  if (is_first) chain.trimmed = header.sequence;
   chain.links.push_back(Chain::Link{header.number, header.sequence, header.length});
   chain.next_number = header.next_number();
   chain.next_sequence = header.sequence + 1;

@@ -32,6 +32,9 @@ struct Chain {
   std::uint64_t first = 0;
   /// Whole objects that were read for their headers' sake, by number: not all, as memory goes.
   std::map<std::uint64_t, core::Bytes> objects;
+  std::uint64_t trimmed = 0;  // See ports::WalStore::trimmed_records.
+
+  std::uint64_t length() const { return trimmed + links.size(); }
 };
 
 /// Reads the headers of a chain and follows it to its end. Each object says where the next one
@@ -75,6 +78,7 @@ class ChainWalk : public std::enable_shared_from_this<ChainWalk> {
   core::Result<ChainHeader> check_header(std::uint64_t number, std::string_view front,
                                          std::string_view back) const;
   ports::Task<void> read_ahead(std::uint64_t from);
+  std::uint64_t max_sequence_at(std::uint64_t number) const;
   core::Result<void> check_missing(const Chain& chain) const;
   core::Result<void> add(Chain& chain, const ChainHeader& header, bool is_first) const;
 

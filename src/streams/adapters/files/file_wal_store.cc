@@ -345,6 +345,12 @@ core::Result<std::vector<ports::WalRecord>> FileWalStore::replay_now(core::Life 
   return reader->read(from, max_bytes);
 }
 
+ports::Task<core::Result<std::uint64_t>> FileWalStore::trimmed_records(core::Life life) {
+  auto work = [this, life] { return read_front(path_of(life), owner_of(life)); };
+  CO_TRY(const WalFront front, co_await pool_->run(std::move(work)));
+  co_return front.sequence;
+}
+
 void FileWalStore::forget_reader(core::Life ended) {
   const std::lock_guard lock(mutex_);
   readers_.erase(ended);

@@ -51,6 +51,7 @@ class FileWalStore final : public ports::WalStore {
   ports::Task<core::Result<std::vector<ports::WalRecord>>> replay(core::Life ended,
                                                                   std::uint64_t from,
                                                                   std::size_t max_bytes) override;
+  ports::Task<core::Result<std::uint64_t>> trimmed_records(core::Life life) override;
   ports::Task<core::Result<std::vector<core::Bytes>>> read(
       core::Life life, std::vector<ports::WalLocation> locations) override;
   ports::Task<core::Result<void>> remove(core::Life ended) override;

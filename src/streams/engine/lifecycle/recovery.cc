@@ -10,6 +10,7 @@
 #include "streams/model/state/retention.h"
 #include "streams/model/wal/batch.h"
 #include "streams/node/rollback/store_scan.h"
+#include "streams/ports/wal_length.h"
 
 namespace drivers {
 namespace {
@@ -61,8 +62,9 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
   }
   CO_TRY_VOID(co_await load_uncommitted_objects(earlier));
   for (const core::Life life : earlier) {
-    CO_TRY_VOID(co_await context_.ports.wals.take_over(life));
-    CO_TRY_VOID(co_await replay(life));
+    const cluster::LifeRow& wal = *view->nodes.find(life);
+    CO_TRY_VOID(co_await ports::take_over_recorded(context_.ports.wals, wal));
+    CO_TRY_VOID(co_await replay(wal));
     audit_.complete_wal(life);
     CO_TRY_VOID(co_await check_carried(life));
   }
@@ -177,12 +179,13 @@ ports::Task<core::Result<void>> Recovery::remove_leftovers() {
   co_return core::Result<void>{};
 }
 
-ports::Task<core::Result<void>> Recovery::replay(core::Life life) {
+ports::Task<core::Result<void>> Recovery::replay(cluster::LifeRow wal) {
+  const core::Life life = wal.life;
   Slice slice(context_.ports.executor);
   for (std::uint64_t from = 0;;) {
     CO_TRY(const std::vector<ports::WalRecord> records,
            co_await context_.ports.wals.replay(life, from, kReplayBytes));
-    if (records.empty()) co_return core::Result<void>{};
+    if (records.empty()) co_return co_await ports::check_wal_length(context_.ports.wals, wal, from);
     for (const ports::WalRecord& record : records) {
       CO_TRY_VOID(take_in(life, record));
       if (slice.is_full(1 + record.payload.size() / kBytesPerStep)) co_await slice.pause();

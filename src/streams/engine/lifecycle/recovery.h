@@ -40,7 +40,7 @@ class Recovery {
   ports::Task<core::Result<void>> check_uncommitted_objects();
   core::Result<void> check_entries(core::Life life, const stream::ParsedWalBatch& batch);
   core::Result<void> refuse(const std::vector<stream::RollbackEvidence>& evidence);
-  ports::Task<core::Result<void>> replay(core::Life life);
+  ports::Task<core::Result<void>> replay(cluster::LifeRow wal);
   core::Result<void> take_in(core::Life life, const ports::WalRecord& record);
   bool take_in(core::Life life, const ports::WalRecord& record, const stream::ParsedWalEntry& one);
   void damage(ActiveStream& stream, const std::string& reason);

@@ -33,6 +33,7 @@ struct WalSummary {
   std::uint64_t records = 0;
   std::map<core::StreamId, std::vector<WalRun>> streams{};
   std::vector<EntryRun> carried{};
+  std::uint64_t read_end = 0;  // The sequence after its last record; 0 if it has none.
 
   /// Adds the next record. `record_damage` is that of ports::WalRecord.
   ///

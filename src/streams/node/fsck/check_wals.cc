@@ -5,6 +5,7 @@
 #include "streams/model/record/record_batch.h"
 #include "streams/model/wal/batch.h"
 #include "streams/node/fsck/checker.h"
+#include "streams/ports/wal_length.h"
 
 namespace drivers {
 
@@ -125,7 +126,11 @@ Task<core::Result<std::string>> Checker::broken_origin(ports::WalOrigin origin) 
 
 Task<core::Result<void>> Checker::check_records(ports::WalStore& wals, cluster::LifeRow row) {
   for (std::uint64_t from = 0;;) {
-    const auto records = co_await wals.replay(row.life, from, kRecordBytesAtOnce);
+    auto records = co_await wals.replay(row.life, from, kRecordBytesAtOnce);
+    if (records && records->empty()) {
+      const auto complete = co_await ports::check_wal_length(wals, row, from);
+      if (!complete) records = tl::unexpected(complete.error());
+    }
     if (!records) {
       if (!is_damage(records.error())) co_return tl::unexpected<core::Error>(records.error());
       sink_.add(damaged_wal(text_of(row.life) + " in " + row.wal.url, records.error().context,

@@ -9,6 +9,7 @@
 
 #include "streams/node/fsck/findings.h"
 #include "streams/node/recover/generation_markers.h"
+#include "streams/ports/wal_length.h"
 
 namespace drivers {
 namespace {
@@ -37,6 +38,11 @@ ports::Task<core::Result<ports::WalOrigin>> visit_local_wal(ports::WalStore& wal
     for (const ports::WalRecord& record : *records) visit(record);
     from = records->back().sequence + 1;
   }
+}
+
+bool seems_truncated(const stream::WalSummary& wal, const cluster::LifeRow& row) {
+  return !wal.is_removed && wal.missing.empty() && wal.damage.empty() &&
+         wal.read_end < row.wal_length;
 }
 
 }  // namespace
@@ -80,7 +86,26 @@ ports::Task<core::Result<bool>> WalSource::read_named(cluster::Nodes nodes) {
     summary.missing = failure.empty() ? "the location does not contain it" : failure;
     add(std::move(summary));
   }
+  for (stream::WalSummary& summary : summaries_) {
+    const cluster::LifeRow* row = nodes.find(summary.life);
+    if (row == nullptr || row->wal.store != summary.place.store) continue;
+    CO_TRY_VOID(co_await check_length(*row, summary));
+  }
   co_return summaries_.size() > before;
+}
+
+/// Sets `summary.damage` if the WAL is shorter than its heartbeats recorded.
+ports::Task<core::Result<void>> WalSource::check_length(cluster::LifeRow row,
+                                                        stream::WalSummary& summary) {
+  if (!seems_truncated(summary, row)) co_return core::Result<void>();
+  // A node that still runs may have sent the heartbeat after the first read.
+  CO_TRY(const stream::WalSummary again, co_await read_wal(row.wal.store, row.life));
+  if (!seems_truncated(again, row)) co_return core::Result<void>();
+  auto complete = co_await ports::check_wal_length(store_of(row.wal), row, again.read_end);
+  if (complete || complete.error().code != core::Errc::corrupt) co_return complete;
+  summary.damage = fmt::format("it lacks its newest records: a heartbeat recorded {} WAL records",
+                               row.wal_length);
+  co_return core::Result<void>();
 }
 
 /// A location that is gone cannot be told from one that is unreachable, so both count as missing.
@@ -175,6 +200,7 @@ ports::Task<core::Result<void>> WalSource::summarize(ports::WalStore& wals,
   core::Result<void> added;
   RecordVisitor visit = [&](const ports::WalRecord& record) {
     if (added) added = summary.add_record(record.payload, record.damage);
+    summary.read_end = record.sequence + 1;
   };
   ports::SharedWalStore* shared = ports::as_shared(wals);
   auto visiting = shared != nullptr ? shared->scan(summary.life, std::move(visit))

@@ -49,6 +49,7 @@ class WalSource {
   };
 
   ports::Task<core::Result<void>> open_other(core::WalPlace place);
+  ports::Task<core::Result<void>> check_length(cluster::LifeRow row, stream::WalSummary& summary);
   ports::Task<core::Result<void>> mark(ports::WalStore& wals);
   ports::Task<core::Result<std::vector<ports::ListedWal>>> list(ports::WalStore& wals);
   ports::Task<core::Result<void>> read_location(core::StoreId id);
