@@ -26,6 +26,14 @@ struct CachedBatch {
   core::Bytes bytes;     // Empty if dropped; `place` then says where to read it.
   core::Life life;       // Whose write-ahead log `place` speaks of.
   WalPlace place;
+  /// Rolls the producer table back to before this batch, for an object that ends there. Null if the
+  /// batch has neither a producer nor a Stream-Seq.
+  std::shared_ptr<stream::ProducerUndo> undo;
+
+  void set_undo(stream::ProducerUndo change) {
+    if (change.id.empty() && !change.sets_stream_seq) return;
+    undo = std::make_shared<stream::ProducerUndo>(std::move(change));
+  }
 };
 
 /// What an append changed before it was durable, to take back if it fails.

@@ -57,13 +57,14 @@ core::Result<void> AppendQueue::check_room() const {
 }
 
 AppendQueue::Submission AppendQueue::submit(ActiveStream& stream, stream::AppendAction action,
-                                            stream::AppendRequest& request) {
+                                            stream::AppendRequest& request, core::WallMs after_ms) {
   const bool closes = action != stream::AppendAction::append;
   stream::WalEntry entry;
   entry.stream = stream.id;
   entry.epoch = stream.epoch;
   entry.base = entry.end = stream.assigned;
   entry.at_ms = context_.now_ms();  // Producers expire by this time, so it must not jump (P16).
+  if (after_ms != 0 && entry.at_ms <= after_ms) entry.at_ms = after_ms + 1;
   entry.identity = {std::move(request.producer), std::move(request.stream_seq)};
   entry.kind = closes ? stream::WalEntryKind::append_close : stream::WalEntryKind::append;
   if (action == stream::AppendAction::close) {
@@ -157,10 +158,11 @@ void AppendQueue::on_durable(const stream::WalEntry& entry, const WalPlace& plac
   if (stream == nullptr) return;  // It was deleted while the append was in flight.
   uploader_.before_durable(*stream);
   CHECK(stream->undo && !stream->undo->empty());
+  CachedBatch batch;
+  batch.set_undo(std::move(stream->undo->front().producers));
   stream->undo->pop_front();
   recycle_undo(*stream);
 
-  CachedBatch batch;
   batch.kind = entry.kind;
   batch.base = entry.base;
   batch.end = entry.end;

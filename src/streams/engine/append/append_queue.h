@@ -43,8 +43,9 @@ class AppendQueue final : private WalWriterEvents {
   core::Result<void> check_room() const;
 
   /// Assigns the next offsets to the request's batch, and moves the batch out of the request.
+  /// The producer's state is dated later than `after_ms`, unless that is 0.
   Submission submit(ActiveStream& stream, stream::AppendAction action,
-                    stream::AppendRequest& request);
+                    stream::AppendRequest& request, core::WallMs after_ms = 0);
   void count(const Submission& submission, const core::Result<void>& written);
 
   /// Waits until all appends that were submitted to the stream are durable or have failed. Returns

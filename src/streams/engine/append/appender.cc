@@ -14,6 +14,11 @@ tl::unexpected<core::Error> shutting_down() {
   return core::fail(core::Errc::unavailable, "this node is shutting down");
 }
 
+/// See stream::AppendFacts::unreliable_until_ms.
+core::WallMs unreliable_until_ms(const stream::StreamRow& row) {
+  return row.loss && !row.loss->has_exact_producers ? row.loss->at_ms : 0;
+}
+
 }  // namespace
 
 ports::Task<Appender::Outcome> Appender::append(stream::AppendRequest request,
@@ -29,9 +34,11 @@ ports::Task<Appender::Outcome> Appender::append(stream::AppendRequest request,
     }
     id = target.found.id;
     CO_TRY(const stream::AppendDecision decision, decide(target, request));
+    const core::WallMs after_ms = unreliable_until_ms(*target.found.row);
     target.found = {};  // An old view that is held makes every command copy the rows it changes.
     if (decision.action != stream::AppendAction::answer) {
-      AppendQueue::Submission submission = queue_.submit(*target.stream, decision.action, request);
+      AppendQueue::Submission submission =
+          queue_.submit(*target.stream, decision.action, request, after_ms);
       if (place != nullptr) place->leave();
       const core::Result<void> written = co_await std::move(submission.written);
       queue_.count(submission, written);
@@ -116,6 +123,7 @@ core::Result<stream::AppendDecision> Appender::decide(const Target& target,
   facts.producers = &stream.producers;
   facts.producers_since_ms = context_.producers_since(stream.producers);
   if (stream.producers.has_loss()) facts.losses_since_ms = context_.losses_since();
+  facts.unreliable_until_ms = unreliable_until_ms(*target.found.row);
   facts.deleted = target.found.row->deleted;
   facts.standing = stream::standing_of(view, stream.id, request.batch.bytes);
   if (request.close && stream::is_in_transaction(view, stream.id)) {

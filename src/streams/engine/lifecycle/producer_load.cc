@@ -45,6 +45,14 @@ bool has_same_extents(const EngineContext& context, core::StreamId id,
   return now != nullptr && now->extents == before.extents;
 }
 
+/// The stream's batches were replayed before the `stored` table was read.
+void complete_undo(ActiveStream& stream, const stream::ProducerTable& stored) {
+  if (!stream.batches) return;
+  for (CachedBatch& batch : *stream.batches) {
+    if (batch.undo) stored.complete(*batch.undo);
+  }
+}
+
 }  // namespace
 
 ports::Task<core::Result<stream::ProducerTable>> stored_producers(
@@ -91,6 +99,7 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
     }
     if (stream->has_producers) co_return core::Result<void>{};  // Somebody else was quicker.
     if (now->extents != row->extents) continue;
+    complete_undo(*stream, table);
     table.take_later(stream->producers);  // What recovery found in write-ahead logs.
     stream->producers = std::move(table);
     stream->has_producers = true;

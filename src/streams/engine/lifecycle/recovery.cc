@@ -268,7 +268,7 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   // What is taken over is uploaded next; a node that starts serves first.
   if (context_.is_takeover()) batch.bytes = core::Bytes(std::string(entry.batch.view()));
   const stream::TransactionStep step = stream::step_of(entry.batch.view());
-  stream.producers.replay(entry.identity, entry.at_ms, step);
+  batch.set_undo(stream.producers.replay(entry.identity, entry.at_ms, step));
   if (entry.kind != stream::WalEntryKind::append) {
     stream.ended = stream::StreamEnd{entry.end, entry.identity.producer};
     stream.assigned_end = stream.ended;

@@ -107,7 +107,7 @@ class Uploader {
   ports::Task<std::vector<core::StreamId>> choose();
   static std::vector<CachedBatch> next_batches(const ActiveStream& stream, core::Offset from,
                                                core::Offset until);
-  stream::ProducerTable durable_producers(const ActiveStream& stream);
+  stream::ProducerTable producers_after(const Part& part, const ActiveStream& stream);
   ports::Task<core::Result<void>> check_life();
   void set_aside(core::StreamId id, const std::string& why);
   ports::Task<core::Result<void>> fill(core::StreamId id, stream::ObjectBuilder& builder,

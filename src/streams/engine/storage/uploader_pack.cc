@@ -109,10 +109,19 @@ std::vector<CachedBatch> Uploader::next_batches(const ActiveStream& stream, core
   return found;
 }
 
-/// Returns the producer table to store: as of the stream's durable records, or of a backup's cut.
-stream::ProducerTable Uploader::durable_producers(const ActiveStream& stream) {
+/// Returns the producer table as of the end of `part`. If the table covered later records and their
+/// WAL were lost, resent records would be dropped as duplicates.
+stream::ProducerTable Uploader::producers_after(const Part& part, const ActiveStream& stream) {
   const UploadCut::Point* point = cut_point(stream.id);
   stream::ProducerTable producers = point != nullptr ? point->producers : producers_at_tail(stream);
+  if (stream.batches && !part.with_end) {
+    // An undo restores absolute values, so that of a batch beyond the cut does no harm.
+    const auto last = stream.batches->rend();
+    for (auto batch = stream.batches->rbegin(); batch != last && batch->base >= part.upto;
+         ++batch) {
+      if (batch->undo) producers.undo(*batch->undo);
+    }
+  }
   producers.forget_before(context_.producers_since(producers));
   producers.forget_loss_before(context_.losses_since());
   return producers;
@@ -134,7 +143,6 @@ ports::Task<core::Result<void>> Uploader::fill(core::StreamId id, stream::Object
   const UploadCut::Point* point = cut_point(id);
   const core::Offset until =
       std::min(end_in_scope(*stream), point != nullptr ? point->end : stream->durable);
-  const stream::ProducerTable producers = durable_producers(*stream);
   Part part{.id = id, .upto = stream->uploaded, .with_end = false, .ended = std::nullopt};
   const core::Offset from = part.upto;
   builder.begin();
@@ -143,9 +151,9 @@ ports::Task<core::Result<void>> Uploader::fill(core::StreamId id, stream::Object
   point = cut_point(id);
   if (!packed || stream == nullptr || part.upto == from) builder.cancel();
   if (!packed || stream == nullptr) co_return packed;
-  if (part.upto > from) builder.end(id, epoch, producers);
   part.with_end = stream->ended && !stream->end_committed && part.upto == stream->durable &&
                   (point == nullptr || point->is_ended);
+  if (part.upto > from) builder.end(id, epoch, producers_after(part, *stream));
   if (part.with_end) part.ended = stream->ended;
   if (part.upto > from || part.with_end) parts.push_back(part);
   co_return core::Result<void>{};

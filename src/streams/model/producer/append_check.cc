@@ -86,6 +86,21 @@ bool is_beyond_loss(const AppendFacts& facts, const ProducerTable& producers,
   return (is_unknown || is_seq_unknown) && !is_surely_new(facts, request, *loss);
 }
 
+bool is_unreliable(const AppendFacts& facts, core::WallMs state_ms) {
+  return facts.unreliable_until_ms != 0 && state_ms <= facts.unreliable_until_ms;
+}
+
+/// Whether the producer must start a new epoch, because its state may cover lost records. A Kafka
+/// client never resends a batch after a later one was acknowledged, so it may continue.
+bool needs_new_epoch(const AppendFacts& facts, const ProducerTable& producers,
+                     const AppendRequest& request, ClaimVerdict verdict) {
+  if (facts.unreliable_until_ms == 0) return false;
+  if (request.first_sequence && verdict != ClaimVerdict::duplicate) return false;
+  const ProducerState* state = producers.find(request.producer->id, facts.producers_since_ms);
+  return state != nullptr && state->epoch == request.producer->epoch &&
+         is_unreliable(facts, state->at_ms);
+}
+
 }  // namespace
 
 AppendDecision check_append(const AppendFacts& facts, const AppendRequest& request) {
@@ -107,6 +122,9 @@ AppendDecision check_append(const AppendFacts& facts, const AppendRequest& reque
             ? check_batch_claim(producers, *request.producer, *request.first_sequence,
                                 facts.producers_since_ms)
             : check_claim(producers, *request.producer, facts.producers_since_ms);
+    if (needs_new_epoch(facts, producers, request, check.verdict)) {
+      return answer(reply, AppendStatus::producer_lost);
+    }
     reply.producer_epoch = check.epoch;
     reply.producer_sequence = check.sequence;
     reply.expected_sequence = check.expected_sequence;
@@ -125,7 +143,8 @@ AppendDecision check_append(const AppendFacts& facts, const AppendRequest& reque
   }
   if (request.stream_seq && producers.stream_seq() &&
       *request.stream_seq <= *producers.stream_seq()) {
-    return answer(reply, AppendStatus::stale_seq);
+    if (!is_unreliable(facts, producers.newest_ms())) return answer(reply, AppendStatus::stale_seq);
+    if (!request.expected_offset) return answer(reply, AppendStatus::producer_lost);
   }
   if (!request.invalid_body.empty()) return answer(reply, AppendStatus::invalid_body);
   return accept(request, reply);

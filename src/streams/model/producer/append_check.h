@@ -28,6 +28,8 @@ struct AppendFacts {
   bool deleted = false;                      // Soft-deleted.
   Standing standing = Standing::none;
   core::StreamId id{};
+  /// Producer state of this time or earlier may cover records that were lost with a WAL. 0: none.
+  core::WallMs unreliable_until_ms = 0;
 };
 
 enum class AppendAction : std::uint8_t {

@@ -139,10 +139,25 @@ ProducerUndo ProducerTable::apply(const AppendIdentity& identity, core::WallMs a
   return undo;
 }
 
-void ProducerTable::replay(const AppendIdentity& identity, core::WallMs at_ms,
-                           const TransactionStep& step) {
+ProducerUndo ProducerTable::replay(const AppendIdentity& identity, core::WallMs at_ms,
+                                   const TransactionStep& step) {
   (void)body();
-  (void)apply(identity, at_ms, step);
+  return apply(identity, at_ms, step);
+}
+
+void ProducerTable::complete(ProducerUndo& later) const {
+  if (body_ == nullptr) return;
+  later.newest_ms = std::max(later.newest_ms, body_->newest_ms);
+  if (later.sets_stream_seq && !later.stream_seq) later.stream_seq = body_->stream_seq;
+  const auto earlier = body_->producers.find(later.id);
+  if (earlier == body_->producers.end()) return;
+  if (!later.state) {
+    later.state = earlier->second;
+    return;
+  }
+  later.state->at_ms = std::max(later.state->at_ms, body_->newest_ms);
+  if (later.state->has_ended) return;
+  later.state->open_from = std::min(later.state->open_from, earlier->second.open_from);
 }
 
 void ProducerTable::take_later(const ProducerTable& later) {

@@ -106,7 +106,12 @@ class ProducerTable {
 
   /// Takes in an append from the WAL, for a table that is then passed to take_later(). Unlike
   /// apply(), it keeps the append's time even in an empty table: earlier producers expire by it.
-  void replay(const AppendIdentity& identity, core::WallMs at_ms, const TransactionStep& step);
+  ProducerUndo replay(const AppendIdentity& identity, core::WallMs at_ms,
+                      const TransactionStep& step);
+
+  /// Adds this table's state to a result of replay() on a later table, so that the result can be
+  /// passed to undo() after take_later().
+  void complete(ProducerUndo& later) const;
 
   /// Takes in all that was appended after what this one knows. What `later` had lost is what this
   /// one knows.

@@ -39,11 +39,15 @@ std::size_t count_abandoned_wals(const View& view) {
 }
 
 void mark_loss(View& view, core::StreamId id, const Loss& loss) {
+  Loss mark = loss;
   if (view.nodes.cluster.format_level >= kLossFormat) {
+    // The level was raised only after all WALs of earlier releases were uploaded or abandoned.
+    const core::Rare<Loss>& earlier = view.find(id)->loss;
+    mark.has_exact_producers = !earlier || earlier->has_exact_producers;
     keep_earlier_marks(view.streams.mutate(id), loss.offset);
     abort_transactions_in(view, id);
   }
-  view.streams.mutate(id).loss = loss;
+  view.streams.mutate(id).loss = mark;
 }
 
 std::vector<Loss> loss_marks(const StreamRow& row) {

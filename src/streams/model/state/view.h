@@ -21,6 +21,10 @@ struct Loss {
   core::Life life;          // Whose log it was.
   core::Offset offset = 0;  // What was acknowledged from here on, if anything, is gone.
   core::WallMs at_ms = 0;
+  /// Whether the stored producer state is known to cover no lost record. Releases before
+  /// kLossFormat could store state beyond an object's records.
+  bool has_exact_producers = false;
+  static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const Loss&) const = default;
 };
 

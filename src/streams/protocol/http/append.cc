@@ -70,12 +70,11 @@ core::HttpResponse stale_epoch(const stream::AppendReply& reply) {
 core::HttpResponse producer_lost(const stream::AppendReply& reply) {
   const std::string tail = offset_text(reply.next_offset);
   core::HttpResponse response = answer_text(
-      428,
-      fmt::format(
-          "this stream's producer state was lost with a data object (named in the server log), so "
-          "duplicates cannot be detected. Read the stream, then send the missing records with the "
-          "next Producer-Epoch, Producer-Seq: 0 and Stream-Expected-Offset: {}",
-          tail));
+      428, fmt::format("this stream's producer state was lost with a data object (named in the "
+                       "server log) or with an abandoned write-ahead log, so duplicates cannot be "
+                       "detected. Read the stream, then send the missing records with the next "
+                       "Producer-Epoch, Producer-Seq: 0 and Stream-Expected-Offset: {}",
+                       tail));
   response.headers.add(kNextOffset, tail);
   return response;
 }

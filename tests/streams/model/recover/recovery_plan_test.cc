@@ -103,7 +103,7 @@ TEST(RecoveryPlanTest, AMissingWalMarksTheOpenStreamsOfItsNode) {
   const RecoveryPlan plan = plan_recovery(rebuilt({history.archive()}), {missing}, {});
   EXPECT_TRUE(mentions(plan.losses, "node 1 epoch 1 in file:///wal is missing (it is gone)"));
   const View view = recover_view(history.view(), plan, {.number = 1, .now_ms = 5});
-  EXPECT_EQ(*view.find(kOrders)->loss, (Loss{kFirst, 0, 5}));
+  EXPECT_EQ(*view.find(kOrders)->loss, (Loss{kFirst, 0, 5, true}));
   EXPECT_FALSE(view.find(unaffected)->loss);
   EXPECT_TRUE(view.nodes.is_recovered(kFirst.node));
 }
