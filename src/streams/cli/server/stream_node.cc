@@ -297,6 +297,8 @@ ports::Task<core::Result<void>> StreamNode::start() {
   stream_handler_ = std::make_unique<drivers::StreamHandler>(
       *committed_, executor, server.executors(), timers_, metrics_, std::move(serving));
   make_kafka();
+  // If this fails, the first producer that needs an ID retries it.
+  if (kafka_service_ && engine.has_wal()) (void)co_await kafka_service_->reserve_producer_ids();
   admin_ = std::make_unique<NodeAdmin>(*node_, server, *log_, doorkeeper_.book(), options_);
   admin_->show_certificate(listeners_.certificate());
   admin_handler_ = std::make_unique<drivers::AdminHandler>(*admin_, executor, metrics_);
