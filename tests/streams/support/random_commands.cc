@@ -93,12 +93,16 @@ class Proposer {
   core::WallMs time() { return static_cast<core::WallMs>(random_.below(100'000)); }
   NodeId node() { return NodeId{small(3) + 1}; }
 
-  stream::OpenStream open() {
+  Command open() {
     const core::StreamId id = stream();
     const stream::StreamRow* row = view_.find(id);
     const core::Offset end = row == nullptr ? 0 : row->end;
     const core::Offset start = end + small(3) - (random_.chance(10) ? 1 : 0);
-    return {.life = owner_of(id), .stream = id, .start = start};
+    if (row != nullptr && view_.nodes.cluster.format_level >= stream::kLossFormat && random_.chance(70)) {
+      const Epoch epoch{core::raw(row->epoch) + small(3)};
+      return stream::OpenStreams{owner_of(id), {{id, epoch, start}}};
+    }
+    return stream::OpenStream{.life = owner_of(id), .stream = id, .start = start};
   }
 
   Life unrecovered() {
@@ -151,7 +155,7 @@ class Proposer {
       case 11: return stream::ReserveProducers{.life = life(), .count = small(3)};
       default:
         return cluster::RegisterNode{
-            .node = id, .address = "http://n", .slots = small(4) + 1, .token = random_.below(9)};
+            .node = id, .address = "http://n", .slots = small(4) + 1, .token = random_.below(9), .kafka = "n:9092"};
     }
   }
 

@@ -42,6 +42,7 @@ KafkaCluster::KafkaCluster(std::uint64_t seed, bool has_disasters)
     };
     node.on_view = [this](const stream::ViewPtr& view) {
       if (view->applied > newest_->applied) newest_ = view;
+      if (!disasters_) leaders_.observe(*view);  // Two primaries can assign the same epoch.
     };
     node.start();
     CHECK(world.run_until([&node] { return node.is_up(); }, seconds(30)));
@@ -50,6 +51,7 @@ KafkaCluster::KafkaCluster(std::uint64_t seed, bool has_disasters)
 }
 
 KafkaCluster::~KafkaCluster() {
+  leaders_.check_epoch_changes();
   world.kill(kClient);
   for (std::size_t i = 0; i < kNodes; ++i) cluster_.node(i).process().crash();
 }
@@ -186,6 +188,7 @@ void KafkaCluster::suffer(core::Time duration) {
     world.run_for(draw_time(random, milliseconds(1), seconds(1)));
   }
   late_percent_ = 0;
+  reached["stand-in leader"] = leaders_.stand_ins();
   if (!disasters_) return;
   disasters_->stop();
   EXPECT_TRUE(world.run_until([this] { return disasters_->is_calm(); }, seconds(30)))

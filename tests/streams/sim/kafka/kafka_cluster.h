@@ -10,6 +10,7 @@
 #include "sim/streams/cluster.h"
 #include "sim/streams/recovery/disasters.h"
 #include "tests/streams/sim/kafka/transactions_world.h"
+#include "tests/streams/sim/kafka/leader_history.h"
 
 namespace sim {
 
@@ -78,6 +79,7 @@ class KafkaCluster {
   void strike(ClusterNode& victim);
   void add_disasters();
 
+  LeaderHistory leaders_;
   SimLogStore log_;
   SimStore store_{world};
   SimLeaseStore lease_{world};

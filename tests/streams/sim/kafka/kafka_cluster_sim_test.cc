@@ -190,7 +190,7 @@ TEST(KafkaClusterSimTest, AnyGroupCountsExactlyOnceWhateverBefallsTheNodes) {
   if (seeds < kEnoughToReachAll || HasFailure()) return;
   EXPECT_GT(reached["committed"], 20 * seeds) << "hardly anything happened";
   for (const char* what : {"aborted", "a late request", "crash", "pause", "stop", "hung WAL",
-                           "cut log", "PRODUCER_FENCED", "UNKNOWN_MEMBER_ID"}) {
+                           "cut log", "stand-in leader", "PRODUCER_FENCED", "UNKNOWN_MEMBER_ID"}) {
     EXPECT_GT(reached[what], 0u) << what;
   }
 }

@@ -56,6 +56,14 @@ class LeaderEpochTest : public StreamClusterWorld {
     ASSERT_TRUE(client(kSecond).append("t", "new"));
   }
 
+  /// The transfer to the second node stays pending until the store is writable again.
+  void begin_stalled_transfer() {
+    ASSERT_TRUE(client(kFirst).append("t", "old"));
+    store.faults().is_read_only = true;
+    ASSERT_TRUE(world.run(kClient, node(kFirst).transfer("t", kSecond)));
+    ASSERT_TRUE(world.run_until([this] { return view(kSecond).transfers.size() == 1; }));
+  }
+
   std::string topic = "t";
 };
 
@@ -83,13 +91,32 @@ TEST_F(LeaderEpochTest, AFetchWithTheCurrentEpochANewerOneOrNoneGetsRecords) {
   }
 }
 
-TEST_F(LeaderEpochTest, AFetchIsFencedIfTheEpochRisesWhileItWaits) {
-  transfer("t", kFirst, kSecond);  // Epoch 1. The first append opens the stream at epoch 2.
-  ASSERT_EQ(fetch(kSecond, 1, 0).error, ErrorCode::none);
+TEST_F(LeaderEpochTest, TheFirstAppendAfterATransferFencesNoConsumer) {
+  transfer("t", kFirst, kSecond);
   const Fetched fetched =
-      fetch(kSecond, 1, 0, [this] { EXPECT_TRUE(client(kSecond).append("t", "new")); });
+      fetch(kSecond, 2, 0, [this] { EXPECT_TRUE(client(kSecond).append("t", "new")); });
+  EXPECT_EQ(fetched.error, ErrorCode::none);
+  EXPECT_FALSE(fetched.records.empty());
+}
+
+TEST_F(LeaderEpochTest, AFetchIsFencedIfTheEpochRisesWhileItWaits) {
+  begin_stalled_transfer();
+  const Fetched fetched = fetch(kSecond, 1, 0, [this] { store.faults().is_read_only = false; });
   EXPECT_EQ(fetched.error, ErrorCode::fenced_leader_epoch);
   EXPECT_TRUE(fetched.records.empty());
+}
+
+TEST_F(LeaderEpochTest, TheOldOwnerLeadsUntilATransferEndsAndThenNamesTheNewLeaderAndEpoch) {
+  begin_stalled_transfer();
+  for (const core::NodeId id : {kFirst, kSecond}) {
+    drivers::KafkaService service(*node(id).engine(), {});
+    const auto partition = world.run(id, service.metadata({})).topics.at(0).partitions.at(0);
+    EXPECT_EQ(std::pair(partition.leader, partition.leader_epoch), std::pair(1, 1));
+  }
+  const Fetched fetched = fetch(kFirst, 1, 0, [this] { store.faults().is_read_only = false; });
+  EXPECT_EQ(fetched.error, ErrorCode::not_leader_or_follower);
+  ASSERT_TRUE(fetched.leader);
+  EXPECT_EQ(std::pair(fetched.leader->id, fetched.leader->epoch), std::pair(2, 2));
 }
 
 TEST_F(LeaderEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncation) {
@@ -117,7 +144,7 @@ TEST_F(LeaderEpochTest, TheFirstAppendDoesNotChangeTheEpochInMetadata) {
   EXPECT_EQ(reported(), 2);
 }
 
-TEST_F(LeaderEpochTest, TheFirstAppendToAForkEndsTheEpochOfItsInheritedRecords) {
+TEST_F(LeaderEpochTest, AForkBeginsWithTheEpochAfterThatOfItsInheritedRecords) {
   ASSERT_TRUE(client(kFirst).append("t", "inherited"));
   stream::CreateRequest request;
   request.name = topic = "f";
@@ -125,8 +152,9 @@ TEST_F(LeaderEpochTest, TheFirstAppendToAForkEndsTheEpochOfItsInheritedRecords) 
   request.fork = stream::ForkRequest{.source = "t", .offset = 1};
   ASSERT_TRUE(world.run(kClient, node(kFirst).create(request)));
   const core::NodeId leader = owner(kFirst, "f");
-  EXPECT_FALSE(fetch(leader, 0, 0).records.empty());
+  EXPECT_FALSE(fetch(leader, 1, 0).records.empty());
   ASSERT_TRUE(client(leader).append("f", "own"));
+  EXPECT_FALSE(fetch(leader, 1, 1).records.empty());
   EXPECT_EQ(fetch(leader, 0, 0).error, ErrorCode::fenced_leader_epoch);
   EXPECT_EQ(end_of(leader, 0).end, 1);
 }
