@@ -1,4 +1,4 @@
-#include "streams/cli/server/first_start.h"
+#include "streams/cli/server/founding/first_start.h"
 
 #include <fmt/format.h>
 
