@@ -98,7 +98,8 @@ class Proposer {
     const stream::StreamRow* row = view_.find(id);
     const core::Offset end = row == nullptr ? 0 : row->end;
     const core::Offset start = end + small(3) - (random_.chance(10) ? 1 : 0);
-    if (row != nullptr && view_.nodes.cluster.format_level >= stream::kLossFormat && random_.chance(70)) {
+    if (row != nullptr && view_.nodes.cluster.format_level >= stream::kLossFormat &&
+        random_.chance(70)) {
       const Epoch epoch{core::raw(row->epoch) + small(3)};
       return stream::OpenStreams{owner_of(id), {{id, epoch, start}}};
     }
@@ -154,8 +155,11 @@ class Proposer {
         return cluster::AbandonWal{.ended = unrecovered(), .seen = view_.applied, .at_ms = time()};
       case 11: return stream::ReserveProducers{.life = life(), .count = small(3)};
       default:
-        return cluster::RegisterNode{
-            .node = id, .address = "http://n", .slots = small(4) + 1, .token = random_.below(9), .kafka = "n:9092"};
+        return cluster::RegisterNode{.node = id,
+                                     .address = "http://n",
+                                     .slots = small(4) + 1,
+                                     .token = random_.below(9),
+                                     .kafka = "n:9092"};
     }
   }
 

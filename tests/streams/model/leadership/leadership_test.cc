@@ -35,7 +35,10 @@ class LeadershipTest : public testing::Test, public BalanceWorld {
   }
 
   void register_broker(std::uint32_t id) {
-    run(cluster::RegisterNode{.node = NodeId{id}, .address = "http://n", .newest_format = kLossFormat, .kafka = "n:9092"});
+    run(cluster::RegisterNode{.node = NodeId{id},
+                              .address = "http://n",
+                              .newest_format = kLossFormat,
+                              .kafka = "n:9092"});
   }
   void restart_owner() {
     const core::Life old = life(3);
@@ -142,7 +145,8 @@ TEST(LeaderEpochsTest, NoCommandChangesALeaderWithoutRaisingItsEpoch) {
       for (const auto& [id, row] : view.streams) {
         const StreamLeader now = leader_of(view, row);
         const StreamLeader before = std::exchange(leaders.try_emplace(id, now).first->second, now);
-        ASSERT_TRUE(now == before || now.epoch > before.epoch) << "seed " << seed << ", step " << step;
+        ASSERT_TRUE(now == before || now.epoch > before.epoch)
+            << "seed " << seed << ", step " << step;
         changes += now.node == before.node ? 0 : 1;
       }
     }

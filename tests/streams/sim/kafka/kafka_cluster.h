@@ -9,8 +9,8 @@
 
 #include "sim/streams/cluster.h"
 #include "sim/streams/recovery/disasters.h"
-#include "tests/streams/sim/kafka/transactions_world.h"
 #include "tests/streams/sim/kafka/leader_history.h"
+#include "tests/streams/sim/kafka/transactions_world.h"
 
 namespace sim {
 

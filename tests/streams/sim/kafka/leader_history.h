@@ -15,8 +15,8 @@ class LeaderHistory {
   /// Call with every view of every node, in any order. Fails the test if an epoch has two leaders.
   void observe(const stream::View& view);
 
-  /// Fails the test if an epoch rose under the same leader, except after a restart of that leader or
-  /// a transfer that ended without a move.
+  /// Fails the test if an epoch rose under the same leader, except after a restart of that leader
+  /// or a transfer that ended without a move.
   void check_epoch_changes() const;
 
   /// Returns the number of epochs that had a stand-in as their leader.

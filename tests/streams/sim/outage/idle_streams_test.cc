@@ -24,7 +24,8 @@ class IdleStreamsTest : public StreamClusterWorld {
   }
   void stop_first() {
     node(kFirst).stop();
-    ASSERT_TRUE(world.run_until([this] { return node(kFirst).state() == StreamNode::State::down; }));
+    ASSERT_TRUE(
+        world.run_until([this] { return node(kFirst).state() == StreamNode::State::down; }));
   }
 
   /// The appends must also survive a crash during the outage.
@@ -100,7 +101,8 @@ TEST_F(IdleStreamsTest, AppendsNeedTheCommandLogUntilTheUpgradeIsFinalized) {
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().context, testing::HasSubstr("admin finalize-upgrade"));
   node(kFirst).set_log_faults({});
-  const stream::Command finalize = cluster::SetFormatLevel{node(kFirst).life(), stream::kLossFormat};
+  const stream::Command finalize =
+      cluster::SetFormatLevel{node(kFirst).life(), stream::kLossFormat};
   ASSERT_TRUE(world.run(kFirst, node(kFirst).proposer()->propose_until_known(finalize)));
   world.run_for(milliseconds(100));
   expect_appends_in_outage(kFirst);
@@ -111,7 +113,8 @@ TEST_F(IdleStreamsTest, ARestartOpensManyStreamsWithFewEntriesAndLoadsNone) {
   start(kFirst);
   std::vector<std::string> names(kStreams);
   for (std::size_t i = 0; i < kStreams; ++i) names[i] = std::to_string(i);
-  ASSERT_TRUE(world.run(kFirst, drivers::create_streams(node(kFirst).engine()->context(), std::move(names), {})));
+  ASSERT_TRUE(world.run(
+      kFirst, drivers::create_streams(node(kFirst).engine()->context(), std::move(names), {})));
   const core::Index before = view(kFirst).applied;
   stop_first();
   start(kFirst);
