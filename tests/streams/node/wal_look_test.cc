@@ -34,7 +34,11 @@ class WalLookTest : public testing::Test {
     }
     EXPECT_TRUE(world_.run(kNode, wals_.take_over(kLife)));
   }
-  State look() { return world_.run(kNode, look_at_wal(wals_, kCluster, row_)).state; }
+  State look() {
+    const auto view = std::make_shared<stream::View>();
+    view->nodes.cluster.identity = kCluster;
+    return world_.run(kNode, look_at_wal(wals_, view, row_)).state;
+  }
 
   sim::SimWorld world_{1};
   sim::SimWalStore wals_{world_};
@@ -47,6 +51,13 @@ TEST_F(WalLookTest, OneThatCanBeReadToItsEndIsWhole) {
 
 TEST_F(WalLookTest, ADamagedRecordBreaksIt) {
   wals_.flip(kLife, 1, 0);
+  EXPECT_EQ(look(), State::broken);
+}
+
+TEST_F(WalLookTest, AWalThatIsShorterThanItsHeartbeatsRecordedIsBroken) {
+  row_.wal_length = 3;
+  EXPECT_EQ(look(), State::whole);
+  wals_.lose_newest(kLife, 1);
   EXPECT_EQ(look(), State::broken);
 }
 

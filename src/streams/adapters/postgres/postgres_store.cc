@@ -8,6 +8,7 @@
 #include "streams/adapters/postgres/blockers.h"
 #include "streams/adapters/postgres/confirm.h"
 #include "streams/adapters/postgres/schema.h"
+#include "streams/ports/access_refusal.h"
 #include "streams/ports/object_name.h"
 
 namespace adapters {
@@ -41,8 +42,9 @@ core::Result<SqlRows> look(SqlSession& session, const std::string& statement,
                            const std::vector<SqlParameter>& parameters) {
   auto rows = session.run(statement, parameters);
   if (rows) return std::move(*rows);
-  return tl::unexpected(
-      error_of(rows.error(), SqlUse::looks, "read an object in", session.place().name));
+  const core::Error error =
+      error_of(rows.error(), SqlUse::looks, "read an object in", session.place().name);
+  return tl::unexpected(refuses_access(rows.error()) ? ports::as_access_refusal(error) : error);
 }
 
 /// Returns the name and size of each object that matches `condition`, once these are durable. A row

@@ -33,6 +33,19 @@ core::Errc code_of(SqlEnd end, SqlUse use) {
 
 }  // namespace
 
+bool refuses_access(const SqlError& error) {
+  const auto has = [&](std::string_view text) {
+    return error.text.find(text) != std::string::npos;
+  };
+  if (error.end != SqlEnd::not_sent) return error.end == SqlEnd::unfit || has("SQLSTATE 42501");
+  // libpq reports no SQLSTATE for a failed connection. In every language, it puts a colon and two
+  // spaces between the severity and the text of a server's message.
+  if (has(":  database \"") && has("\" does not exist")) return false;
+  return has(":  ") || has("fe_sendauth") || has("authentication") || has("certificate") ||
+         has("private key") || has("SSL error") || has("SSL was required") ||
+         has("channel binding");
+}
+
 core::Error error_of(const SqlError& error, SqlUse use, const std::string& doing,
                      const std::string& place) {
   return core::Error{code_of(error.end, use),

@@ -28,6 +28,10 @@ struct SqlError {
   bool operator==(const SqlError&) const = default;
 };
 
+/// Whether the server exists, and refuses this client or is refused by it. A missing database or
+/// table is no such refusal.
+bool refuses_access(const SqlError& error);
+
 /// The error for a commit that the server reported as done with a warning (SqlSession::was_warned).
 inline SqlError unreplicated_commit() {
   return {SqlEnd::lost, "the commit did not wait for a standby"};

@@ -81,6 +81,12 @@ bool rejects_credentials(const Answer& answer, std::string_view code, bool is_ob
   return code.empty() ? is_object_head || answer.status == 400 : is_one_of(code, kCodes);
 }
 
+bool refuses_access(const Answer& answer, Meaning meaning) {
+  constexpr int kForbidden = 403;  // Lower statuses report a wrong key, token or region.
+  return answer.is_untrusted || meaning == Meaning::skewed ||
+         (meaning == Meaning::refused && answer.status <= kForbidden);
+}
+
 std::optional<ContentRange> parse_content_range(std::string_view value) {
   constexpr std::string_view kUnit = "bytes ";
   if (!value.starts_with(kUnit)) return {};

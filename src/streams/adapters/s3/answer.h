@@ -14,7 +14,8 @@ struct Answer {
   bool was_sent = false;                       // Some of the request left this machine.
   std::map<std::string, std::string> headers;  // Names in lower case.
   std::string body;
-  std::string problem;  // Why none came, in words.
+  std::string problem;        // Why none came, in words.
+  bool is_untrusted = false;  // The store responded, but its certificate could not be verified.
 
   /// Empty if there is none.
   std::string header(const std::string& name) const;
@@ -38,6 +39,9 @@ Meaning meaning_of(const Answer& answer, std::string_view code);
 /// Whether the store rejected the credentials themselves, so that newer ones may be accepted.
 /// `is_object_head`: the request was a HEAD of an object, whose errors have no code.
 bool rejects_credentials(const Answer& answer, std::string_view code, bool is_object_head);
+
+/// Whether the store exists and refuses this client. A missing bucket is no such refusal.
+bool refuses_access(const Answer& answer, Meaning meaning);
 
 /// `bytes 5-9/20` as (5, 9, 20); none if it is anything else.
 struct ContentRange {

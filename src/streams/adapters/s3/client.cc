@@ -11,6 +11,7 @@
 #include "base/core/encoding/percent.h"
 #include "streams/adapters/s3/digest.h"
 #include "streams/adapters/s3/signature.h"
+#include "streams/ports/access_refusal.h"
 
 namespace adapters::s3 {
 namespace {
@@ -244,7 +245,8 @@ core::Error Client::error_of(const Reply& reply, const std::string& key) const {
   Errc code = Errc::unavailable;
   if (reply.meaning == Meaning::full) code = Errc::full;
   if (reply.is_ambiguous) code = Errc::unknown;
-  return {code, fmt::format("{}: {}", where, said)};
+  const core::Error error{code, fmt::format("{}: {}", where, said)};
+  return refuses_access(answer, reply.meaning) ? ports::as_access_refusal(error) : error;
 }
 
 }  // namespace adapters::s3

@@ -1,6 +1,7 @@
 #include "streams/adapters/s3/credential_supply.h"
 
 #include "streams/adapters/s3/credentials/cache.h"
+#include "streams/ports/access_refusal.h"
 
 namespace adapters::s3 {
 namespace {
@@ -16,7 +17,7 @@ ports::Task<core::Result<Credentials>> CredentialSupply::get() {
   if (!cache_) co_return fixed_;
   while (true) {
     CredentialCache::State state = cache_->state();
-    if (state.attempts > 0) co_return std::move(state.credentials);
+    if (state.attempts > 0) co_return state.credentials.map_error(ports::as_access_refusal);
     co_await timers_.sleep_until(timers_.now() + kCachePollInterval);
   }
 }

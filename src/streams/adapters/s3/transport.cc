@@ -174,6 +174,7 @@ Answer conclude(Flight& flight, CURLcode code) {
   }
   // Half an answer is none: its status does not say what the rest would have.
   answer.problem = flight.problem[0] != '\0' ? flight.problem.data() : curl_easy_strerror(code);
+  answer.is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE;
   answer.body.clear();
   return answer;
 }

@@ -9,6 +9,7 @@
 #include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/cli/server/object_stores.h"
+#include "streams/ports/access_refusal.h"
 
 namespace app {
 namespace {
@@ -45,18 +46,17 @@ core::Result<Opened> open_as_found(const std::string& url, ports::Timers& timers
 
 }  // namespace
 
-ports::Task<drivers::WalLook> look_where_it_was(core::ClusterIdentity cluster,
-                                                cluster::LifeRow row) {
+ports::Task<drivers::WalLook> look_where_it_was(stream::ViewPtr view, cluster::LifeRow row) {
   adapters::AsioTimers timers;
   const auto opened = open_as_found(row.wal.url, timers);
   if (!opened) {
+    if (ports::is_access_refusal(opened.error())) co_return drivers::look_of(opened.error());
     const bool is_directory = row.wal.url.find(kSegments) != std::string::npos;
-    State state =
-        is_directory ? State::broken : State::unseen;  // One that is gone, or credentials.
+    State state = is_directory ? State::broken : State::unseen;
     if (opened.error().code == core::Errc::conflict) state = State::in_use;
     co_return drivers::WalLook{state, opened.error().context};
   }
-  co_return co_await drivers::look_at_wal(*opened->wals, cluster, std::move(row));
+  co_return co_await drivers::look_at_wal(*opened->wals, std::move(view), std::move(row));
 }
 
 }  // namespace app

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/adapters/files/file.h"
 #include "base/core/check.h"
 #include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
@@ -46,8 +47,10 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
                                                                       bool is_read_only) {
   const bool is_directory = url.starts_with(kDirectory);
   const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
-  std::error_code ignored;
-  if (is_directory && !std::filesystem::is_directory(place, ignored)) {
+  std::error_code error;
+  if (is_directory && !std::filesystem::is_directory(place, error)) {
+    if (error == std::errc::permission_denied)
+      return adapters::disk_failure("cannot read", place, error.value());
     return core::fail(core::Errc::unavailable, "the write-ahead log is at " + url +
                                                    ", which is not a directory on this machine");
   }

@@ -16,6 +16,7 @@
 #include "streams/adapters/postgres/schema.h"
 #include "streams/adapters/s3/probe_bucket.h"
 #include "streams/adapters/s3/s3_store.h"
+#include "streams/ports/access_refusal.h"
 
 namespace app {
 namespace {
@@ -97,7 +98,7 @@ Opened open_objects(const std::string& place, ports::Timers& timers,
 
 Opened open_objects_as_found(const std::string& place, ports::Timers& timers) {
   if (is_s3(place)) {
-    TRY_VOID(load_credentials(place));
+    TRY_VOID(load_credentials(place).map_error(ports::as_access_refusal));
     return open_bucket(place, timers);
   }
   if (is_postgres(place)) {

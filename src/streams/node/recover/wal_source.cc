@@ -9,6 +9,7 @@
 
 #include "streams/node/fsck/findings.h"
 #include "streams/node/recover/generation_markers.h"
+#include "streams/ports/access_refusal.h"
 #include "streams/ports/wal_length.h"
 
 namespace drivers {
@@ -40,6 +41,13 @@ ports::Task<core::Result<ports::WalOrigin>> visit_local_wal(ports::WalStore& wal
   }
 }
 
+core::Result<void> check_wal_access(const core::WalPlace& place, const core::Error& error) {
+  if (!ports::is_access_refusal(error)) return {};
+  return core::fail(core::Errc::unavailable,
+                    fmt::format("cannot read the write-ahead logs in {}: {}. {}", place.url,
+                                error.context, ports::kAccessRefusalRemedy));
+}
+
 bool seems_truncated(const stream::WalSummary& wal, const cluster::LifeRow& row) {
   return !wal.is_removed && wal.missing.empty() && wal.damage.empty() &&
          wal.read_end < row.wal_length;
@@ -52,6 +60,7 @@ ports::Task<core::Result<void>> WalSource::read_own() {
   CO_TRY_VOID(co_await mark(ports_.wals));
   const core::StoreId none;
   const auto place = co_await ports_.wals.claim(cluster_, none, false);
+  if (!place && ports::is_access_refusal(place.error())) co_return tl::unexpected(place.error());
   if (!place && !is_damage(place.error())) co_return tl::unexpected(place.error());
   if (!place) {
     warnings_.push_back("the --wal location has no write-ahead logs of this cluster: " +
@@ -109,6 +118,7 @@ ports::Task<core::Result<void>> WalSource::check_length(cluster::LifeRow row,
 }
 
 /// A location that is gone cannot be told from one that is unreachable, so both count as missing.
+/// A location that refuses access is an error.
 ports::Task<core::Result<void>> WalSource::open_other(core::WalPlace place) {
   Location& location = locations_[place.store];
   location.place = place;
@@ -117,7 +127,7 @@ ports::Task<core::Result<void>> WalSource::open_other(core::WalPlace place) {
   const auto opened = ports_.open_wals(place.url);
   if (!opened) {
     location.failure = opened.error().context;
-    co_return core::Result<void>();
+    co_return check_wal_access(place, opened.error());
   }
   location.opened = *opened;
   const core::StoreId none;
@@ -126,6 +136,7 @@ ports::Task<core::Result<void>> WalSource::open_other(core::WalPlace place) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalReadPause);
     found = co_await location.opened->claim(cluster_, none, false);
   }
+  if (!found) CO_TRY_VOID(check_wal_access(place, found.error()));
   if (!found || found->store != place.store) {
     location.failure = found ? "the location now holds another store" : found.error().context;
     co_return core::Result<void>();
