@@ -35,4 +35,8 @@ void report_missing_objects(const View& view, const std::set<core::ObjectId>& mi
       report.missing_objects.size()));
 }
 
+bool has_other_losses(const RecoveryReport& report) {
+  return report.losses.size() > (report.missing_objects.empty() ? 0U : 1U);
+}
+
 }  // namespace stream

@@ -20,4 +20,7 @@ std::set<core::ObjectId> find_missing_objects(const View& view, const ObjectSize
 void report_missing_objects(const View& view, const std::set<core::ObjectId>& missing,
                             RecoveryReport& report);
 
+/// Whether the report has a loss besides that of missing objects, which rewinds no stream.
+bool has_other_losses(const RecoveryReport& report);
+
 }  // namespace stream

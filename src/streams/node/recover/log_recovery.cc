@@ -77,9 +77,9 @@ core::Result<ports::LogSnapshot> first_snapshot(const stream::ViewPtr& view,
 
 ports::Task<core::Result<void>> install_generation(const RecoveryPorts& with,
                                                    const RecoveryScan& scan,
-                                                   stream::LogIdentity log) {
-  const stream::NewGeneration generation{log.generation, with.timers.wall_now(),
-                                         scan.named_nodes()};
+                                                   stream::LogIdentity log, bool has_losses) {
+  const stream::NewGeneration generation{log.generation, with.timers.wall_now(), scan.named_nodes(),
+                                         has_losses};
   const stream::ViewPtr view = std::make_shared<const stream::View>(
       stream::recover_view(scan.log().state.view, scan.plan(), generation));
   CO_TRY(ports::LogSnapshot snapshot, first_snapshot(view, scan.log().state.checksum));
@@ -129,7 +129,7 @@ ports::Task<core::Result<RecoveryReport>> complete_recovery(RecoveryPorts with,
   CO_TRY_VOID(co_await salvage_wals(scan.wals(), scan.plan(), log));
 
   options.log_line("storing the rebuilt command log");
-  CO_TRY_VOID(co_await install_generation(with, scan, log));
+  CO_TRY_VOID(co_await install_generation(with, scan, log, stream::has_other_losses(report)));
   co_return report;
 }
 

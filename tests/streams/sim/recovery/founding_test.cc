@@ -22,10 +22,6 @@ struct FoundingWorld : RecoveryWorld {
     }
   }
 
-  void pass(core::Time time) {
-    (void)world.run_until([] { return false; }, time);
-  }
-
   /// The nodes keep restarting afterwards.
   void restart_all_on_empty_database() {
     kill_all();
@@ -33,7 +29,7 @@ struct FoundingWorld : RecoveryWorld {
       node(i).use_database(new_log, new_lease);
       node(i).start();
     }
-    pass(seconds(1));
+    world.run_for(seconds(1));
   }
 
   bool await_all_nodes() {
@@ -56,7 +52,7 @@ void found_with_crashes(FoundingWorld& w, core::Random& random) {
     w.node(i).start();
   }
   for (std::uint64_t crashes = random.below(4); crashes > 0; --crashes) {
-    w.pass(draw_time(random, core::Time(1), milliseconds(60)));
+    w.world.run_for(draw_time(random, core::Time(1), milliseconds(60)));
     StreamNode& node = w.node(random.below(w.cluster.size()));
     node.crash();
     node.start();
@@ -72,7 +68,7 @@ TEST(FoundingSimTest, RestartingNodesCreateOneClusterAndWaitForItsRecovery) {
     found_with_crashes(w, random);
     ASSERT_TRUE(w.await_all_nodes()) << w.node(0).last_error() << w.node(1).last_error();
     w.store.faults() = StoreFaults();
-    w.pass(seconds(3));
+    w.world.run_for(seconds(3));
     ASSERT_TRUE(w.client.create("s"));
     ASSERT_TRUE(w.client.append("s", "one"));
     w.store.faults().unavailable = random.below(50);
@@ -82,7 +78,7 @@ TEST(FoundingSimTest, RestartingNodesCreateOneClusterAndWaitForItsRecovery) {
     const auto report = w.recover();
     ASSERT_TRUE(report) << report.error().context;
     ASSERT_TRUE(w.await_all_nodes()) << w.node(0).last_error() << w.node(1).last_error();
-    w.pass(seconds(3));
+    w.world.run_for(seconds(3));
     EXPECT_EQ(w.client.text("s"), "one");
     EXPECT_EQ(w.count_objects("/database/"), 1U);
   }
@@ -91,7 +87,7 @@ TEST(FoundingSimTest, RestartingNodesCreateOneClusterAndWaitForItsRecovery) {
 TEST_F(FoundingTest, ANodeJoinsAClusterThatWasCreatedDuringItsSearch) {
   object_link(1).is_hung = true;
   node(1).start();
-  pass(milliseconds(100));
+  world.run_for(milliseconds(100));
   ASSERT_TRUE(start(0));
   object_link(1).is_hung = false;
   ASSERT_TRUE(await_all_nodes());
@@ -110,7 +106,7 @@ TEST_F(FoundingTest, NoClusterIsCreatedWhileAStoreCannotBeSearched) {
 TEST_F(FoundingTest, AClusterWithoutAMarkerBlocksOnlyItsOwnName) {
   configure("prod", "");
   ASSERT_TRUE(start(0));
-  pass(seconds(3));
+  world.run_for(seconds(3));
   configure("prod", "any");
   restart_all_on_empty_database();
   EXPECT_FALSE(has_founded());
@@ -126,10 +122,10 @@ TEST_F(FoundingTest, AnExistingClusterStartsWithoutItsMarkerAndWritesItLater) {
   configure("prod", "db");
   object_link(0).out_of_reach = wal_link(0).out_of_reach = "/database/";
   ASSERT_TRUE(start(0));
-  pass(seconds(10));
+  world.run_for(seconds(10));
   EXPECT_EQ(count_objects("/database/"), 0U);
   object_link(0) = wal_link(0) = LinkFaults();
-  pass(seconds(10));
+  world.run_for(seconds(10));
   EXPECT_EQ(count_objects("/database/"), 1U);
 }
 
