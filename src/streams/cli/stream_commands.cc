@@ -13,8 +13,13 @@ std::vector<CommandSpec> stream_commands() {
 }
 
 std::vector<CommandSpec> stream_backup_commands() {
-  return {admin_backup_command(),        admin_backups_command(), admin_verify_backup_command(),
-          admin_prune_backups_command(), admin_restore_command(), recover_command(),
+  return {admin_backup_command(),
+          admin_backups_command(),
+          admin_verify_backup_command(),
+          admin_prune_backups_command(),
+          admin_restore_command(),
+          admin_repair_command(),
+          recover_command(),
           abandon_objects_command()};
 }
 

@@ -9,5 +9,6 @@ CommandSpec admin_backups_command();
 CommandSpec admin_verify_backup_command();
 CommandSpec admin_prune_backups_command();
 CommandSpec admin_restore_command();
+CommandSpec admin_repair_command();
 
 }  // namespace app

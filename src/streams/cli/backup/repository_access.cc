@@ -9,7 +9,9 @@
 #include <random>
 #include <utility>
 
+#include "base/adapters/clock/asio_timers.h"
 #include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
 #include "streams/adapters/s3/place.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/server/object_stores.h"
@@ -75,21 +77,6 @@ ports::Task<core::Result<std::unique_ptr<ports::ObjectStore>>> open_checked_repo
   co_return store;
 }
 
-}  // namespace
-
-std::vector<FlagSpec> repository_flags(std::vector<FlagSpec> own) {
-  std::vector<FlagSpec> flags{
-      {"from", "URL", "", "Backup repository: a directory, file://DIR or s3://BUCKET/PREFIX"},
-      {"json", "", "", "Print the result as JSON, for scripts"}};
-  flags.insert(flags.end(), own.begin(), own.end());
-  return flags;
-}
-
-FlagSpec rate_limit_flag(std::string fallback) {
-  return {"rate-limit", "BYTES", std::move(fallback),
-          "Maximum amount of data to read per second, such as 20MiB; 0 means no limit"};
-}
-
 core::Result<std::string> repository_location(const Flags& flags, const std::string& name) {
   if (!flags.is_set(name)) {
     return core::fail(core::Errc::invalid,
@@ -108,6 +95,64 @@ core::Result<std::string> repository_location(const Flags& flags, const std::str
   }
   TRY_VOID(check_credentials("--" + name, *location));
   return location;
+}
+
+struct RepositoryCommand {
+  std::string name;
+  RepositoryAccess access = RepositoryAccess::read;
+  std::string location{};
+  bool is_json = false;
+  core::Time timeout{};
+};
+
+core::Result<RepositoryCommand> parse_repository_command(const std::string& name,
+                                                         const Flags& flags,
+                                                         RepositoryAccess access) {
+  RepositoryCommand command{name, access};
+  TRY(command.is_json, flags.on("json"));
+  TRY(command.timeout, flags.seconds("timeout", core::Time(0)));
+  TRY(command.location,
+      repository_location(flags, access == RepositoryAccess::create ? "to" : "from"));
+  return command;
+}
+
+ports::Task<int> work_on_repository(ports::asio::any_io_executor executor,
+                                    RepositoryCommand command, ports::Timers& timers,
+                                    RepositoryWork work) {
+  Watchdog watchdog(command.name, command.timeout);
+  auto opened = co_await open_checked_repository(command.location, command.access, timers);
+  if (!opened) {
+    opened.error().context = command.location + ": " + opened.error().context;
+    co_return complain(command.name, opened.error());
+  }
+  const auto store = watchdog.watch(std::move(*opened));
+  drivers::BackupRepository repository(*store);
+  const RepositoryCall call{command.name, command.location, command.is_json, command.timeout,
+                            executor,     timers,           watchdog,        repository};
+  const core::Result<int> status = co_await work(call);
+  ProgressLine::clear();
+  co_return status ? *status : complain(command.name, status.error());
+}
+
+}  // namespace
+
+std::vector<FlagSpec> repository_flags(std::vector<FlagSpec> own) {
+  std::vector<FlagSpec> flags{
+      {"from", "URL", "", "Backup repository: a directory, file://DIR or s3://BUCKET/PREFIX"},
+      {"json", "", "", "Print the result as JSON, for scripts"},
+      progress_timeout_flag()};
+  flags.insert(flags.end(), own.begin(), own.end());
+  return flags;
+}
+
+FlagSpec rate_limit_flag(std::string fallback) {
+  return {"rate-limit", "BYTES", std::move(fallback),
+          "Maximum amount of data to read per second, such as 20MiB; 0 means no limit"};
+}
+
+FlagSpec progress_timeout_flag(std::string fallback) {
+  return {"timeout", "SECONDS", std::move(fallback),
+          "Time without progress after which the command fails; 0 means no limit and no retry"};
 }
 
 core::Result<std::string> chosen_backup(const Flags& flags) {
@@ -129,11 +174,57 @@ core::Result<drivers::ObjectTransferOptions> transfer_options(const Flags& flags
   return options;
 }
 
-ports::Task<core::Result<std::unique_ptr<ports::ObjectStore>>> open_repository(
-    std::string location, RepositoryAccess access, ports::Timers& timers) {
-  auto store = co_await open_checked_repository(location, access, timers);
-  if (!store) store.error().context = location + ": " + store.error().context;
-  co_return store;
+drivers::ObjectTransferOptions RepositoryCall::watched(
+    drivers::ObjectTransferOptions options) const {
+  options.on_read = [this](core::Time delay) { watchdog.note_progress(delay); };
+  return options;
+}
+
+int RepositoryCall::print(const nlohmann::ordered_json& json, const std::string& text) const {
+  watchdog.stop();
+  return print_backup_result(command, is_json, json, text);
+}
+
+int run_on_repository(const std::string& command, const Flags& flags, RepositoryAccess access,
+                      const RepositoryWork& work) {
+  const auto parsed = parse_repository_command(command, flags, access);
+  if (!parsed) return complain(command, parsed.error());
+  adapters::AsioTimers timers;
+  return run_client(
+      [&](auto executor) { return work_on_repository(executor, *parsed, timers, work); });
+}
+
+nlohmann::ordered_json missing_records_json(const std::vector<stream::MissingRecords>& missing) {
+  auto list = nlohmann::ordered_json::array();
+  for (const stream::MissingRecords& records : missing) {
+    list.push_back({{"stream", records.stream}, {"start", records.base}, {"end", nullptr}});
+    if (records.end) list.back()["end"] = *records.end;
+  }
+  return list;
+}
+
+std::string missing_records_text(const char* label,
+                                 const std::vector<stream::MissingRecords>& missing) {
+  std::string text;
+  for (const stream::MissingRecords& records : missing) {
+    text += fmt::format("{}: {}\n", label, one_line(describe(records)));
+  }
+  return text;
+}
+
+nlohmann::ordered_json repository_problems_json(
+    const std::vector<stream::RepositoryProblem>& problems) {
+  nlohmann::ordered_json list = nlohmann::ordered_json::array();
+  for (const stream::RepositoryProblem& problem : problems) {
+    list.push_back({{"object", problem.object}, {"message", problem.reason}});
+  }
+  return list;
+}
+
+std::string repository_problems_text(const std::vector<stream::RepositoryProblem>& problems) {
+  std::string text;
+  for (const stream::RepositoryProblem& problem : problems) text += problem.reason + "\n";
+  return text;
 }
 
 std::uint64_t system_random_number() {
@@ -147,7 +238,8 @@ nlohmann::ordered_json backup_json(const stream::BackupSummary& backup) {
           {"cluster", core::text_of(backup.cluster)},
           {"began_at_ms", backup.began_ms},
           {"streams", backup.streams},
-          {"bytes", backup.bytes}};
+          {"bytes", backup.bytes},
+          {"partial", backup.is_partial}};
 }
 
 int print_backup_result(const std::string& command, bool is_json,
@@ -155,11 +247,6 @@ int print_backup_result(const std::string& command, bool is_json,
   if (!is_json) return finish(command, print(text));
   const auto replace_invalid_utf8 = nlohmann::ordered_json::error_handler_t::replace;
   return finish(command, print(json.dump(2, ' ', false, replace_invalid_utf8) + "\n"));
-}
-
-int fail_backup_command(const std::string& command, const core::Error& error) {
-  ProgressLine::clear();
-  return complain(command, error);
 }
 
 }  // namespace app

@@ -7,7 +7,10 @@
 #include <vector>
 
 #include "base/cli/command.h"
+#include "streams/cli/backup/watchdog.h"
+#include "streams/model/repository/backup_loss.h"
 #include "streams/model/repository/manifest.h"
+#include "streams/node/repository/repository.h"
 #include "streams/node/repository/transfer.h"
 #include "streams/ports/object_store.h"
 
@@ -15,13 +18,10 @@ namespace app {
 
 // Flags and helpers that all commands on a backup repository share.
 
-/// --from and --json, before the command's own flags.
+/// --from, --json and --timeout, before the command's own flags.
 std::vector<FlagSpec> repository_flags(std::vector<FlagSpec> own = {});
 
 FlagSpec rate_limit_flag(std::string fallback);
-
-/// The repository that the flag `name` specifies: an absolute directory or an s3:// URL.
-core::Result<std::string> repository_location(const Flags& flags, const std::string& name);
 
 /// The value of --backup; empty if it is not set.
 core::Result<std::string> chosen_backup(const Flags& flags);
@@ -31,9 +31,42 @@ core::Result<drivers::ObjectTransferOptions> transfer_options(const Flags& flags
 
 enum class RepositoryAccess : std::uint8_t { read, modify, create };
 
-/// Opens and checks a repository. Errors name `location`. The timers must outlive the store.
-ports::Task<core::Result<std::unique_ptr<ports::ObjectStore>>> open_repository(
-    std::string location, RepositoryAccess access, ports::Timers& timers);
+/// --timeout, for the commands that use run_on_repository.
+FlagSpec progress_timeout_flag(std::string fallback = "600");
+
+/// A running command with its open repository.
+struct RepositoryCall {
+  std::string command;
+  std::string location;
+  bool is_json = false;
+  core::Time timeout{};
+  ports::asio::any_io_executor executor;
+  ports::Timers& timers;
+  Watchdog& watchdog;
+  drivers::BackupRepository& repository;
+
+  /// Returns `options` with the waits of the rate limit excluded from the timeout.
+  drivers::ObjectTransferOptions watched(drivers::ObjectTransferOptions options) const;
+  /// Ends the timeout, prints the result, and returns the command's exit status.
+  int print(const nlohmann::ordered_json& json, const std::string& text) const;
+};
+
+/// Does a command's work, and returns the exit status.
+using RepositoryWork = std::function<ports::Task<core::Result<int>>(const RepositoryCall&)>;
+
+/// Runs `work` under --timeout on the repository of --from, or of --to for `create`. Reports
+/// errors.
+int run_on_repository(const std::string& command, const Flags& flags, RepositoryAccess access,
+                      const RepositoryWork& work);
+
+nlohmann::ordered_json missing_records_json(const std::vector<stream::MissingRecords>& missing);
+/// One line for each range, which begins with `label`.
+std::string missing_records_text(const char* label,
+                                 const std::vector<stream::MissingRecords>& missing);
+
+nlohmann::ordered_json repository_problems_json(
+    const std::vector<stream::RepositoryProblem>& problems);
+std::string repository_problems_text(const std::vector<stream::RepositoryProblem>& problems);
 
 std::uint64_t system_random_number();
 
@@ -42,8 +75,5 @@ nlohmann::ordered_json backup_json(const stream::BackupSummary& backup);
 /// Prints `json` or `text` to stdout, and returns the command's exit status.
 int print_backup_result(const std::string& command, bool is_json,
                         const nlohmann::ordered_json& json, const std::string& text);
-
-/// Reports `error` below any unfinished progress line, and returns the command's exit status.
-int fail_backup_command(const std::string& command, const core::Error& error);
 
 }  // namespace app

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/adapters/clock/asio_timers.h"
 #include "base/cli/client/admin_client.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_loop.h"
@@ -24,54 +23,11 @@ constexpr const char* kPruneBackupsCommand = "admin prune-backups";
 constexpr std::uint64_t kMaxKeptBackups = 1'000'000;
 constexpr std::uint64_t kMaxBackupAgeMs = std::uint64_t{36'500} * 24 * 3600 * 1000;
 
-struct RepositoryOptions {
-  std::string location;
-  bool is_json = false;
-};
-
-/// Does a command's work on an open repository, and returns the exit status.
-using RepositoryWork = std::function<ports::Task<core::Result<int>>(
-    drivers::BackupRepository&, ports::Timers&, RepositoryOptions)>;
-
-ports::Task<int> work_on_repository(std::string command, RepositoryOptions options,
-                                    RepositoryAccess access, RepositoryWork work) {
-  adapters::AsioTimers timers;
-  const auto store = co_await open_repository(options.location, access, timers);
-  if (!store) co_return fail_backup_command(command, store.error());
-  drivers::BackupRepository repository(**store);
-  const core::Result<int> status = co_await work(repository, timers, options);
-  co_return status ? *status : fail_backup_command(command, status.error());
-}
-
-int run_on_repository(const std::string& command, const Flags& flags, RepositoryAccess access,
-                      const RepositoryWork& work) {
-  const auto is_json = flags.on("json");
-  if (!is_json) return complain(command, is_json.error());
-  const auto location = repository_location(flags, "from");
-  if (!location) return complain(command, location.error());
-  const RepositoryOptions options{*location, *is_json};
-  return run_client(
-      [&](const auto&) { return work_on_repository(command, options, access, work); });
-}
-
-Json repository_problems_json(const std::vector<stream::RepositoryProblem>& problems) {
-  Json list = Json::array();
-  for (const stream::RepositoryProblem& problem : problems) {
-    list.push_back({{"object", problem.object}, {"message", problem.reason}});
-  }
-  return list;
-}
-
-std::string repository_problems_text(const std::vector<stream::RepositoryProblem>& problems) {
-  std::string text;
-  for (const stream::RepositoryProblem& problem : problems) text += problem.reason + "\n";
-  return text;
-}
-
-int print_backup_catalog(const stream::BackupCatalog& catalog, bool is_json) {
+int print_backup_catalog(const stream::BackupCatalog& catalog, const RepositoryCall& call) {
   Json json = {{"backups", Json::array()},
                {"unfinished", Json::array()},
-               {"problems", repository_problems_json(catalog.unreadable)}};
+               {"problems", repository_problems_json(catalog.unreadable)},
+               {"partial", Json::array()}};
   Json rows = Json::array();
   const auto add = [&](const stream::BackupSummary& backup, const char* list, const char* state) {
     json[list].push_back(backup_json(backup));
@@ -80,22 +36,23 @@ int print_backup_catalog(const stream::BackupCatalog& catalog, bool is_json) {
     row["size"] = binary_size_text(backup.bytes);
     rows.push_back(std::move(row));
   };
-  for (const auto& backup : catalog.backups) add(backup, "backups", "complete");
+  for (const auto& backup : catalog.backups) {
+    add(backup, backup.is_partial ? "partial" : "backups",
+        backup.is_partial ? "partial" : "complete");
+  }
   for (const auto& backup : catalog.pending) add(backup, "unfinished", "unfinished");
   std::string text = "the repository has no backups\n";
   if (!rows.empty())
     text = table_of(rows, {"id", "state", "streams", "size", "cluster_id", "cluster"});
   text += repository_problems_text(catalog.unreadable);
-  const int status = print_backup_result(kListBackupsCommand, is_json, json, text);
+  const int status = call.print(json, text);
   return catalog.unreadable.empty() ? status : kFailed;
 }
 
-ports::Task<core::Result<int>> list_repository(drivers::BackupRepository& repository,
-                                               ports::Timers& /*timers*/,
-                                               RepositoryOptions options) {
+ports::Task<core::Result<int>> list_repository(const RepositoryCall& call) {
   const drivers::BackupRepository::ManifestVisitor no_visitor;
-  CO_TRY(const stream::BackupCatalog catalog, co_await repository.read_catalog(no_visitor));
-  co_return print_backup_catalog(catalog, options.is_json);
+  CO_TRY(const stream::BackupCatalog catalog, co_await call.repository.read_catalog(no_visitor));
+  co_return print_backup_catalog(catalog, call);
 }
 
 std::string recorded_backups_text(Json body) {
@@ -133,37 +90,43 @@ int run_list_backups(const Invocation& invocation) {
   if (!is_json) return complain(kListBackupsCommand, is_json.error());
   const auto nodes = endpoints_of(flags, "admin-endpoint");
   if (!nodes) return complain(kListBackupsCommand, nodes.error());
+  const auto timeout = flags.seconds("timeout", core::Time(0));
+  if (!timeout) return complain(kListBackupsCommand, timeout.error());
+  Watchdog watchdog(kListBackupsCommand, *timeout);
   return run_client(
       [&](auto executor) { return list_recorded_backups(executor, *nodes, *is_json); });
 }
 
-int print_verification(const drivers::BackupVerification& result, bool is_json) {
-  const bool is_good = result.problems.empty();
+int print_verification(const drivers::BackupVerification& result, const RepositoryCall& call) {
+  const bool is_good = result.problems.empty() && !result.intact.empty();
   const Json json = {
       {"good", is_good},           {"intact", result.intact},
       {"corrupt", result.damaged}, {"problems", repository_problems_json(result.problems)},
-      {"objects", result.objects}, {"bytes", result.bytes}};
+      {"objects", result.objects}, {"bytes", result.bytes},
+      {"partial", result.partial}};
   std::string text = repository_problems_text(result.problems);
   for (const std::string& id : result.intact) text += fmt::format("backup {} is intact\n", id);
+  for (const std::string& id : result.partial) {
+    text += fmt::format("backup {} is partial; restoring it needs --i-accept-loss\n", id);
+  }
   for (const std::string& id : result.damaged) {
     text += fmt::format("backup {} cannot be restored\n", id);
   }
   text += fmt::format("checked {} data objects ({}); problems: {}\n", result.objects,
                       binary_size_text(result.bytes), result.problems.size());
-  const int status = print_backup_result(kVerifyBackupCommand, is_json, json, text);
+  const int status = call.print(json, text);
   return is_good ? status : kFailed;
 }
 
-ports::Task<core::Result<int>> verify_repository(drivers::BackupRepository& repository,
-                                                 ports::Timers& timers,
+ports::Task<core::Result<int>> verify_repository(const RepositoryCall& call,
                                                  drivers::ObjectTransferOptions limits,
-                                                 std::string id, bool is_json) {
-  drivers::ObjectTransfer transfer(timers, std::move(limits));
-  CO_TRY(const auto result, co_await drivers::verify_backups(repository, transfer, id));
-  if (result.intact.empty() && result.damaged.empty()) {
+                                                 std::string id) {
+  drivers::ObjectTransfer transfer(call.timers, call.watched(std::move(limits)));
+  CO_TRY(const auto result, co_await drivers::verify_backups(call.repository, transfer, id));
+  if (result.intact.empty() && result.partial.empty() && result.damaged.empty()) {
     co_return core::fail(core::Errc::not_found, "the repository has no complete backup");
   }
-  co_return print_verification(result, is_json);
+  co_return print_verification(result, call);
 }
 
 int run_verify_backup(const Invocation& invocation) {
@@ -171,20 +134,32 @@ int run_verify_backup(const Invocation& invocation) {
   if (!id) return complain(kVerifyBackupCommand, id.error());
   const auto limits = transfer_options(invocation.flags, "checked");
   if (!limits) return complain(kVerifyBackupCommand, limits.error());
-  const RepositoryWork work = [&](auto& repository, auto& timers, const auto& options) {
-    return verify_repository(repository, timers, *limits, *id, options.is_json);
+  const RepositoryWork work = [&](const RepositoryCall& call) {
+    return verify_repository(call, *limits, *id);
   };
   return run_on_repository(kVerifyBackupCommand, invocation.flags, RepositoryAccess::read, work);
 }
 
 core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
   // `clouduler verify` also reads CLOUDULER_KEEP, with another meaning.
-  if (!flags.is_typed("keep") && !flags.is_set("older-than")) {
+  const bool has_limit = flags.is_typed("keep") || flags.is_set("older-than");
+  if (!has_limit && !flags.is_typed("drop-cluster")) {
     return core::fail(core::Errc::invalid,
-                      "specify which backups to delete with --keep N, --older-than AGE or both");
+                      "specify which backups to delete with --keep N, --older-than AGE or "
+                      "--drop-cluster IDENTITY");
   }
   drivers::PruneRequest request;
-  if (flags.is_set("keep")) {
+  if (flags.is_typed("drop-cluster")) {
+    request.dropped_cluster = flags.text("drop-cluster");
+    if (request.dropped_cluster.size() != core::text_of(core::ClusterIdentity{}).size()) {
+      return flags.refuse("drop-cluster",
+                          "must be a cluster identity of 32 hexadecimal digits; list them with "
+                          "`clouduler admin backups --from URL`");
+    }
+  }
+  if (!has_limit) {
+    request.policy.keep = kMaxKeptBackups;
+  } else if (flags.is_set("keep")) {
     TRY(request.policy.keep, flags.count("keep", 1, kMaxKeptBackups));
   }
   if (flags.is_set("older-than")) {
@@ -198,7 +173,8 @@ core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
   return request;
 }
 
-int print_prune_result(const drivers::PruneResult& result, bool is_dry_run, bool is_json) {
+int print_prune_result(const drivers::PruneResult& result, bool is_dry_run,
+                       const RepositoryCall& call) {
   const Json json = {{"dry_run", is_dry_run},
                      {"deleted", result.plan.expired},
                      {"abandoned", result.plan.abandoned},
@@ -213,22 +189,21 @@ int print_prune_result(const drivers::PruneResult& result, bool is_dry_run, bool
   }
   text += fmt::format("{} {} data objects ({}); backups kept: {}\n", verb, result.objects,
                       binary_size_text(result.bytes), result.kept);
-  return print_backup_result(kPruneBackupsCommand, is_json, json, text);
+  return call.print(json, text);
 }
 
-ports::Task<core::Result<int>> prune_repository(drivers::BackupRepository& repository,
-                                                ports::Timers& timers,
-                                                drivers::PruneRequest request, bool is_json) {
-  request.now_ms = timers.wall_now();
-  CO_TRY(const auto result, co_await drivers::prune_backups(repository, request));
-  co_return print_prune_result(result, request.is_dry_run, is_json);
+ports::Task<core::Result<int>> prune_repository(const RepositoryCall& call,
+                                                drivers::PruneRequest request) {
+  request.now_ms = call.timers.wall_now();
+  CO_TRY(const auto result, co_await drivers::prune_backups(call.repository, request));
+  co_return print_prune_result(result, request.is_dry_run, call);
 }
 
 int run_prune_backups(const Invocation& invocation) {
   const auto request = parse_prune_request(invocation.flags);
   if (!request) return complain(kPruneBackupsCommand, request.error());
-  const RepositoryWork work = [&](auto& repository, auto& timers, const auto& options) {
-    return prune_repository(repository, timers, *request, options.is_json);
+  const RepositoryWork work = [&](const RepositoryCall& call) {
+    return prune_repository(call, *request);
   };
   const auto access = request->is_dry_run ? RepositoryAccess::read : RepositoryAccess::modify;
   return run_on_repository(kPruneBackupsCommand, invocation.flags, access, work);
@@ -241,7 +216,7 @@ CommandSpec admin_backups_command() {
       .path = kListBackupsCommand,
       .summary = "List the backups of a stream cluster or of a backup repository",
       .arguments = {},
-      .flags = admin_flags({repository_flags().front()}),
+      .flags = admin_flags({repository_flags().front(), progress_timeout_flag()}),
       .examples =
           "  # List the backups in a repository, newest first\n"
           "  clouduler admin backups --from /mnt/backups/streams\n"
@@ -259,7 +234,7 @@ CommandSpec admin_verify_backup_command() {
           .summary = "Check the backups in a repository for corrupt or missing data",
           .arguments = {},
           .flags = repository_flags(
-              {{"backup", "ID", "", "Check only this backup (default: all complete backups)"},
+              {{"backup", "ID", "", "Check only this backup (default: all finished backups)"},
                rate_limit_flag("0")}),
           .examples =
               "  # Read and check every backup in the repository\n"
@@ -267,7 +242,7 @@ CommandSpec admin_verify_backup_command() {
           .run = run_verify_backup,
           .details =
               "The command reads every byte of the backups and changes nothing. The exit status is "
-              "0 only if it found at least one backup and no problem."};
+              "0 only if it found at least one complete backup and no problem."};
 }
 
 CommandSpec admin_prune_backups_command() {
@@ -276,8 +251,10 @@ CommandSpec admin_prune_backups_command() {
       .summary = "Delete old backups and the data that only they need",
       .arguments = {},
       .flags = repository_flags(
-          {{"keep", "N", "", "Number of newest backups to keep for each source cluster"},
+          {{"keep", "N", "", "Number of newest complete backups to keep for each source cluster"},
            {"older-than", "AGE", "", "Delete only backups older than this, such as 30d or 12h"},
+           {"drop-cluster", "IDENTITY", "",
+            "Delete all backups of this earlier cluster, including its last one"},
            {"dry-run", "", "", "Show the backups that would be deleted, and change nothing"}}),
       .examples =
           "  # Show the effect of keeping seven backups\n"
@@ -286,8 +263,9 @@ CommandSpec admin_prune_backups_command() {
           "  clouduler admin prune-backups --from s3://backups/streams --older-than 30d --keep 3\n",
       .run = run_prune_backups,
       .details =
-          "The newest backup of each source cluster is never deleted. The command is safe "
-          "while a backup runs, and can be interrupted and run again."};
+          "The newest complete backup of each source cluster is verified first, and only "
+          "--drop-cluster deletes it. The command is safe while a backup runs, and can be "
+          "interrupted and run again."};
 }
 
 }  // namespace app

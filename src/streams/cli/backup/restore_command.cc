@@ -8,14 +8,13 @@
 #include <sstream>
 #include <utility>
 
-#include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/directory_lock.h"
-#include "base/cli/client/client_loop.h"
 #include "streams/adapters/postgres/log/postgres_log.h"
 #include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
+#include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/serve_options.h"
 #include "streams/node/repository/backup_restorer.h"
@@ -28,12 +27,11 @@ constexpr const char* kRestoreCommand = "admin restore";
 constexpr std::size_t kMaxRestoredNodes = 1000;
 
 struct RestoreOptions {
-  std::string location;
   std::string backup;  // Empty: the newest.
   ServeOptions destination;
   std::vector<core::NodeId> nodes;
   drivers::ObjectTransferOptions transfer;
-  bool is_json = false;
+  bool accepts_loss = false;
 };
 
 bool is_destination_flag(const FlagSpec& flag) {
@@ -80,8 +78,8 @@ core::Result<RestoreOptions> parse_restore_options(const Flags& flags) {
   TRY(options.destination, parse_restore_destination(flags));
   TRY(options.nodes, parse_restored_nodes(flags, options.destination.meta.postgres.has_value()));
   TRY(options.transfer, transfer_options(flags, "restored"));
-  TRY(options.is_json, flags.on("json"));
-  TRY(options.location, repository_location(flags, "from"));
+  TRY(options.accepts_loss, flags.on("i-accept-loss"));
+  options.accepts_loss = options.accepts_loss && flags.is_typed("i-accept-loss");
   TRY_VOID(check_credentials("--storage", options.destination.storage_path));
   return options;
 }
@@ -105,6 +103,16 @@ core::Result<void> check_wal_directory_is_empty(const WalUrl& wal) {
                     fmt::format("cannot list the WAL directory {}: {}", wal.path, error.message()));
 }
 
+/// Creates nothing, so that a refused restore leaves no empty database behind.
+ports::Task<core::Result<void>> check_restore_destination(const RepositoryCall& call,
+                                                          const ServeOptions& destination) {
+  CO_TRY_VOID(check_wal_directory_is_empty(destination.wal));
+  CO_TRY(const InspectedLog inspected, inspect_log(call.executor, destination.meta));
+  CO_TRY_VOID(co_await drivers::check_log_is_unused(*inspected.log));
+  CO_TRY(const auto store, open_objects_or_empty(destination.storage_path, call.timers));
+  co_return co_await drivers::check_not_a_repository(*store);
+}
+
 struct DestinationLog {
   std::optional<adapters::DirectoryLock> lock;
   std::unique_ptr<ports::CommandLog> log;
@@ -117,24 +125,27 @@ core::Result<DestinationLog> open_destination_log(const ports::asio::any_io_exec
     TRY(opened.log, adapters::PostgresLog::open(executor, *meta.postgres));
     return opened;
   }
-  const auto folder = std::filesystem::path(meta.path).parent_path();
-  TRY(opened.lock, adapters::DirectoryLock::take(folder.empty() ? "." : folder.string()));
+  TRY(opened.lock, adapters::DirectoryLock::take(log_directory(meta)));
   TRY(opened.log, adapters::SqliteLog::open(executor, meta.path));
   return opened;
 }
 
-int print_restore_result(const RestoreOptions& options, const stream::BackupSummary& backup,
+int print_restore_result(const RepositoryCall& call, const RestoreOptions& options,
+                         const stream::BackupSummary& backup,
+                         const std::vector<stream::MissingRecords>& missing,
                          const drivers::RestoreResult& result) {
   const ServeOptions& destination = options.destination;
   const nlohmann::ordered_json json = {{"backup", backup_json(backup)},
                                        {"cluster_id", destination.cluster_id},
                                        {"cluster", core::text_of(result.cluster)},
                                        {"copied_objects", result.copied_objects},
-                                       {"copied_bytes", result.copied_bytes}};
+                                       {"copied_bytes", result.copied_bytes},
+                                       {"missing", missing_records_json(missing)}};
   std::string text = fmt::format(
       "restored backup {}: {} streams, {}, as of {}\nthe new cluster's identity is {}\n", backup.id,
       backup.streams, binary_size_text(backup.bytes), stream::utc_text(backup.began_ms),
       core::text_of(result.cluster));
+  text += missing_records_text("lost", missing);
   if (destination.meta.postgres) {
     text += fmt::format(
         "next: start the nodes with the same stores and --cluster-id {}, then run `clouduler admin "
@@ -145,54 +156,55 @@ int print_restore_result(const RestoreOptions& options, const stream::BackupSumm
         "next: run `clouduler serve` with the same stores, --cluster-id {} and --node-id {}\n",
         destination.cluster_id, raw(options.nodes.front()));
   }
-  return print_backup_result(kRestoreCommand, options.is_json, json, text);
+  return call.print(json, text);
 }
 
 drivers::RestoreRequest restore_request(const RestoreOptions& options) {
   return {.label = options.destination.cluster_id,
           .owners = options.nodes,
           .fresh_cluster = {system_random_number() | 1, system_random_number()},
-          .fresh_store = {system_random_number() | 1, system_random_number()}};
+          .fresh_store = {system_random_number() | 1, system_random_number()},
+          .database = database_name(options.destination)};
 }
 
-ports::Task<core::Result<int>> restore_from_repository(ports::asio::any_io_executor executor,
+ports::Task<core::Result<int>> restore_from_repository(const RepositoryCall& call,
                                                        RestoreOptions options) {
   const ServeOptions& destination = options.destination;
-  adapters::AsioTimers timers;
-  CO_TRY(const auto source,
-         co_await open_repository(options.location, RepositoryAccess::read, timers));
-  drivers::BackupRepository repository(*source);
-  CO_TRY(auto backup, co_await drivers::load_backup(repository, options.backup));
+  ports::Timers& timers = call.timers;
+  CO_TRY(auto backup,
+         co_await drivers::load_backup(call.repository, options.backup, options.accepts_loss));
+  const std::vector<stream::MissingRecords> missing = backup.missing;
   const stream::BackupSummary summary = backup.manifest.summary;
 
-  CO_TRY_VOID(check_wal_directory_is_empty(destination.wal));
-  CO_TRY(const DestinationLog opened, open_destination_log(executor, destination.meta));
-  CO_TRY_VOID(co_await drivers::check_log_is_unused(*opened.log));
+  CO_TRY_VOID(co_await check_restore_destination(call, destination));
   CO_TRY_VOID(co_await prove_objects(destination.storage_path, timers));
-  CO_TRY(const auto store, open_objects(destination.storage_path, timers));
+  CO_TRY(const DestinationLog opened, open_destination_log(call.executor, destination.meta));
+  CO_TRY(auto objects, open_objects(destination.storage_path, timers));
+  const auto store = call.watchdog.watch(std::move(objects));
 
-  drivers::ObjectTransfer transfer(timers, options.transfer);
-  const drivers::RestorePorts with{repository, transfer, *opened.log, *store, timers};
+  drivers::ObjectTransfer transfer(timers, call.watched(options.transfer));
+  const drivers::RestorePorts with{call.repository, transfer, *opened.log, *store, timers};
   const drivers::RestoreRequest request = restore_request(options);
   CO_TRY(const auto result, co_await drivers::restore_backup(with, std::move(backup), request));
-  co_return print_restore_result(options, summary, result);
-}
-
-ports::Task<int> restore_and_report(ports::asio::any_io_executor executor, RestoreOptions options) {
-  const auto status = co_await restore_from_repository(std::move(executor), std::move(options));
-  co_return status ? *status : fail_backup_command(kRestoreCommand, status.error());
+  co_return print_restore_result(call, options, summary, missing, result);
 }
 
 int run_admin_restore(const Invocation& invocation) {
   const auto options = parse_restore_options(invocation.flags);
   if (!options) return complain(kRestoreCommand, options.error());
   ::umask(S_IRWXG | S_IRWXO);
-  return run_client([&](auto executor) { return restore_and_report(executor, *options); });
+  const RepositoryWork work = [&](const RepositoryCall& call) {
+    return restore_from_repository(call, *options);
+  };
+  return run_on_repository(kRestoreCommand, invocation.flags, RepositoryAccess::read, work);
 }
 
 std::vector<FlagSpec> admin_restore_flags() {
-  std::vector<FlagSpec> flags = repository_flags(
-      {{"backup", "ID", "", "Backup to restore (default: the newest one)"}, rate_limit_flag("0")});
+  std::vector<FlagSpec> flags =
+      repository_flags({{"backup", "ID", "", "Backup to restore (default: the newest one)"},
+                        {"i-accept-loss", "", "",
+                         "Restore a partial backup, and mark the records that it lacks as lost"},
+                        rate_limit_flag("0")});
   std::vector<FlagSpec> destination;
   for (FlagSpec flag : serve_flags()) {
     if (!is_destination_flag(flag)) continue;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/core/encoding/codec.h"
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
@@ -32,7 +33,7 @@ using Reply = core::Result<Payload>;
 // Enough for the longest location with every byte escaped.
 constexpr std::size_t kMaxBodyBytes = 8 * stream::kMaxBackupTextBytes;
 
-enum class Action : std::uint8_t { list, begin, renew, snapshot, object, end };
+enum class Action : std::uint8_t { list, begin, renew, snapshot, object, end, scan, upload, apply };
 
 struct Route {
   Action action = Action::list;
@@ -43,6 +44,9 @@ struct Route {
 std::optional<Route> parse_route(std::string_view rest) {
   if (rest.empty()) return Route{.action = Action::list};
   if (rest == "/begin") return Route{.action = Action::begin};
+  if (rest == "/repair/scan") return Route{.action = Action::scan};
+  if (rest == "/repair/upload") return Route{.action = Action::upload};
+  if (rest == "/repair/apply") return Route{.action = Action::apply};
   const std::size_t slash = rest.find('/', 1);
   if (slash == std::string_view::npos) return std::nullopt;
   const auto number = core::parse_number<std::uint64_t>(rest.substr(1, slash - 1));
@@ -70,6 +74,26 @@ core::Result<std::string> text_field(const Json& body, const char* name) {
                     fmt::format("the body needs the field '{}' with a string", name));
 }
 
+core::Result<bool> flag_field(const Json& body, const char* name) {
+  const auto found = body.find(name);
+  if (found == body.end()) return false;
+  if (found->is_boolean()) return found->get<bool>();
+  return core::fail(core::Errc::invalid, fmt::format("the field '{}' must be true or false", name));
+}
+
+template <class Message>
+core::Result<Message> parse_message(const std::string& text) {
+  auto message = core::decoded<Message>(text);
+  if (message) return message;
+  return core::fail(core::Errc::invalid, "malformed body: " + message.error().context);
+}
+
+template <class Message>
+Reply message_reply(const core::Result<Message>& message) {
+  if (!message) return tl::unexpected(message.error());
+  return Payload{.bytes = core::Bytes(core::encoded(*message))};
+}
+
 core::Result<std::optional<StoredBackup>> parse_stored(const Json& body) {
   const auto completed = body.find("completed");
   if (completed == body.end() || completed->is_null()) return std::optional<StoredBackup>();
@@ -88,13 +112,15 @@ Reply status_reply(const core::Result<BackupStatus>& status) {
             {"node", core::raw(status->node)},
             {"began_at_ms", status->began_ms},
             {"renew_within_ms", kBackupRenewal.count()},
-            {"pending_nodes", std::move(pending)}};
+            {"pending_nodes", std::move(pending)},
+            {"uploads", status->uploads}};
   if (const std::optional<BackupContents>& contents = status->contents) {
     json["snapshot_parts"] = contents->snapshot_parts;
     json["snapshot_bytes"] = contents->snapshot_bytes;
     json["streams"] = contents->streams;
     json["objects"] = contents->objects;
     json["object_bytes"] = contents->object_bytes;
+    json["truncated_streams"] = contents->truncated;
   }
   return Payload{.json = std::move(json)};
 }
@@ -142,14 +168,29 @@ struct Call {
   std::uint64_t position = 0;
   std::uint64_t length = 0;
   std::optional<StoredBackup> stored{};
+  BackupTolerance tolerance{};
+  stream::RepairChunk chunk{};
+  stream::RepairOrder order{};
 };
 
 core::Result<Call> parse_call(Route route, const std::string& text) {
   Call call{.route = route};
   if (route.action == Action::list) return call;
+  if (route.action == Action::upload) {
+    TRY(call.chunk, parse_message<stream::RepairChunk>(text));
+    return call;
+  }
+  if (route.action == Action::apply) {
+    TRY(call.order, parse_message<stream::RepairOrder>(text));
+    return call;
+  }
   TRY(const Json body, core::read_json_body(text, kMaxBodyBytes));
   if (route.action == Action::begin) {
     TRY(call.location, text_field(body, "location"));
+    TRY(call.tolerance.truncated_streams, flag_field(body, "allow_truncated_streams"));
+    TRY(call.tolerance.unrecovered_wals, flag_field(body, "skip_unrecovered_wals"));
+  } else if (route.action == Action::scan) {
+    TRY(call.object, number_field(body, "object"));
   } else if (route.action == Action::snapshot) {
     TRY(call.part, number_field(body, "part"));
   } else if (route.action == Action::object) {
@@ -172,13 +213,23 @@ ports::Task<Reply> execute(BackupCoordinator& coordinator, Call call) {
     co_return bytes_reply(coordinator.snapshot_part(backup, call.part));
   }
   if (action == Action::begin) {
-    const auto status = co_await coordinator.begin(call.location);
+    const auto status = co_await coordinator.begin(call.location, call.tolerance);
     co_return status_reply(status);
   }
   if (action == Action::object) {
     const core::ObjectId object{call.object};
     auto bytes = co_await coordinator.read_object(backup, object, call.position, call.length);
     co_return bytes_reply(std::move(bytes));
+  }
+  if (action == Action::upload) co_return done_reply(coordinator.repairer().receive(call.chunk));
+  if (action == Action::scan) {
+    const core::ObjectId from{call.object};
+    const auto scan = co_await coordinator.repairer().scan(from);
+    co_return message_reply(scan);
+  }
+  if (action == Action::apply) {
+    const auto remaining = co_await coordinator.repairer().apply(call.order);
+    co_return message_reply(remaining);
   }
   const auto done = co_await coordinator.end(backup, call.stored);
   co_return done_reply(done);
@@ -189,6 +240,7 @@ core::HttpResponse error_response(const core::Error& error) {
     case core::Errc::fenced: return error_reply(410, "backup_failed", error.context);
     case core::Errc::invalid: return error_reply(400, "invalid", error.context);
     case core::Errc::not_found: return error_reply(404, "not_found", error.context);
+    case core::Errc::full:
     case core::Errc::conflict: return error_reply(409, "conflict", error.context);
     case core::Errc::corrupt: return error_reply(500, "corrupt", error.context);
     default: return error_reply(503, "unavailable", error.context);

@@ -79,6 +79,7 @@ void BackupCut::add_commit(CommitObject command, const View& after) {
   if (has_object && !was_committed(after, command)) return;
   command.streams = missing_commits(view_, command);
   if (command.streams.empty()) return;
+  uploads_ += 1;
 
   if (has_object && !view_.objects.contains(command.object)) {  // Reserved after the barrier.
     const core::WallMs reserved_ms = after.objects.find(command.object)->reserved_ms;

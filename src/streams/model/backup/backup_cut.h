@@ -24,6 +24,8 @@ class BackupCut {
   const std::vector<core::Life>& pending() const { return pending_; }
   /// Why the cut cannot be completed; empty if it can.
   const std::string& failure() const { return failure_; }
+  /// The number of commits that were added to the cut.
+  std::uint64_t uploads() const { return uploads_; }
   bool is_complete() const { return pending_.empty() && failure_.empty(); }
 
   /// Of a complete cut: looks at up to `rows` more objects, and drops those that are not committed.
@@ -45,6 +47,7 @@ class BackupCut {
   core::Index followed_;
   std::vector<core::Life> pending_;
   std::string failure_;
+  std::uint64_t uploads_ = 0;
   std::set<core::StreamId> corrupt_;
   std::set<core::NodeId> skipped_;  // Nodes that had an unrecovered WAL at the barrier.
   std::set<core::Life> uploading_;  // All incarnations that were pending at the barrier.

@@ -5,13 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/object/whole_object.h"
+
 namespace stream {
 namespace {
-
-core::Result<ObjectIndex> index_in(const DataObject& object, const core::Bytes& bytes) {
-  TRY(const ObjectFooter footer, parse_footer(object, bytes.view(), bytes.size()));
-  return parse_index(footer, bytes.slice(footer.index_position, footer.index_length));
-}
 
 void add_block(ExtentLoss& loss, const BlockInfo& block, bool is_lost) {
   if (loss.to.empty() || loss.to.back().is_lost() != is_lost) {
@@ -43,7 +40,7 @@ std::span<const BlockInfo> blocks_of(const ObjectIndex& index, const StreamExten
 
 core::Result<ObjectDamage> find_damage(const DataObject& object, const core::Bytes& bytes,
                                        const std::vector<StreamExtent>& extents) {
-  const auto index = index_in(object, bytes);
+  const auto index = parse_whole_index(object, bytes);
   if (!index && index.error().code != core::Errc::corrupt) return tl::unexpected(index.error());
   if (!index) return ObjectDamage{index.error().context, whole_losses(extents)};
 

@@ -21,11 +21,14 @@ core::Bytes with_object_name(std::string_view original, std::size_t name_at, std
 
 }  // namespace
 
-core::Result<void> check_whole_object(const DataObject& object, const core::Bytes& bytes) {
+core::Result<ObjectIndex> parse_whole_index(const DataObject& object, const core::Bytes& bytes) {
   TRY(const ObjectFooter footer, parse_footer(object, bytes.view(), bytes.size()));
-  if (!footer.is_segment) TRY_VOID(check_object_header(object, bytes.view()));
-  TRY(const ObjectIndex index,
-      parse_index(footer, bytes.slice(footer.index_position, footer.index_length)));
+  return parse_index(footer, bytes.slice(footer.index_position, footer.index_length));
+}
+
+core::Result<void> check_whole_object(const DataObject& object, const core::Bytes& bytes) {
+  TRY(const ObjectIndex index, parse_whole_index(object, bytes));
+  if (!index.is_segment()) TRY_VOID(check_object_header(object, bytes.view()));
   for (const ObjectStream& part : index.streams()) {
     for (const BlockInfo& block : index.blocks(part)) {
       TRY_VOID(check_block(object, block, bytes.view().substr(block.position, block.length)));
@@ -38,7 +41,9 @@ std::vector<core::Bytes> rename_object(const core::Bytes& bytes, const DataObjec
   const std::size_t footer_at = bytes.size() - kObjectFooterSize;
   const std::string_view old_footer = bytes.view().substr(footer_at);
   const core::Bytes footer = with_object_name(old_footer, kFooterObjectAt, kFooterCrcAt, to);
-  if (core::load_le<std::uint8_t>(old_footer.data() + kFooterVersionAt) == kSegmentObjectVersion) {
+  const DataObject from = load_data_object(old_footer.data() + kFooterObjectAt);
+  if (core::load_le<std::uint8_t>(old_footer.data() + kFooterVersionAt) == kSegmentObjectVersion ||
+      !check_object_header(from, bytes.view())) {
     return {bytes.slice(0, footer_at), footer};
   }
   const std::string_view header = bytes.view().substr(0, kObjectHeaderSize);

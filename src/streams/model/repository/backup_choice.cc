@@ -46,18 +46,21 @@ PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy, core::Wal
   std::set<std::string> complete;
   for (const BackupSummary& backup : catalog.backups) {
     complete.insert(backup.id);
+    if (backup.is_partial || backup.cluster == policy.dropped) continue;
     const auto [at, is_newest] = sources.try_emplace(backup.cluster, Source{backup.began_ms});
     if (is_newest) plan.newest.push_back(backup.id);
     at->second.furthest = std::max(at->second.furthest, backup.index);
   }
   for (const BackupSummary& backup : catalog.backups) {
+    if (backup.cluster == policy.dropped) plan.expired.push_back(backup.id);
+    if (!sources.contains(backup.cluster)) continue;
     Source& source = sources.at(backup.cluster);
-    source.seen += 1;
-    const bool is_recent = source.seen <= std::max<std::uint64_t>(policy.keep, 1);
+    const bool is_recent = source.seen < std::max<std::uint64_t>(policy.keep, 1);
+    if (!backup.is_partial) source.seen += 1;
     const bool is_young = policy.older_than_ms > 0 &&
                           backup.began_ms >= now - static_cast<core::WallMs>(policy.older_than_ms);
     // If the source's clock was set back, the latest backup is not the one with the latest time.
-    const bool is_furthest = backup.index == source.furthest;
+    const bool is_furthest = backup.index >= source.furthest;
     if (!is_recent && !is_young && !is_furthest) plan.expired.push_back(backup.id);
   }
   for (const BackupSummary& backup : catalog.pending) {
@@ -66,11 +69,33 @@ PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy, core::Wal
         source != sources.end() && source->second.newest_ms > backup.began_ms;
     if (complete.contains(backup.id)) {
       plan.finished.push_back(backup.id);
-    } else if (is_superseded || backup.began_ms < now - kMaxPendingMs) {
+    } else if (is_superseded || backup.cluster == policy.dropped ||
+               backup.began_ms < now - kMaxPendingMs) {
       plan.abandoned.push_back(backup.id);
     }
   }
   return plan;
+}
+
+core::Result<core::ClusterIdentity> find_droppable_cluster(const BackupCatalog& catalog,
+                                                           std::string_view text) {
+  bool has_successor = false;
+  for (const BackupSummary& backup : catalog.backups) {
+    if (core::text_of(backup.cluster) != text) {
+      has_successor = has_successor || !backup.is_partial;
+      continue;
+    }
+    if (has_successor) return backup.cluster;
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("cannot delete the backups of cluster {}: no other cluster has a complete "
+                    "backup that is newer than {}. Back up the new cluster first",
+                    text, backup.id));
+  }
+  return core::fail(core::Errc::invalid,
+                    fmt::format("the repository has no backup of cluster {}; `clouduler admin "
+                                "backups --from URL` shows the identities in the column CLUSTER",
+                                text));
 }
 
 }  // namespace stream

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@ struct RepositoryProblem {
 };
 
 struct BackupCatalog {
-  std::vector<BackupSummary> backups;  // Complete backups, newest first.
+  std::vector<BackupSummary> backups;  // Complete and partial backups, newest first.
   std::vector<BackupSummary> pending;  // Running or killed backups.
   std::vector<RepositoryProblem> unreadable;
 };
@@ -26,10 +27,12 @@ struct BackupCatalog {
 /// invalid: there is no backup, or the choice is ambiguous. corrupt: a manifest is unreadable.
 core::Result<std::string> choose_newest_backup(const BackupCatalog& catalog);
 
-/// A backup is deleted only if it is outside both limits.
+/// A backup is deleted only if it is outside both limits. Partial backups do not count toward
+/// `keep`.
 struct PrunePolicy {
   std::uint64_t keep = 1;  // The newest backups of each cluster. At least one is always kept.
   std::uint64_t older_than_ms = 0;
+  std::optional<core::ClusterIdentity> dropped{};  // All backups of this cluster are deleted.
 };
 
 /// A pending backup counts as killed after this time.
@@ -37,13 +40,18 @@ inline constexpr core::WallMs kMaxPendingMs = core::WallMs{7} * 24 * 3600 * 1000
 
 /// Lists of backup IDs.
 struct PrunePlan {
-  std::vector<std::string> expired;    // Complete backups to delete.
+  std::vector<std::string> expired;    // Complete and partial backups to delete.
   std::vector<std::string> abandoned;  // Pending backups that must never complete.
   std::vector<std::string> finished;   // Complete backups whose pending manifest is left over.
-  std::vector<std::string> newest;     // The newest backup of each cluster.
+  std::vector<std::string> newest;     // The newest complete backup of each remaining cluster.
   bool operator==(const PrunePlan&) const = default;
 };
 
 PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy, core::WallMs now);
+
+/// Returns the cluster whose identity is `text`, for PrunePolicy::dropped. invalid: it has no
+/// backup, or no other cluster has a newer complete one.
+core::Result<core::ClusterIdentity> find_droppable_cluster(const BackupCatalog& catalog,
+                                                           std::string_view text);
 
 }  // namespace stream

@@ -70,4 +70,15 @@ std::optional<ObjectCopy> parse_copy(std::string_view name, std::uint64_t size) 
   return copy;
 }
 
+std::string salvaged_name(const std::string& backup, core::ObjectId object) {
+  return fmt::format("{}{}.{:016x}", kSalvagedPrefix, backup, raw(object));
+}
+
+std::optional<std::string> backup_of_salvaged(std::string_view name) {
+  if (!matches_digit_pattern(name, "salvaged/99999999T999999Z-ffffffff.ffffffffffffffff"))
+    return std::nullopt;
+  name.remove_prefix(name.find('/') + 1);
+  return std::string(name.substr(0, name.find('.')));
+}
+
 }  // namespace stream

@@ -19,6 +19,7 @@ inline constexpr const char* kManifestPrefix = "backups/";
 inline constexpr const char* kPendingPrefix = "pending/";
 inline constexpr const char* kBackupSnapshotPrefix = "snapshots/";
 inline constexpr const char* kPruneNoticePrefix = "prunes/";
+inline constexpr const char* kSalvagedPrefix = "salvaged/";
 
 inline constexpr const char* kCopyPrefix = "objects/";
 
@@ -53,5 +54,11 @@ std::string copy_name(const std::string& key, std::uint32_t crc32c, std::uint64_
 
 /// None if `name` is not the name of a copy.
 std::optional<ObjectCopy> parse_copy(std::string_view name, std::uint64_t size);
+
+/// The name of a backup's own copy of a corrupt object. No other backup uses that copy.
+std::string salvaged_name(const std::string& backup, core::ObjectId object);
+
+/// The backup's ID in such a name; none for other names.
+std::optional<std::string> backup_of_salvaged(std::string_view name);
 
 }  // namespace stream

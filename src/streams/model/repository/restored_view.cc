@@ -42,7 +42,7 @@ void hand_over_streams(View& view, const std::vector<core::NodeId>& owners) {
 std::vector<ManifestObject> objects_to_back_up(const View& view) {
   std::vector<ManifestObject> objects;
   for (const auto& [id, row] : view.objects) {
-    if (row.state != ObjectState::committed) continue;
+    if (!row.is_needed()) continue;
     objects.push_back(
         {.id = id, .life = row.life, .reserved_ms = row.reserved_ms, .size = row.bytes});
   }

@@ -8,7 +8,7 @@
 
 namespace stream {
 
-/// The committed data objects of `view`, without their checksums.
+/// The data objects that `view` needs, without their checksums.
 std::vector<ManifestObject> objects_to_back_up(const View& view);
 
 struct RestoredIdentity {

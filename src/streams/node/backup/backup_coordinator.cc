@@ -63,15 +63,21 @@ ports::Task<void> BackupCoordinator::run() {
   ports::Timers& timers = context_.ports.timers;
   while (!is_stopping_) {
     expire_sessions();
+    repairer_.expire_uploads();
     (void)co_await end_failed();  // The next pass retries.
     co_await encode_cuts();
     if (is_stopping_) break;
-    if (sessions_.empty() && plan_endings().empty()) {
+    if (sessions_.empty() && plan_endings().empty() && !repairer_.has_uploads()) {
       co_await changed_.wait();
     } else {
       co_await (changed_.wait() || timers.sleep_until(timers.now() + kBackupSweep));
     }
   }
+}
+
+ObjectRepairer& BackupCoordinator::repairer() {
+  changed_.notify_all();
+  return repairer_;
 }
 
 void BackupCoordinator::stop() {
@@ -141,10 +147,14 @@ ports::Task<std::shared_ptr<const BackupCoordinator::Image>> BackupCoordinator::
   BackupContents& contents = image->contents;
   for (const auto& [id, row] : view->streams) {
     if (!row.deleted && !durable::is_reserved(row.name)) contents.streams += 1;
+    if (cut->is_truncated(id, row)) contents.truncated.push_back(id);
     if (slice.is_full()) co_await slice.pause();
   }
   for (const auto& [id, row] : view->objects) {
-    contents.object_bytes += row.bytes;
+    if (row.is_needed()) {
+      contents.objects += 1;
+      contents.object_bytes += row.bytes;
+    }
     if (slice.is_full()) co_await slice.pause();
   }
   stream::SnapshotWriter writer(view);
@@ -154,7 +164,6 @@ ports::Task<std::shared_ptr<const BackupCoordinator::Image>> BackupCoordinator::
     image->parts.emplace_back(std::move(part));
   }
   contents.snapshot_parts = image->parts.size();
-  contents.objects = view->objects.size();
   image->objects = view->objects;
   co_return image;
 }

@@ -10,6 +10,7 @@
 
 #include "streams/engine/context.h"
 #include "streams/model/backup/backup_cut.h"
+#include "streams/node/repair/object_repairer.h"
 
 namespace drivers {
 
@@ -28,6 +29,13 @@ struct BackupContents {
   std::uint64_t streams = 0;  // Without deleted and internal streams.
   std::uint64_t objects = 0;
   std::uint64_t object_bytes = 0;
+  std::vector<core::StreamId> truncated{};  // See BackupCut::is_truncated.
+};
+
+/// The kinds of partial cut that a client accepts. Clients of earlier releases accept none.
+struct BackupTolerance {
+  bool truncated_streams = false;
+  bool unrecovered_wals = false;
 };
 
 struct BackupStatus {
@@ -35,6 +43,7 @@ struct BackupStatus {
   core::NodeId node{};
   core::WallMs began_ms = 0;
   std::vector<core::NodeId> pending{};
+  std::uint64_t uploads = 0;                 // Grows while the cut makes progress.
   std::optional<BackupContents> contents{};  // None: the cut is not ready yet.
 };
 
@@ -48,7 +57,8 @@ struct StoredBackup {
 /// names a backup renews it. Lives on the logic thread.
 ///
 /// The error `fenced` means that the attempt has failed and that the client may begin a new one.
-/// After `unavailable` the client may repeat the call. `conflict` needs another action first.
+/// After `unavailable` the client may repeat the call. `conflict` needs another action first,
+/// or means that a new attempt would do harm.
 class BackupCoordinator {
  public:
   /// `context` belongs to an engine that has started.
@@ -62,7 +72,8 @@ class BackupCoordinator {
   void stop();
 
   /// Starts a backup, after ending any backup of this node to the same location.
-  ports::Task<core::Result<BackupStatus>> begin(std::string location);
+  ports::Task<core::Result<BackupStatus>> begin(std::string location,
+                                                BackupTolerance tolerance = {});
   core::Result<BackupStatus> renew(core::Index backup);
   core::Result<core::Bytes> snapshot_part(core::Index backup, std::uint64_t part);
   /// Reads directly from the object store, without the block cache. corrupt: the object is missing
@@ -71,6 +82,9 @@ class BackupCoordinator {
                                                      std::uint64_t position, std::uint64_t length);
   /// Records the backup as completed, or abandons it if `stored` is empty. May be repeated.
   ports::Task<core::Result<void>> end(core::Index backup, std::optional<StoredBackup> stored);
+
+  /// Returns the repairer for one request. `run` expires the uploads that the request leaves.
+  ObjectRepairer& repairer();
 
   stream::ViewPtr view() const { return context_.view(); }
   core::WallMs now_ms() const { return context_.ports.timers.wall_now(); }
@@ -86,6 +100,7 @@ class BackupCoordinator {
   struct Session {
     std::optional<std::string> location;  // None: `begin` has not learned of this backup yet.
     core::WallMs began_ms = 0;
+    BackupTolerance tolerance;
     core::Time began{0};
     core::Time renewed{0};
     std::shared_ptr<stream::BackupCut> cut;  // Until there is an image or a failure.
@@ -101,10 +116,12 @@ class BackupCoordinator {
   std::vector<stream::Command> plan_endings() const;
   ports::Task<core::Result<void>> end_failed();
   ports::Task<core::Result<void>> check_format();
+  ports::Task<core::Result<core::Index>> propose_begin(BackupTolerance tolerance);
   core::Result<Session*> use(core::Index backup);
   core::Result<std::shared_ptr<const Image>> image_of(core::Index backup);
 
   EngineContext& context_;
+  ObjectRepairer repairer_{context_};
   std::map<core::Index, Session> sessions_;
   std::size_t begins_ = 0;  // Proposals of BeginBackup in flight.
   std::size_t reads_ = 0;

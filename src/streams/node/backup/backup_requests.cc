@@ -7,6 +7,7 @@
 #include "streams/model/object/data_object.h"
 #include "streams/model/rejection_text.h"
 #include "streams/node/backup/backup_coordinator.h"
+#include "streams/node/loss/object_inspection.h"
 
 // The coordinator's calls for clients.
 
@@ -42,10 +43,18 @@ bool lists_completed_backup(const stream::View& view, const std::string& id) {
                      [&id](const stream::CompletedBackup& one) { return one.id == id; });
 }
 
-std::string why_backup_was_rejected(const stream::View& view, cmdlog::Verdict verdict) {
+std::string why_backup_was_rejected(const stream::View& view, cmdlog::Verdict verdict,
+                                    const std::vector<core::Life>& skipped) {
   if (verdict != cmdlog::Verdict::changed_since) return stream::rejection_text(verdict);
-  const std::string reason = stream::why_backup_must_wait(view);
+  const std::string reason = stream::why_backup_must_wait(view, skipped);
   return reason.empty() ? "a recovery or the start of another backup was in progress" : reason;
+}
+
+/// A retry would cancel the newer backup, or keep deletions from freeing space.
+core::Errc backup_failure_code(const std::string& reason) {
+  const bool is_final = reason == stream::kBackupSuperseded ||
+                        reason.find(stream::kBackupLacksSpace) != std::string::npos;
+  return is_final ? core::Errc::conflict : core::Errc::fenced;
 }
 
 }  // namespace
@@ -64,35 +73,53 @@ ports::Task<core::Result<void>> BackupCoordinator::check_format() {
                                    stream::kArchiveFormat, level));
 }
 
-ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string location) {
+ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string location,
+                                                                 BackupTolerance tolerance) {
   CO_TRY_VOID(check_backup_text("location", location, stream::kMaxBackupTextBytes));
   if (is_stopping_) co_return core::fail(core::Errc::unavailable, "this node is shutting down");
   CO_TRY_VOID(co_await check_format());
   for (auto& [index, session] : sessions_) {
-    if (session.location == location) fail(session, "a newer backup to the same location began");
+    if (session.location == location) fail(session, std::string(stream::kBackupSuperseded));
   }
   CO_TRY_VOID(co_await end_failed());
+  CO_TRY(const core::Index backup, co_await propose_begin(tolerance));
+  if (const auto found = sessions_.find(backup); found != sessions_.end()) {
+    found->second.location = std::move(location);
+    found->second.tolerance = tolerance;
+  }
+  co_return renew(backup);
+}
 
-  const stream::Command command = stream::BeginBackup{context_.life, now_ms()};
+ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupTolerance tolerance) {
+  const auto skipped = stream::plan_skipped_wals(*view(), tolerance.unrecovered_wals);
+  const stream::Command command = stream::BeginBackup{context_.life, now_ms(), skipped};
   begins_ += 1;
   const auto outcome = co_await context_.ports.proposer.propose(command);
   begins_ -= 1;
+  if (!outcome && outcome.error().code == core::Errc::full) {
+    co_return core::fail(core::Errc::conflict, "the backup cannot begin until space is freed: " +
+                                                   outcome.error().context);
+  }
   if (!outcome) co_return core::fail(core::Errc::unavailable, outcome.error().context);
   if (!outcome->holds()) {
     co_return core::fail(
         core::Errc::fenced,
-        "the backup cannot begin: " + why_backup_was_rejected(*view(), outcome->verdict));
+        "the backup cannot begin: " + why_backup_was_rejected(*view(), outcome->verdict, skipped));
   }
-  const core::Index backup{outcome->value};
-  CO_TRY(Session * started, use(backup));
-  started->location = std::move(location);
-  co_return renew(backup);
+  co_return core::Index{outcome->value};
 }
 
 core::Result<BackupCoordinator::Session*> BackupCoordinator::use(core::Index backup) {
   const auto found = sessions_.find(backup);
+  if (found != sessions_.end() && found->second.image &&
+      !found->second.tolerance.truncated_streams &&
+      !found->second.image->contents.truncated.empty()) {
+    fail(found->second,
+         "a stream has unreadable WAL records, and this client cannot make a partial backup; use "
+         "the `clouduler` of the nodes' release");
+  }
   if (found != sessions_.end() && !found->second.failure.empty()) {
-    return core::fail(core::Errc::fenced,
+    return core::fail(backup_failure_code(found->second.failure),
                       "the backup attempt has failed: " + found->second.failure);
   }
   if (found == sessions_.end() || stream::find_running_backup(*view(), backup) == nullptr) {
@@ -109,6 +136,7 @@ core::Result<BackupStatus> BackupCoordinator::renew(core::Index backup) {
   TRY(const Session* session, use(backup));
   BackupStatus status{.backup = backup, .node = context_.life.node, .began_ms = session->began_ms};
   if (session->cut) {
+    status.uploads = session->cut->uploads();
     for (const core::Life life : session->cut->pending()) status.pending.push_back(life.node);
   }
   if (session->image) status.contents = session->image->contents;
@@ -151,15 +179,16 @@ ports::Task<core::Result<core::Bytes>> BackupCoordinator::read_object(core::Inde
   const bool is_lost = bytes || bytes.error().code == core::Errc::not_found ||
                        bytes.error().code == core::Errc::corrupt;
   if (!is_lost) co_return core::fail(core::Errc::unavailable, bytes.error().context);
+  // Without the store's marker, an absent object proves nothing: the disk may be unmounted.
+  const auto marked = co_await check_store_identity(context_.ports.store, context_.cluster());
+  if (!marked) co_return core::fail(core::Errc::unavailable, marked.error().context);
   // The object may have been deleted because the backup has ended or this node was fenced.
   const auto synced = co_await context_.ports.proposer.sync();
   if (!synced) co_return core::fail(core::Errc::unavailable, synced.error().context);
   CO_TRY_VOID(use(backup));
-  co_return core::fail(
-      core::Errc::corrupt,
-      fmt::format("data object {} is missing, unreadable or shorter than {} bytes; run `clouduler "
-                  "admin fsck`, and restore the object from an earlier backup",
-                  name, row->bytes));
+  co_return core::fail(core::Errc::corrupt,
+                       fmt::format("data object {} is missing, unreadable or shorter than {} bytes",
+                                   name, row->bytes));
 }
 
 ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
@@ -175,6 +204,9 @@ ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
                          lists_completed_backup(*view(), stored->id);
   if (!is_repeat) {
     CO_TRY(const auto image, image_of(backup));
+    if (!image->contents.truncated.empty()) {
+      co_return core::fail(core::Errc::invalid, "a partial backup cannot be recorded as completed");
+    }
     const Session& session = sessions_.at(backup);
     const stream::CompletedBackup completed{.id = stored->id,
                                             .location = session.location.value_or(""),

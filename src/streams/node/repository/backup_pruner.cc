@@ -16,7 +16,8 @@ namespace {
 /// Objects that no manifest refers to, as far as is known.
 struct RepositoryGarbage {
   BackupRepository::Copies copies;
-  std::set<std::string> snapshots;  // Backup IDs.
+  std::set<std::string> snapshots;                                 // Backup IDs.
+  std::map<std::string, std::vector<ports::ObjectInfo>> salvaged;  // By backup ID.
 
   std::vector<std::string> copy_names() const {
     std::vector<std::string> names;
@@ -42,6 +43,7 @@ Task<core::Result<void>> spare_referenced(BackupRepository& repository, Reposito
   const BackupRepository::ManifestVisitor spare = [&](const stream::BackupManifest& manifest) {
     if (ignored.contains(manifest.summary.id)) return;
     garbage.snapshots.erase(manifest.summary.id);
+    garbage.salvaged.erase(manifest.summary.id);
     for (const stream::ManifestObject& object : manifest.objects) {
       garbage.copies.erase(stream::copy_key(manifest.summary.cluster, object));
     }
@@ -50,35 +52,78 @@ Task<core::Result<void>> spare_referenced(BackupRepository& repository, Reposito
   co_return require_readable(catalog);
 }
 
-/// An older backup must not be deleted in favor of one that cannot be restored.
-Task<core::Result<void>> require_complete(BackupRepository& repository,
-                                          const RepositoryGarbage& listed, std::string id) {
+Task<core::Result<RepositoryGarbage>> list_contents(BackupRepository& repository) {
+  const std::string copies = stream::kCopyPrefix;
+  const std::string snapshots = stream::kBackupSnapshotPrefix;
+  const std::string salvaged = stream::kSalvagedPrefix;
+  RepositoryGarbage listed;
+  CO_TRY(listed.copies, co_await repository.list_copies(copies));
+  CO_TRY(const std::vector<std::string> ids, co_await repository.list_ids(snapshots));
+  listed.snapshots.insert(ids.begin(), ids.end());
+  CO_TRY(const auto objects, co_await repository.store().list(salvaged));
+  for (const ports::ObjectInfo& object : objects) {
+    if (const auto id = stream::backup_of_salvaged(object.name))
+      listed.salvaged[*id].push_back(object);
+  }
+  co_return listed;
+}
+
+/// The backups that are deleted in favor of the newest one of `cluster`.
+std::vector<std::string> replaced_backups(const stream::BackupCatalog& catalog,
+                                          const stream::PrunePlan& plan,
+                                          const stream::PrunePolicy& policy,
+                                          core::ClusterIdentity cluster) {
+  const std::set<std::string> expired(plan.expired.begin(), plan.expired.end());
+  std::vector<std::string> replaced;
+  for (const stream::BackupSummary& backup : catalog.backups) {
+    const bool is_related = backup.cluster == cluster || backup.cluster == policy.dropped;
+    if (is_related && expired.contains(backup.id)) replaced.push_back(backup.id);
+  }
+  return replaced;
+}
+
+/// For each key, the number of the backups `ids` that need an intact copy with that key.
+Task<core::Result<std::map<std::string, std::size_t>>> count_key_users(
+    BackupRepository& repository, std::vector<std::string> ids) {
   const std::string prefix = stream::kManifestPrefix;
-  CO_TRY(const auto manifest, co_await repository.read_manifest(prefix, id));
-  std::string missing;
-  if (!listed.snapshots.contains(id)) missing = stream::kBackupSnapshotPrefix + id;
-  for (const stream::ManifestObject& object : manifest.objects) {
-    const std::string key = stream::copy_key(manifest.summary.cluster, object);
-    const auto stored = listed.copies.find(key);
-    const auto is_whole = [&](const stream::ObjectCopy& copy) { return copy.size == object.size; };
-    if (stored == listed.copies.end() || std::ranges::none_of(stored->second, is_whole)) {
-      missing = key;
+  std::map<std::string, std::size_t> users;
+  for (const std::string& id : ids) {
+    auto read = co_await repository.read_manifest(prefix, id);
+    if (!read && read.error().code == Errc::not_found) continue;  // Another prune deleted it.
+    CO_TRY(const stream::BackupManifest manifest, std::move(read));
+    for (const stream::ManifestObject& object : manifest.objects) {
+      if (object.state != stream::CopyState::intact) continue;
+      users[stream::copy_key(manifest.summary.cluster, object)] += 1;
     }
   }
-  if (missing.empty()) co_return core::Result<void>();
-  co_return core::fail(Errc::corrupt,
-                       fmt::format("the newest backup, {}, lacks {}, so nothing was pruned. Make a "
-                                   "new backup, and prune again",
-                                   id, missing));
+  co_return users;
+}
+
+/// Proves that backup `id` can be restored if any of `replaced` can. An object that they all need
+/// is not read, because its corruption would affect them all.
+Task<core::Result<void>> check_successor(BackupRepository& repository,
+                                         const BackupRepository::Copies& copies, std::string id,
+                                         std::vector<std::string> replaced) {
+  const std::string prefix = stream::kManifestPrefix;
+  CO_TRY(const auto manifest, co_await repository.read_manifest(prefix, id));
+  CO_TRY_VOID(co_await repository.read_view(manifest));
+  CO_TRY(auto users, co_await count_key_users(repository, replaced));
+  for (const stream::ManifestObject& object : manifest.objects) {
+    const std::string key = stream::copy_key(manifest.summary.cluster, object);
+    const bool is_listed =
+        object.state == stream::CopyState::intact && copies.contains(key) &&
+        std::ranges::count(copies.at(key), object.size, &stream::ObjectCopy::size) > 0;
+    if (is_listed && users[key] == replaced.size()) continue;
+    CO_TRY_VOID(co_await repository.read_object(manifest.summary, object, copies));
+  }
+  co_return core::Result<void>();
 }
 
 Task<core::Result<void>> remove_manifests(BackupRepository& repository, stream::PrunePlan plan) {
-  const std::string abandoned(stream::kAbandonedBackupText);
   std::vector<std::string> pending;
   for (const std::string& id : plan.abandoned) {
-    // A conflict means that the backup has just completed. Its manifest then protects its objects.
-    const auto written = co_await repository.write(stream::kManifestPrefix + id, abandoned);
-    if (!written && written.error().code != Errc::conflict) co_return written;
+    // If the backup has just completed, its manifest protects its objects.
+    CO_TRY_VOID(co_await repository.abandon(id));
     pending.push_back(stream::kPendingPrefix + id);
   }
   for (const std::string& id : plan.finished) pending.push_back(stream::kPendingPrefix + id);
@@ -93,13 +138,22 @@ Task<core::Result<void>> remove_manifests(BackupRepository& repository, stream::
 /// and then reads the manifests. At least one of the two therefore sees the other.
 Task<core::Result<void>> remove_garbage(BackupRepository& repository, RepositoryGarbage& garbage,
                                         std::string notice) {
-  if (garbage.copies.empty() && garbage.snapshots.empty()) co_return core::Result<void>();
+  if (garbage.copies.empty() && garbage.snapshots.empty() && garbage.salvaged.empty()) {
+    co_return core::Result<void>();
+  }
   CO_TRY_VOID(co_await repository.write(notice, stream::encode_string_list(garbage.copy_names())));
   const std::set<std::string> none;
-  CO_TRY_VOID(co_await spare_referenced(repository, garbage, none));
+  auto spared = co_await spare_referenced(repository, garbage, none);
+  if (!spared) {
+    (void)co_await repository.store().remove(notice);  // No deletion has been sent.
+    co_return spared;
+  }
   std::vector<std::string> names = garbage.copy_names();
   for (const std::string& id : garbage.snapshots) {
     names.push_back(stream::kBackupSnapshotPrefix + id);
+  }
+  for (const auto& of_backup : garbage.salvaged) {
+    for (const ports::ObjectInfo& copy : of_backup.second) names.push_back(copy.name);
   }
   CO_TRY_VOID(co_await repository.store().remove_all(std::move(names)));
   co_return co_await repository.store().remove(std::move(notice));
@@ -127,18 +181,27 @@ Task<core::Result<PruneResult>> prune_backups(BackupRepository& repository, Prun
   const BackupRepository::ManifestVisitor no_visitor;
   CO_TRY(const stream::BackupCatalog catalog, co_await repository.read_catalog(no_visitor));
   CO_TRY_VOID(require_readable(catalog));
+  if (!request.dropped_cluster.empty()) {
+    CO_TRY(request.policy.dropped,
+           stream::find_droppable_cluster(catalog, request.dropped_cluster));
+  }
   PruneResult result;
   result.plan = stream::plan_prune(catalog, request.policy, request.now_ms);
   result.kept = catalog.backups.size() - result.plan.expired.size();
 
-  RepositoryGarbage garbage;
-  const std::string copies = stream::kCopyPrefix;
-  const std::string snapshots = stream::kBackupSnapshotPrefix;
-  CO_TRY(garbage.copies, co_await repository.list_copies(copies));
-  CO_TRY(const std::vector<std::string> snapshot_ids, co_await repository.list_ids(snapshots));
-  garbage.snapshots.insert(snapshot_ids.begin(), snapshot_ids.end());
-  for (const std::string& id : result.plan.newest) {
-    CO_TRY_VOID(co_await require_complete(repository, garbage, id));
+  CO_TRY(RepositoryGarbage garbage, co_await list_contents(repository));
+  for (const stream::BackupSummary& backup : catalog.backups) {
+    if (std::ranges::count(result.plan.newest, backup.id) == 0) continue;
+    auto replaced = replaced_backups(catalog, result.plan, request.policy, backup.cluster);
+    auto checked =
+        co_await check_successor(repository, garbage.copies, backup.id, std::move(replaced));
+    if (!checked && checked.error().code == Errc::corrupt) {
+      checked.error().context = fmt::format(
+          "the newest backup, {}, cannot be restored, so nothing was pruned: {}. Delete any "
+          "corrupt data object from the repository, make a new backup, and prune again",
+          backup.id, checked.error().context);
+    }
+    CO_TRY_VOID(checked);
   }
   std::set<std::string> leaving(result.plan.expired.begin(), result.plan.expired.end());
   leaving.insert(result.plan.abandoned.begin(), result.plan.abandoned.end());
@@ -154,6 +217,10 @@ Task<core::Result<PruneResult>> prune_backups(BackupRepository& repository, Prun
   for (const auto& stored : garbage.copies) {
     result.objects += stored.second.size();
     for (const stream::ObjectCopy& copy : stored.second) result.bytes += copy.size;
+  }
+  for (const auto& of_backup : garbage.salvaged) {
+    result.objects += of_backup.second.size();
+    for (const ports::ObjectInfo& copy : of_backup.second) result.bytes += copy.size;
   }
   co_return result;
 }

@@ -11,6 +11,7 @@
 #include "streams/model/state/check_view.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/archive/archive_store.h"
+#include "streams/node/founding/database_recorder.h"
 #include "streams/node/recover/generation_markers.h"
 #include "streams/node/repository/restore_claim.h"
 #include "streams/ports/store_claim.h"
@@ -32,16 +33,20 @@ tl::unexpected<core::Error> unrestorable(const stream::BackupManifest& manifest,
                                 manifest.summary.id, reason));
 }
 
-Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store) {
-  const std::string name = stream::kRepositoryMarker;
-  const auto marker = co_await store.head(name);
-  if (marker) {
-    co_return core::fail(Errc::invalid,
-                         "the destination's object store is a backup repository; set --storage to "
-                         "another directory or bucket");
+tl::unexpected<core::Error> refuse_partial(const RestorableBackup& backup) {
+  constexpr std::size_t kMaxNamedRanges = 10;  // The error is one line.
+  std::vector<std::string> ranges;
+  for (const stream::MissingRecords& records : backup.missing) {
+    if (ranges.size() < kMaxNamedRanges) ranges.push_back(describe(records));
   }
-  if (marker.error().code == Errc::not_found) co_return core::Result<void>();
-  co_return tl::unexpected(marker.error());
+  if (const std::size_t rest = backup.missing.size() - ranges.size(); rest > 0) {
+    ranges.push_back(fmt::format("{} more ranges", rest));
+  }
+  if (ranges.empty()) ranges.emplace_back("the producer state of a trimmed stream");
+  return core::fail(Errc::conflict,
+                    fmt::format("backup {} is partial. It lacks {}. Restore it with "
+                                "--i-accept-loss, or choose a complete backup with --backup",
+                                backup.manifest.summary.id, fmt::join(ranges, "; ")));
 }
 
 /// Removes all objects of a cluster whose restore can no longer finish.
@@ -63,26 +68,18 @@ Task<core::Result<void>> remove_unfinished_restore(ports::ObjectStore& store,
 Task<core::Result<void>> restore_object(RestorePorts with, const RestorableBackup& backup,
                                         core::ClusterIdentity cluster,
                                         stream::ManifestObject object) {
-  const core::ClusterIdentity source = backup.manifest.summary.cluster;
-  std::string reason;
-  const auto& stored = backup.copies.at(stream::copy_key(source, object));
-  for (const stream::ObjectCopy& copy : stored) {
-    co_await with.transfer.pace(object.size);
-    const auto bytes = co_await with.repository.read_copy(source, object, copy.name);
-    if (!bytes) {
-      const Errc code = bytes.error().code;
-      if (code != Errc::corrupt && code != Errc::not_found) co_return tl::unexpected(bytes.error());
-      reason = bytes.error().context;
-      continue;
-    }
-    const stream::DataObject renamed{cluster, object.life, object.id};
-    const auto written =
-        co_await with.store.put_if_absent(name_of(renamed), stream::rename_object(*bytes, renamed));
-    // The identity belongs to this backup, so an existing object has the same content.
-    if (!written && written.error().code == Errc::conflict) co_return core::Result<void>();
-    co_return written;
+  co_await with.transfer.pace(object.size);
+  auto read = co_await with.repository.read_object(backup.manifest.summary, object, backup.copies);
+  if (!read && read.error().code == Errc::corrupt) {
+    co_return unrestorable(backup.manifest, read.error().context);
   }
-  co_return unrestorable(backup.manifest, reason);
+  CO_TRY(const core::Bytes bytes, std::move(read));
+  const stream::DataObject renamed{cluster, object.life, object.id};
+  const auto written =
+      co_await with.store.put_if_absent(name_of(renamed), stream::rename_object(bytes, renamed));
+  // The identity belongs to this backup, so an existing object has the same content.
+  if (!written && written.error().code == Errc::conflict) co_return core::Result<void>();
+  co_return written;
 }
 
 Task<core::Result<RestoreResult>> restore_objects(RestorePorts with, const RestorableBackup& backup,
@@ -93,7 +90,8 @@ Task<core::Result<RestoreResult>> restore_objects(RestorePorts with, const Resto
   std::vector<std::uint64_t> sizes;
   for (const stream::ManifestObject& object : backup.manifest.objects) {
     const stream::DataObject renamed{cluster, object.life, object.id};
-    if (std::ranges::binary_search(present, name_of(renamed), {}, &ports::ObjectInfo::name)) {
+    if (object.state == stream::CopyState::missing ||
+        std::ranges::binary_search(present, name_of(renamed), {}, &ports::ObjectInfo::name)) {
       continue;
     }
     missing.push_back(&object);
@@ -138,7 +136,20 @@ Task<core::Result<void>> commit_restore(RestorePorts with, stream::ViewPtr view)
 
 }  // namespace
 
-Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, std::string id) {
+Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store) {
+  const std::string name = stream::kRepositoryMarker;
+  const auto marker = co_await store.head(name);
+  if (marker) {
+    co_return core::fail(Errc::invalid,
+                         "the destination's object store is a backup repository; set --storage to "
+                         "another directory or bucket");
+  }
+  if (marker.error().code == Errc::not_found) co_return core::Result<void>();
+  co_return tl::unexpected(marker.error());
+}
+
+Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, std::string id,
+                                                 bool accepts_loss) {
   if (id.empty()) {
     const BackupRepository::ManifestVisitor no_visitor;
     CO_TRY(const stream::BackupCatalog catalog, co_await repository.read_catalog(no_visitor));
@@ -162,9 +173,14 @@ Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, s
   const core::ClusterIdentity source = backup.manifest.summary.cluster;
   CO_TRY(backup.copies, co_await repository.list_copies(stream::copy_prefix(source)));
   for (const stream::ManifestObject& object : backup.manifest.objects) {
+    if (object.state != stream::CopyState::intact) continue;
     const std::string key = stream::copy_key(source, object);
     if (!backup.copies.contains(key)) co_return unrestorable(backup.manifest, key + " is missing");
   }
+  backup.missing = stream::missing_records(backup.view, backup.manifest);
+  if (backup.manifest.summary.is_partial && !accepts_loss) co_return refuse_partial(backup);
+  const auto marked = stream::mark_backup_losses(backup.view, backup.manifest);
+  if (!marked) co_return unrestorable(backup.manifest, marked.error().context);
   co_return backup;
 }
 
@@ -178,6 +194,9 @@ Task<core::Result<RestoreResult>> restore_backup(RestorePorts with, RestorableBa
     CO_TRY_VOID(co_await remove_unfinished_restore(with.store, other));
   }
   CO_TRY(const RestoreResult result, co_await restore_objects(with, backup, claim.cluster));
+  const MarkerStores stores(1, &with.store);
+  const stream::DatabaseMarker database{request.label, request.database};
+  CO_TRY_VOID(co_await record_database(stores, claim.cluster, database));
   const ports::StoreClaim marker{core::StoreKind::objects, claim.cluster, request.fresh_store,
                                  true};
   CO_TRY_VOID(co_await ports::claim_store(with.store, marker));

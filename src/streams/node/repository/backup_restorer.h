@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/ports/command_log.h"
+#include "streams/model/repository/backup_loss.h"
 #include "streams/node/repository/repository.h"
 #include "streams/node/repository/transfer.h"
 
@@ -14,6 +15,7 @@ struct RestoreRequest {
   // Drawn at random, and used unless an earlier run has chosen others.
   core::ClusterIdentity fresh_cluster{};
   core::StoreId fresh_store{};
+  std::string database{};  // The name of the command log's database, for its marker.
 };
 
 struct RestorePorts {
@@ -27,8 +29,9 @@ struct RestorePorts {
 /// A backup whose metadata is valid and whose data objects are all listed in the repository.
 struct RestorableBackup {
   stream::BackupManifest manifest;
-  stream::View view;
+  stream::View view;  // With the loss marks of a partial backup.
   BackupRepository::Copies copies;
+  std::vector<stream::MissingRecords> missing;
 };
 
 struct RestoreResult {
@@ -38,8 +41,13 @@ struct RestoreResult {
 };
 
 /// Loads the backup `id`, or the newest one if `id` is empty.
+///
+/// conflict: the backup is partial, and `accepts_loss` is not set.
 ports::Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository,
-                                                        std::string id);
+                                                        std::string id, bool accepts_loss = false);
+
+/// Changes nothing. invalid: `store` is a backup repository.
+ports::Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store);
 
 /// Creates a new cluster from a backup. It can be killed at any point and run again.
 ///

@@ -38,16 +38,25 @@ class BackupVerifier {
   struct Needed {
     core::ClusterIdentity cluster;
     stream::ManifestObject object;
+    std::string key;
   };
+
+  static std::string key_of(const stream::BackupSummary& backup,
+                            const stream::ManifestObject& object) {
+    return object.state == stream::CopyState::intact ? stream::copy_key(backup.cluster, object)
+                                                     : stream::salvaged_name(backup.id, object.id);
+  }
 
   Task<core::Result<void>> check_metadata(std::string id) {
     const auto manifest = co_await repository_.read_manifest(manifests_, id);
     if (!manifest) co_return note_failure(manifests_ + id, manifest.error());
     const core::ClusterIdentity cluster = manifest->summary.cluster;
     for (const stream::ManifestObject& object : manifest->objects) {
-      if (!keys_.insert(stream::copy_key(cluster, object)).second) continue;
-      needed_.push_back({cluster, object});
+      const std::string key = key_of(manifest->summary, object);
+      if (object.state == stream::CopyState::missing || !keys_.insert(key).second) continue;
+      needed_.push_back({cluster, object, key});
     }
+    if (manifest->summary.is_partial) partial_.insert(id);
     const auto view = co_await repository_.read_view(*manifest);
     if (!view) co_return note_failure(stream::kBackupSnapshotPrefix + id, view.error());
     co_return core::Result<void>();
@@ -72,10 +81,11 @@ class BackupVerifier {
   }
 
   Task<core::Result<void>> check_copies(Needed needed) {
-    const std::string key = stream::copy_key(needed.cluster, needed.object);
+    const std::string& key = needed.key;
     bool is_stored = false;
     bool is_intact = false;
-    const std::vector<stream::ObjectCopy> stored = copies_[key];
+    std::vector<stream::ObjectCopy> stored = copies_[key];
+    if (needed.object.state == stream::CopyState::salvaged) stored.push_back({key, key});
     for (const stream::ObjectCopy& copy : stored) {
       co_await transfer_.pace(needed.object.size);
       const auto bytes = co_await repository_.read_copy(needed.cluster, needed.object, copy.name);
@@ -101,10 +111,11 @@ class BackupVerifier {
       }
       if (!manifest) co_return tl::unexpected(manifest.error());
       for (const stream::ManifestObject& object : manifest->objects) {
-        if (lost_.contains(stream::copy_key(manifest->summary.cluster, object))) is_intact = false;
+        if (lost_.contains(key_of(manifest->summary, object))) is_intact = false;
       }
     }
-    (is_intact ? result_.intact : result_.damaged).push_back(id);
+    auto& restorable = partial_.contains(id) ? result_.partial : result_.intact;
+    (is_intact ? restorable : result_.damaged).push_back(id);
     co_return core::Result<void>();
   }
 
@@ -112,6 +123,7 @@ class BackupVerifier {
   ObjectTransfer& transfer_;
   const std::string manifests_ = stream::kManifestPrefix;
   std::set<std::string> keys_;
+  std::set<std::string> partial_;
   std::vector<Needed> needed_;
   BackupRepository::Copies copies_;
   std::set<std::string> lost_;  // Keys without an intact copy.

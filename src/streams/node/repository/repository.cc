@@ -29,6 +29,7 @@ tl::unexpected<core::Error> corrupt_in_repository(const std::string& name,
 bool lists_same_objects(const stream::BackupManifest& manifest, const stream::View& view) {
   const auto is_same = [](stream::ManifestObject listed, const stream::ManifestObject& needed) {
     listed.crc32c = 0;
+    listed.state = stream::CopyState::intact;
     return listed == needed;
   };
   return view.nodes.cluster.identity == manifest.summary.cluster &&
@@ -188,8 +189,10 @@ Task<core::Result<core::Bytes>> BackupRepository::read_copy(core::ClusterIdentit
     co_return corrupt_in_repository(name, fmt::format("its size is not {} bytes", object.size));
   }
   const stream::DataObject source{cluster, object.life, object.id};
-  const auto checked = stream::check_whole_object(source, bytes);
-  if (!checked) co_return corrupt_in_repository(name, checked.error().context);
+  if (object.state == stream::CopyState::intact) {
+    const auto checked = stream::check_whole_object(source, bytes);
+    if (!checked) co_return corrupt_in_repository(name, checked.error().context);
+  }
   if (core::crc32c(bytes.view()) != object.crc32c) {
     co_return corrupt_in_repository(name, "its checksum does not match the manifest");
   }
@@ -214,6 +217,34 @@ BackupRepository::read_prune_notices() {
     notices.emplace(name, std::move(*names));
   }
   co_return notices;
+}
+
+Task<core::Result<core::Bytes>> BackupRepository::read_object(const stream::BackupSummary& backup,
+                                                              stream::ManifestObject object,
+                                                              const Copies& copies) {
+  std::string key = stream::copy_key(backup.cluster, object);
+  std::vector<std::string> names;
+  if (object.state == stream::CopyState::salvaged) {
+    key = stream::salvaged_name(backup.id, object.id);
+    names.push_back(key);
+  } else if (object.state == stream::CopyState::intact && copies.contains(key)) {
+    for (const stream::ObjectCopy& copy : copies.at(key)) names.push_back(copy.name);
+  }
+  std::string reason = key + " is missing";
+  for (const std::string& name : names) {
+    auto bytes = co_await read_copy(backup.cluster, object, name);
+    if (!bytes && bytes.error().code == Errc::not_found) continue;
+    if (bytes || bytes.error().code != Errc::corrupt) co_return bytes;
+    reason = bytes.error().context;
+  }
+  co_return core::fail(Errc::corrupt, std::move(reason));
+}
+
+Task<core::Result<void>> BackupRepository::abandon(std::string id) {
+  const std::string text(stream::kAbandonedBackupText);
+  auto written = co_await write(stream::kManifestPrefix + id, text);
+  if (!written && written.error().code == Errc::conflict) co_return core::Result<void>();
+  co_return written;
 }
 
 }  // namespace drivers

@@ -49,9 +49,18 @@ class BackupRepository {
 
   ports::Task<core::Result<Copies>> list_copies(std::string prefix);
 
-  /// Reads a copy and verifies all its checksums.
+  /// Reads a copy and verifies all its checksums; of a salvaged copy, only that of the manifest.
   ports::Task<core::Result<core::Bytes>> read_copy(core::ClusterIdentity cluster,
                                                    stream::ManifestObject object, std::string name);
+
+  /// Reads and verifies the first usable copy of an object of `backup`, which may be its salvaged
+  /// copy. corrupt: there is none.
+  ports::Task<core::Result<core::Bytes>> read_object(const stream::BackupSummary& backup,
+                                                     stream::ManifestObject object,
+                                                     const Copies& copies);
+
+  /// Makes sure that a pending backup never completes, unless it has already.
+  ports::Task<core::Result<void>> abandon(std::string id);
 
   /// The names of the copies that each running or killed prune may delete, by the notice's name.
   ports::Task<core::Result<std::map<std::string, std::vector<std::string>>>> read_prune_notices();

@@ -69,7 +69,9 @@ core::Time ObjectTransfer::reserve(std::uint64_t bytes) {
 }
 
 ports::Task<void> ObjectTransfer::pace_range(core::Time reservation, std::uint64_t position) {
-  return timers_.sleep_until(reservation + time_for(position));
+  const core::Time due = reservation + time_for(position);
+  options_.on_read(std::max(due - timers_.now(), core::Time(0)));
+  return timers_.sleep_until(due);
 }
 
 ports::Task<void> ObjectTransfer::pace(std::uint64_t bytes) {

@@ -25,6 +25,8 @@ struct ObjectTransferOptions {
   std::uint64_t memory_bytes = 128u << 20;
   std::uint64_t bytes_per_s = 0;  // 0: no limit.
   std::function<void(const TransferProgress&)> on_progress = [](const TransferProgress&) {};
+  /// Called before each read, with the time for which the rate limit delays it.
+  std::function<void(core::Time)> on_read = [](core::Time) {};
 };
 
 /// Works through data objects with limits on parallelism, memory and rate.

@@ -1,0 +1,65 @@
+#include "streams/model/repository/repair_plan.h"
+
+#include <algorithm>
+
+#include "streams/model/state/retention.h"
+
+namespace stream {
+namespace {
+
+const StreamRow* find_same_stream(const View& view, const DamagedExtent& damaged) {
+  const StreamRow* row = view.find(damaged.stream);
+  const bool is_same =
+      row != nullptr && row->name == damaged.name && row->created_ms == damaged.created_ms;
+  return is_same ? row : nullptr;
+}
+
+/// The extent may have been split since the backup, because some of its blocks were abandoned.
+bool has_same_extent(const View& view, const DamagedExtent& damaged) {
+  const StreamRow* row = find_same_stream(view, damaged);
+  const Extent& wanted = damaged.extent;
+  return row != nullptr && std::ranges::any_of(row->extents, [&wanted](const Extent& extent) {
+           return extent == wanted ||
+                  (extent.object == wanted.object && extent.bytes > wanted.bytes &&
+                   extent.base <= wanted.base && extent.end >= wanted.end);
+         });
+}
+
+}  // namespace
+
+const ManifestObject* find_listed_object(const BackupManifest& manifest, core::ObjectId id) {
+  const auto found = std::ranges::lower_bound(manifest.objects, id, {}, &ManifestObject::id);
+  return found != manifest.objects.end() && found->id == id ? &*found : nullptr;
+}
+
+const ManifestObject* find_same_object(const BackupManifest& manifest, const View& view,
+                                       const RepairTarget& target) {
+  const ManifestObject* listed = find_listed_object(manifest, target.object.id);
+  if (listed == nullptr) return nullptr;
+  ManifestObject wanted = target.object;
+  wanted.crc32c = listed->crc32c;
+  const auto is_there = [&view](const DamagedExtent& one) { return has_same_extent(view, one); };
+  return *listed == wanted && std::ranges::all_of(target.extents, is_there) ? listed : nullptr;
+}
+
+std::vector<Extent> find_same_records(const View& view, const DamagedExtent& damaged) {
+  const StreamRow* row = find_same_stream(view, damaged);
+  const Extent& wanted = damaged.extent;
+  if (row == nullptr || !damaged.epoch || epoch_at(*row, wanted.end - 1) != damaged.epoch)
+    return {};
+  std::vector<Extent> found;
+  std::uint64_t bytes = 0;
+  for (const Extent& extent : row->extents) {
+    if (extent.base < wanted.base || extent.end > wanted.end) continue;
+    if (extent.is_lost()) return {};
+    found.push_back(extent);
+    bytes += extent.bytes;
+  }
+  const bool is_same =
+      !found.empty() && found.front().base == wanted.base && found.back().end == wanted.end &&
+      bytes == wanted.bytes &&
+      std::ranges::max(found, {}, &Extent::newest_ms).newest_ms == wanted.newest_ms;
+  return is_same ? found : std::vector<Extent>();
+}
+
+}  // namespace stream

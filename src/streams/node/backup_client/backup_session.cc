@@ -1,0 +1,155 @@
+#include "streams/node/backup_client/backup_session.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <utility>
+
+#include "base/core/json/json_reader.h"
+
+namespace drivers {
+
+using core::Errc;
+using ports::Task;
+
+namespace {
+
+constexpr core::Time kCutPollInterval = std::chrono::milliseconds(100);
+constexpr core::Time kCutReportInterval = std::chrono::seconds(5);
+/// The node ends a backup after 30 s without a request.
+constexpr core::Time kBackupRenewInterval = std::chrono::seconds(2);
+constexpr core::Time kBackupRequestPause = std::chrono::milliseconds(250);
+constexpr int kBackupRequestTries = 8;
+
+std::uint64_t status_number(const nlohmann::ordered_json& status, const char* name) {
+  const auto found = status.find(name);
+  return found != status.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+}  // namespace
+
+Task<core::Result<std::string>> BackupSession::post(std::string action, Json body) {
+  const std::string route = fmt::format("{}/{}", backup_, action);
+  const std::string text = body.dump();
+  for (int tries = 1;; ++tries) {
+    if (refusal_ && action != "end") co_return tl::unexpected(*refusal_);
+    auto response = co_await routes_.post(route, text);
+    if (response) co_return response;
+    const Errc code = response.error().code;
+    if (routes_.last_status() == 409 && code == Errc::conflict) refusal_ = response.error();
+    const bool may_pass = code == Errc::unavailable || code == Errc::unknown;
+    if (!may_pass || tries == kBackupRequestTries) co_return response;
+    co_await setup_.timers.sleep_until(setup_.timers.now() + kBackupRequestPause);
+  }
+}
+
+Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut(core::Time deadline) {
+  ports::Timers& timers = setup_.timers;
+  const core::Time began = timers.now();
+  core::Time next_report = began + kCutReportInterval;
+  std::uint64_t uploads = 0;
+  const std::string renew = "renew";
+  const Json empty = Json::object();
+  for (;;) {
+    CO_TRY(const std::string response, co_await post(renew, empty));
+    Json status = core::json_or_null<Json>(response);
+    if (!status.is_object()) co_return core::fail(Errc::conflict, "the response is not JSON");
+    if (status["state"] == "ready") co_return status;
+    const core::Time now = timers.now();
+    if (status_number(status, "uploads") > uploads) {
+      uploads = status_number(status, "uploads");
+      deadline = std::max(deadline, now + setup_.timeout);
+      setup_.on_progress();
+    }
+    const std::string nodes = status["pending_nodes"].dump();
+    if (now >= deadline) {
+      co_return core::fail(Errc::fenced,
+                           fmt::format("nodes {} did not upload their records within --timeout; "
+                                       "check their server logs and the object store",
+                                       nodes));
+    }
+    if (now >= next_report) {
+      setup_.on_notice(fmt::format("waiting for nodes {} to upload their records", nodes));
+      next_report = now + kCutReportInterval;
+    }
+    const core::Time wake =
+        std::min(deadline, now + backup_poll_pause(now - began, kCutPollInterval));
+    co_await timers.sleep_until(wake);
+  }
+}
+
+Task<core::Result<BackupInput>> BackupSession::begin(std::string location, bool skips_wals,
+                                                     core::Time deadline) {
+  const Json request = {{"location", location},
+                        {"allow_truncated_streams", true},
+                        {"skip_unrecovered_wals", skips_wals}};
+  const std::string route = "begin";
+  const std::string text = request.dump(-1, ' ', false, Json::error_handler_t::replace);
+  CO_TRY(const std::string response, co_await routes_.post(route, text));
+  backup_ = status_number(core::json_or_null<Json>(response), "backup");
+  if (backup_ == 0) {
+    co_return core::fail(Errc::conflict,
+                         "the response is not a backup's status; check that --admin-endpoint is "
+                         "the node's admin listener");
+  }
+  CO_TRY(Json status, co_await wait_for_cut(deadline));
+  const auto executor = co_await ports::asio::this_coro::executor;
+  ports::asio::co_spawn(executor, keep_renewing(shared_from_this()), ports::asio::detached);
+  BackupInput input;
+  for (const Json& id : status["truncated_streams"]) {
+    if (!id.is_number_unsigned())
+      co_return core::fail(Errc::conflict, "the backup's status is malformed");
+    input.truncated.push_back(id.get<core::StreamId>());
+  }
+  input.began_ms = static_cast<core::WallMs>(status_number(status, "began_at_ms"));
+  const std::string action = "snapshot";
+  for (std::uint64_t part = 0; part < status_number(status, "snapshot_parts"); ++part) {
+    const Json which = {{"part", part}};
+    CO_TRY(std::string bytes, co_await post(action, which));
+    input.snapshot.push_back(std::move(bytes));
+    setup_.on_progress();
+  }
+  input.read = [self = shared_from_this()](core::ObjectId object, std::uint64_t position,
+                                           std::uint64_t length) {
+    return self->read_object(object, position, length);
+  };
+  co_return input;
+}
+
+Task<core::Result<std::string>> BackupSession::read_object(core::ObjectId object,
+                                                           std::uint64_t position,
+                                                           std::uint64_t length) {
+  const std::string action = "object";
+  const Json range = {{"object", raw(object)}, {"position", position}, {"length", length}};
+  auto bytes = co_await post(action, range);
+  if (!bytes || bytes->size() == length) co_return bytes;
+  co_return core::fail(Errc::unavailable,
+                       fmt::format("the node returned {} bytes of object {} instead of {}",
+                                   bytes->size(), raw(object), length));
+}
+
+/// A failure needs no handling here: the next read reports it, and without one it does no harm.
+Task<void> BackupSession::keep_renewing(std::shared_ptr<BackupSession> self) {
+  const std::string action = "renew";
+  const Json empty = Json::object();
+  for (;;) {
+    co_await self->setup_.timers.sleep_until(self->setup_.timers.now() + kBackupRenewInterval);
+    if (self->has_ended_) co_return;
+    (void)co_await self->post(action, empty);
+  }
+}
+
+Task<core::Result<void>> BackupSession::end(std::optional<stream::BackupSummary> completed) {
+  has_ended_ = true;
+  if (backup_ == 0) co_return core::Result<void>();
+  Json body = Json::object();
+  if (completed) body["completed"] = {{"id", completed->id}, {"bytes", completed->bytes}};
+  const std::string action = "end";
+  CO_TRY_VOID(co_await post(action, body));
+  co_return core::Result<void>();
+}
+
+}  // namespace drivers

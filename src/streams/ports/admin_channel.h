@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+
+#include "base/core/result.h"
+#include "base/ports/task.h"
+
+namespace ports {
+
+struct AdminRequest {
+  std::string target;
+  std::string body;
+  bool is_binary = false;  // False: the body is JSON.
+};
+
+struct AdminResponse {
+  unsigned status = 0;
+  std::string body{};
+  std::string checksum{};  // The header Clouduler-Crc32c, if any.
+};
+
+/// Sends POST requests to the admin listener of one node. Calls may overlap.
+class AdminChannel {
+ public:
+  AdminChannel() = default;
+  AdminChannel(const AdminChannel&) = delete;
+  AdminChannel& operator=(const AdminChannel&) = delete;
+  virtual ~AdminChannel() = default;
+
+  /// unavailable: the request was not sent. unknown: the node may have received it.
+  virtual Task<core::Result<AdminResponse>> post(AdminRequest request) = 0;
+};
+
+}  // namespace ports
