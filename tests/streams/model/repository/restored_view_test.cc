@@ -55,8 +55,8 @@ TEST(RestoredViewTest, ItKeepsTheStreamsAndNoAddressOfTheSource) {
     for (const auto& [id, row] : source.nodes.rows)
       EXPECT_EQ(view.nodes.find(id)->epoch, row.epoch);
     for (const auto& [id, row] : source.streams) expect_same_stream(row, *view.find(id), owner);
-    EXPECT_EQ(view.transactions, source.transactions);
-    EXPECT_EQ(view.next_producer, source.next_producer);
+    EXPECT_EQ(view.producers, source.producers);
+    EXPECT_GT(view.next_producer, source.next_producer);
     EXPECT_EQ(view.objects.size(), objects_to_back_up(source).size());
     streams += view.streams.size();
   }

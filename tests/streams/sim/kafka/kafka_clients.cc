@@ -49,16 +49,22 @@ ports::Task<ErrorCode> create_topic(KafkaCluster& cluster) {
   co_return error_in(co_await insist(cluster, any, ask));
 }
 
+ports::Task<kafka::FetchAnswer::Partition> fetch_from(KafkaCluster& cluster,
+                                                      KafkaCluster::Connection& leader,
+                                                      std::int32_t partition, std::int64_t offset) {
+  kafka::FetchRequest request = fetch_of(kTopic, offset, true);
+  request.topics[0].partitions[0].index = partition;
+  const auto ask = [request](KafkaFront& at) { return at.service.fetch(request); };
+  const kafka::FetchAnswer answer = co_await insist(cluster, leader, ask);
+  co_return answer.topics.at(0).partitions.at(0);
+}
+
 ports::Task<void> follow_partition(KafkaCluster& cluster, std::int32_t partition,
                                    std::vector<std::string>& values) {
   KafkaCluster::Connection leader;
   for (std::int64_t next = 0;;) {
-    kafka::FetchRequest request = fetch_of(kTopic, next, true);
-    request.topics[0].partitions[0].index = partition;
-    const auto ask = [request](KafkaFront& at) { return at.service.fetch(request); };
-    const kafka::FetchAnswer answer = co_await insist(cluster, leader, ask);
-    EXPECT_EQ(kafka::name_of(error_in(answer)), kafka::name_of(ErrorCode::none)) << "of a fetch";
-    const auto& fetched = answer.topics.at(0).partitions.at(0);
+    const auto fetched = co_await fetch_from(cluster, leader, partition, next);
+    EXPECT_EQ(kafka::name_of(fetched.error), kafka::name_of(ErrorCode::none)) << "of a fetch";
     for (std::string& value : committed_in(fetched, next)) values.push_back(std::move(value));
     co_await cluster.world.pass(milliseconds(fetched.records.empty() ? 100 : 1));
   }
@@ -183,7 +189,10 @@ ports::Task<std::int64_t> SimMember::position(std::int32_t partition) {
 
 ports::Task<ErrorCode> SimProducer::begin() {
   const kafka::ProducerIdRequest request{who_.transactional_id, 5'000};
-  const auto ask = [request](KafkaFront& at) { return at.transactions.begin(request); };
+  const auto ask = [request](KafkaFront& at) {
+    return request.transactional_id->empty() ? at.service.producer_id()
+                                             : at.transactions.begin(request);
+  };
   const kafka::ProducerIdAnswer answer = co_await insist(cluster_, coordinator_, ask);
   who_.id = answer.id;
   who_.epoch = answer.epoch;
@@ -195,9 +204,12 @@ ports::Task<ErrorCode> SimProducer::begin() {
 ports::Task<ErrorCode> SimProducer::send(std::int32_t partition, std::string value) {
   const kafka::AddPartitionsRequest request{who_, {{kTopic, {partition}}}};
   const auto add = [request](KafkaFront& at) { return at.transactions.join(request); };
-  const ErrorCode added = error_in(co_await insist(cluster_, coordinator_, add));
-  if (added != ErrorCode::none) co_return added;
-  const std::string batch = transactional_batch(who_, sequences_[partition]++, value);
+  const bool is_named = !who_.transactional_id.empty();
+  if (is_named) {
+    const ErrorCode added = error_in(co_await insist(cluster_, coordinator_, add));
+    if (added != ErrorCode::none) co_return added;
+  }
+  const std::string batch = transactional_batch(who_, sequences_[partition]++, value, is_named);
   const auto produce = [batch, partition](KafkaFront& at) {
     return at.service.produce({drivers::check_produced(kTopic, partition, batch, 9, 1u << 20)});
   };

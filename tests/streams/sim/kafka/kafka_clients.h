@@ -20,6 +20,11 @@ ports::Task<ErrorCode> create_topic(KafkaCluster& cluster);
 ports::Task<void> follow_partition(KafkaCluster& cluster, std::int32_t partition,
                                    std::vector<std::string>& values);
 
+/// One read_committed fetch.
+ports::Task<kafka::FetchAnswer::Partition> fetch_from(KafkaCluster& cluster,
+                                                      KafkaCluster::Connection& leader,
+                                                      std::int32_t partition, std::int64_t offset);
+
 class SimMember {
  public:
   /// With the default rebalance timeout, the others soon go on without a member that is busy.
@@ -60,6 +65,7 @@ class SimMember {
   kafka::Uuid topic_{};  // Known from the first KIP-848 assignment.
 };
 
+/// Without a name, it is idempotent and has no transactions.
 class SimProducer {
  public:
   SimProducer(KafkaCluster& cluster, std::string name)

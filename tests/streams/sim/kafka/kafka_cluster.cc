@@ -72,6 +72,16 @@ void KafkaCluster::add_disasters() {
   set_wal_delay(milliseconds(random.below(4)));
 }
 
+void KafkaCluster::switch_to(SimLogStore& log) {
+  for (std::size_t i = 0; i < kNodes; ++i) cluster_.node(i).process().crash();
+  fronts_.clear();
+  newest_ = std::make_shared<stream::View>();
+  for (std::size_t i = 0; i < kNodes; ++i) {
+    cluster_.node(i).process().use_database(log, lease_);
+    cluster_.node(i).process().start();
+  }
+}
+
 void KafkaCluster::note(const std::string& what, const std::string& details) {
   static const bool prints = setting("SIM_PRINT", 0) > 0;
   reached[what] += 1;

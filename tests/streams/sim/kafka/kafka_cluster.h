@@ -34,6 +34,9 @@ class KafkaCluster {
   /// One mishap after the other for so long; then all is well again.
   void suffer(core::Time duration);
 
+  /// Kills all nodes and starts them on a restored command log.
+  void switch_to(SimLogStore& log);
+
   /// Moves most streams to random nodes. A coordinator loads the groups that it receives.
   ports::Task<void> transfer_some();
   /// From now on, WAL writes take this long between faults, so that more changes share a record.

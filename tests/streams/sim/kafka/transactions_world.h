@@ -34,9 +34,9 @@ struct KafkaFront {
 
 /// One record of a producer's transaction.
 inline std::string transactional_batch(const kafka::TransactionalProducer& who, std::int32_t first,
-                                       std::string_view value) {
+                                       std::string_view value, bool is_transactional = true) {
   std::string bytes = stream::frame_batch({&value, 1}, 1'700'000'000'000).bytes;
-  core::store_be(bytes.data() + 21, stream::kTransactionalBit);
+  if (is_transactional) core::store_be(bytes.data() + 21, stream::kTransactionalBit);
   core::store_be(bytes.data() + 43, who.id);
   core::store_be(bytes.data() + 51, who.epoch);
   core::store_be(bytes.data() + 53, first);
