@@ -3,6 +3,7 @@
 
 #include "streams/kafka/kafka_service.h"
 #include "streams/kafka/leader_epochs.h"
+#include "streams/model/rewind/rewinds.h"
 #include "streams/model/state/retention.h"
 
 namespace drivers {
@@ -115,7 +116,14 @@ ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
       // Of an epoch that is yet to come nobody can say where it ends: a consumer that names one has
       // read what was lost since.
       const bool is_known = wanted.epoch >= 0 && wanted.epoch <= current_leader_epoch(*row);
-      if (!is_known) continue;
+      if (!is_known) {
+        const auto rewound = stream::last_rewound_end(*now, *row);
+        if (wanted.epoch < 0 || !rewound) continue;
+        // Without an end, the consumer would apply auto.offset.reset, which can skip records.
+        one.epoch = current_leader_epoch(*row);
+        one.end = static_cast<std::int64_t>(*rewound);
+        continue;
+      }
       one.epoch = wanted.epoch;
       one.end = static_cast<std::int64_t>(facts->tail);
       for (const stream::EpochStart& epoch : row->epochs) {

@@ -5,6 +5,7 @@
 
 #include "streams/kafka/kafka_service.h"
 #include "streams/model/content_type.h"
+#include "streams/model/rewind/rewinds.h"
 
 namespace drivers {
 
@@ -109,6 +110,11 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
     answer.base_offset = static_cast<std::int64_t>(*reply->duplicate_base);
   } else if (reply->status == stream::AppendStatus::duplicate) {
     answer.error = ErrorCode::duplicate_sequence;  // It is there, and where is not known any more.
+    // A rewind makes running producers unknown, and an unknown producer may start at any sequence.
+    // If a later batch arrived first, this one only looks like a duplicate.
+    if (stream::is_complete_since_rewind(*now, *partition.row)) {
+      answer.error = ErrorCode::out_of_order_sequence;
+    }
   } else if (reply->status == stream::AppendStatus::already_closed) {
     answer.message = "the stream is closed";
   }

@@ -71,10 +71,9 @@ std::optional<core::Offset> first_reassigned(const View& view, const StreamRow& 
                                              core::Epoch leader_epoch) {
   std::optional<core::Offset> first;
   for (const core::Life entry : view.nodes.abandoned) {
-    if (!is_cluster_rewind(entry)) continue;
-    const bool follows = leader_epoch < entry.epoch;
-    if (follows || leader_epoch > row.epoch) first = rewound_end(row, entry.epoch);
-    if (follows) break;
+    if (!is_cluster_rewind(entry) || entry.epoch <= leader_epoch) continue;
+    first = rewound_end(row, entry.epoch);
+    break;
   }
   for (const Loss& mark : loss_marks(row)) {
     const auto reopened = std::ranges::lower_bound(row.epochs, mark.offset, {}, &EpochStart::start);
@@ -82,6 +81,20 @@ std::optional<core::Offset> first_reassigned(const View& view, const StreamRow& 
     first = std::min(first.value_or(mark.offset), mark.offset);
   }
   return first;
+}
+
+std::optional<core::Offset> last_rewound_end(const View& view, const StreamRow& row) {
+  std::optional<core::Offset> end;
+  for (const core::Life entry : view.nodes.abandoned) {
+    if (is_cluster_rewind(entry)) end = rewound_end(row, entry.epoch);
+    if (row.loss && row.loss->life == entry) end = row.loss->offset;
+  }
+  return end;
+}
+
+bool is_complete_since_rewind(const View& view, const StreamRow& row) {
+  const std::optional<core::Offset> end = last_rewound_end(view, row);
+  return end && row.start <= *end && (!row.cleaner || row.cleaner->changed_end <= *end);
 }
 
 std::uint64_t timeline_of(const View& view, const StreamRow& row) {

@@ -35,10 +35,15 @@ std::vector<Loss> loss_marks(const StreamRow& row);
 std::optional<core::Offset> rewound_end(const StreamRow& row, core::Epoch epoch);
 
 /// The first offset that was assigned again after a client read a record of `leader_epoch`. None if
-/// no rewind followed. An epoch that the stream has not reached belongs to a discarded history, so
-/// `row` must not be older than the client's read.
+/// no rewind followed.
 std::optional<core::Offset> first_reassigned(const View& view, const StreamRow& row,
                                              core::Epoch leader_epoch);
+
+/// The offset at which the stream continued after its newest rewind. None if it had none.
+std::optional<core::Offset> last_rewound_end(const View& view, const StreamRow& row);
+
+/// Whether the stream had a rewind, and no trim or key compaction has removed a later record.
+bool is_complete_since_rewind(const View& view, const StreamRow& row);
 
 /// A number that changes whenever a range of the stream may get other content under the same
 /// offsets and compaction revision. 0 if that has never happened.
