@@ -18,7 +18,6 @@ from online_backup_test import admin, back_up, run
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kafka-compare"))
 
-import batches
 from connection import Connection
 
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
@@ -104,7 +103,7 @@ def test_a_survivors_overtaken_batch_is_refused_and_its_unknown_leader_epoch_end
     restore(source)
     with Connection(source.start().kafka) as connection:
         def error_of(sequence):
-            records = batches.encode({"values": ["x"], "producer": 5000, "epoch": 0, "sequence": sequence})
+            records = {"values": ["x"], "producer": 5000, "epoch": 0, "sequence": sequence}
             answer = connection.call("Produce", 9, Name="t", Acks=-1, Records=records)
             return answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"]
 

@@ -3,6 +3,7 @@
 #include <deque>
 #include <set>
 
+#include "base/log/entry.h"
 #include "sim/base/draw.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/repository/backup_restorer.h"
@@ -235,6 +236,32 @@ TEST(RestoreSimTest, ClientsThatSurviveRestoresLoseAndSkipNoNewRecord) {
        {"crash", "commit beyond the end", "restored twice", "restore in a transaction"}) {
     EXPECT_GT(reached[what], 0u) << what;
   }
+}
+
+TEST(RunningCoordinatorTest, ItCorrectsItsGroupsWhenAnotherNodesWalIsAbandoned) {
+  KafkaCluster cluster(1);
+  SimWorld& world = cluster.world;
+  ASSERT_EQ(world.run(kClient, create_topic(cluster)), ErrorCode::none);
+  const auto owner_of = [&](std::int32_t index) {
+    return stream::partition_of(cluster.view(), kTopic, index).row->owner;
+  };
+  const core::Life coordinator = cluster.view().find(group_stream())->owner;
+  const std::int32_t partition = owner_of(0) == coordinator ? 1 : 0;
+  const core::Life lost = owner_of(partition);
+  ASSERT_NE(lost, coordinator);
+  SimMember member(cluster, "g", seconds(30));
+  (void)world.run(kClient, member.join());
+  ASSERT_EQ(world.run(kClient, member.commit(partition, 190)), ErrorCode::none);
+
+  world.pause(lost.node);
+  ASSERT_TRUE(world.run_until([&] { return !cluster.view().nodes.is_live(lost); }, seconds(30)));
+  SimLogStore& log = cluster.nodes().shared().log;
+  const stream::Command command = cluster::AbandonWal{lost, log.last()};
+  log.append({cmdlog::encode_entry(cmdlog::Service::stream, command)});
+  world.run_for(seconds(1));
+  ASSERT_TRUE(cluster.view().nodes.is_abandoned(lost));
+  EXPECT_EQ(world.run(kClient, member.commit(partition, 190)), ErrorCode::unknown_member_id);
+  EXPECT_EQ(world.run(kClient, member.position(partition)), 0);
 }
 
 }  // namespace
