@@ -8,6 +8,7 @@
 #include "sim/streams/store.h"
 #include "streams/model/object/builder.h"
 #include "streams/model/record/record_batch.h"
+#include "streams/ports/store_claim.h"
 
 namespace drivers {
 namespace {
@@ -94,6 +95,9 @@ TEST_F(BlockReaderTest, WhatNobodyReadsForAMinuteIsLetGo) {
 
 TEST_F(BlockReaderTest, AnObjectThatIsGoneIsNotFound) {
   store.erase(name_of(kDataObject));
+  EXPECT_EQ(read(0, 3).error().code, core::Errc::unavailable) << "the store has no marker";
+  const ports::StoreClaim claim{core::StoreKind::objects, kDataObject.cluster, {3, 4}, true};
+  ASSERT_TRUE(world.run(kNode, ports::claim_store(store, claim)));
   const auto slices = read(0, 3);
   ASSERT_FALSE(slices);
   EXPECT_EQ(slices.error().code, core::Errc::not_found);

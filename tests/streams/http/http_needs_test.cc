@@ -82,6 +82,7 @@ TEST(HttpNeedsTest, AdministrationIsLookedAtChangedAndGuarded) {
   EXPECT_EQ(of_admin(HttpMethod::post, "/admin/transfer"), (Needs{{Right::operate}}));
   EXPECT_EQ(of_admin(HttpMethod::get, "/admin/tokens"), (Needs{{Right::admin}}));
   EXPECT_EQ(of_admin(HttpMethod::remove, "/admin/tokens/a"), (Needs{{Right::admin}}));
+  EXPECT_EQ(of_admin(HttpMethod::post, "/admin/abandon-objects"), (Needs{{Right::admin}}));
   EXPECT_EQ(of_admin(HttpMethod::get, "/ready"), Needs());
   EXPECT_EQ(of_admin(HttpMethod::get, "/v1/stream/a"), (Needs{{Right::read, "a"}}));
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "streams/model/loss/lost_records.h"
 #include "tests/streams/support/founding.h"
 #include "tests/streams/support/random_cleaning.h"
 #include "tests/streams/support/random_operations.h"
@@ -40,6 +41,11 @@ class Proposer {
     if (random_.chance(has_cleaner ? 10 : 1)) {
       const Life by = life();
       return random_cleaning(random_, view_, by, stream());
+    }
+    if (view_.nodes.cluster.format_level >= stream::kLossFormat && random_.chance(1)) {
+      const auto live = stream::live_extents(view_);
+      if (!live.empty())
+        return stream::AbandonRecords{life(), stream::whole_losses(live.begin()->second)};
     }
     switch (random_.below(38)) {
       case 32: return begin_producer();

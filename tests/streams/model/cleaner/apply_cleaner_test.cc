@@ -26,7 +26,7 @@ TEST_F(ApplyCleanerTest, NoCommandOfLevel9AppliesBelowThatLevel) {
     ASSERT_EQ(refused(command), Verdict::invalid) << "command kind " << command.index();
     kinds.insert(command.index());
   }
-  EXPECT_EQ(kinds.size(), std::variant_size_v<Command> - Command(EnableCompaction{}).index());
+  EXPECT_EQ(kinds.size(), Command(AbandonRecords{}).index() - Command(EnableCompaction{}).index());
 }
 
 TEST_F(ApplyCleanerTest, AnEndedIncarnationChangesNothing) {

@@ -16,6 +16,7 @@ void add_object(View& view, std::uint64_t id, std::uint64_t bytes, std::uint32_t
   row.state = state;
   row.bytes = bytes;
   row.extents = extents;
+  row.live = 10 * std::uint64_t{extents};
   view.objects.put(ObjectId{id}, row);
 }
 

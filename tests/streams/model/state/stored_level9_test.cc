@@ -112,7 +112,7 @@ std::string checked_golden(const std::string& name, const std::string& written) 
 
 TEST(StoredLevel9Test, Commands) {
   const std::vector<Command> commands = level9_commands();
-  ASSERT_EQ(commands.front().index() + commands.size(), std::variant_size_v<Command>);
+  ASSERT_EQ(commands.front().index() + commands.size(), Command(AbandonRecords{}).index());
   const auto entries = entries_in(checked_golden("commands_2_cleaner.bin", file_of(commands)));
   ASSERT_EQ(entries.size(), commands.size());
   for (std::size_t i = 0; i < entries.size(); ++i) {
