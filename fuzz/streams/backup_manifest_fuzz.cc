@@ -15,6 +15,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   if (const auto copy = stream::parse_copy(input, size)) CHECK(input.starts_with(copy->key));
+  if (const auto id = stream::backup_of_salvaged(input)) CHECK(stream::is_backup_id(*id));
   for (const std::string& object : {std::string(input), cmdlog::seal(1, input)}) {
     if (const auto manifest = stream::decode_manifest(object)) {
       CHECK(stream::decode_manifest(stream::encode_manifest(*manifest)) == *manifest);

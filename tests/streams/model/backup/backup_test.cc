@@ -60,6 +60,21 @@ TEST_F(BackupApplyTest, AnUnrecoveredWalPreventsABackup) {
   EXPECT_NE(why_backup_must_wait(state).find("node 2 at epoch 1"), std::string::npos);
 }
 
+TEST_F(BackupApplyTest, SkippedWalsAndCorruptStreamsNeedTheLossFormat) {
+  ASSERT_TRUE(entry(cluster::FenceSelf{kOther}).holds());
+  EXPECT_TRUE(plan_skipped_wals(state, true).empty());
+  EXPECT_EQ(refused(BeginBackup{kLife, 0, {kOther}}), Verdict::invalid);
+  EXPECT_EQ(refused(ReportBackupCut{kLife, {}, "", {core::StreamId{1}}}), Verdict::invalid);
+
+  state.nodes.cluster.format_level = kLossFormat;
+  EXPECT_EQ(refused(BeginBackup{kLife, 0, plan_skipped_wals(state, false)}),
+            Verdict::changed_since);
+  const core::Index backup{entry(BeginBackup{kLife, 0, plan_skipped_wals(state, true)}).value};
+  EXPECT_EQ(state.backups.running.at(backup).pending, std::vector<Life>{kLife});
+  const std::vector<core::StreamId> too_many(kMaxBackupCorruptStreams + 1);
+  EXPECT_EQ(refused(ReportBackupCut{kLife, backup, "", too_many}), Verdict::invalid);
+}
+
 TEST_F(BackupApplyTest, OneBackupIsCutAtATimeAndTheRunningOnesAreLimited) {
   for (std::size_t i = 0; i < kMaxRunningBackups; ++i) {
     const core::Index backup = begin();

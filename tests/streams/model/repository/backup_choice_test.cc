@@ -52,6 +52,27 @@ TEST(PrunePlanTest, APendingBackupIsAbandonedOnlyIfItIsSupersededOrAWeekOld) {
   EXPECT_THAT(plan_prune(catalog, {9, 0}, kMaxPendingMs + 2).abandoned, ElementsAre("old", "x"));
 }
 
+TEST(PrunePlanTest, APartialBackupDoesNotCountAndGoesOnlyAfterEnoughCompleteOnes) {
+  BackupCatalog catalog = three();
+  catalog.backups[0].is_partial = catalog.backups[2].is_partial = true;
+  EXPECT_THAT(plan_prune(catalog, {1, 0}, 400).expired, ElementsAre("a"));
+  EXPECT_THAT(plan_prune(catalog, {1, 0}, 400).newest, ElementsAre("b"));
+  EXPECT_THAT(plan_prune(catalog, {2, 0}, 400).expired, IsEmpty());
+  catalog.backups[1].is_partial = true;
+  EXPECT_EQ(plan_prune(catalog, {1, 0}, 400), PrunePlan());
+}
+
+TEST(PrunePlanTest, AClusterIsDroppedOnlyInFavorOfANewerCompleteBackup) {
+  BackupCatalog catalog{{backup("new", 200, 2), backup("old", 100)}, {}, {}};
+  const core::ClusterIdentity old = catalog.backups[1].cluster;
+  EXPECT_EQ(find_droppable_cluster(catalog, core::text_of(old)), old);
+  EXPECT_THAT(plan_prune(catalog, {9, 0, old}, 400).expired, ElementsAre("old"));
+  EXPECT_FALSE(find_droppable_cluster(catalog, core::text_of(catalog.backups[0].cluster)));
+  EXPECT_FALSE(find_droppable_cluster(catalog, "unknown"));
+  catalog.backups[0].is_partial = true;
+  EXPECT_FALSE(find_droppable_cluster(catalog, core::text_of(old)));
+}
+
 TEST(NewestBackupTest, ItIsChosenOnlyIfItIsCertain) {
   EXPECT_EQ(choose_newest_backup(three()), "c");
   EXPECT_FALSE(choose_newest_backup({}));

@@ -1,8 +1,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/log/entry.h"
 #include "streams/model/repository/manifest.h"
 #include "streams/model/repository/repository_names.h"
+#include "streams/model/state/command.h"
 #include "tests/base/support/golden.h"
 
 namespace stream {
@@ -27,6 +29,38 @@ TEST(BackupManifestTest, TheGoldenFileIsWrittenAndRead) {
   const std::string golden = tests::golden("streams/backup_manifest_1.bin", bytes);
   EXPECT_EQ(bytes, golden);
   EXPECT_EQ(decode_manifest(golden), sample());
+}
+
+TEST(BackupManifestTest, TheGoldenFileOfAPartialBackupHasVersion2) {
+  BackupManifest partial = sample();
+  const core::ObjectId id = partial.objects[0].id;
+  partial.summary.is_partial = true;
+  partial.objects[0].state = CopyState::salvaged;
+  partial.losses = {
+      {core::StreamId{4}, {id, 0, 9, 56, 900, 7}, {{id, 0, 5, 56, 500, 6}, {id, 5, 9, 556, 0, 7}}}};
+  partial.truncated = {core::StreamId{5}};
+  const std::string golden =
+      tests::golden("streams/backup_manifest_2.bin", encode_manifest(partial));
+  EXPECT_EQ(encode_manifest(partial), golden);
+  EXPECT_EQ(decode_manifest(golden), partial);
+  EXPECT_EQ(golden.at(0), 2);
+  partial.summary.is_partial = false;
+  EXPECT_FALSE(decode_manifest(encode_manifest(partial)));
+}
+
+TEST(BackupCommandsTest, TheGoldenFileHasTheFieldsOfPartialBackups) {
+  const core::Life life{core::NodeId{7}, core::Epoch{12}};
+  const std::vector<Command> commands{
+      BeginBackup{life, 99, {{life.node, core::Epoch{11}}}},
+      ReportBackupCut{life, core::Index{77}, "", {core::StreamId{5}}}};
+  std::vector<std::string> entries;
+  for (const Command& command : commands) {
+    entries.push_back(cmdlog::encode_entry(cmdlog::Service::stream, command));
+    EXPECT_EQ(cmdlog::decode_entry<Command>(cmdlog::Service::stream, entries.back()), command);
+  }
+  EXPECT_EQ(decode_string_list(
+                tests::golden("streams/backup_commands_11.bin", encode_string_list(entries))),
+            entries);
 }
 
 TEST(BackupManifestTest, EveryFlippedBitAndEveryTruncationIsDetected) {

@@ -170,18 +170,23 @@ TEST(BackupRepositoryTest, ABackupCopiesOnlyNewObjects) {
   EXPECT_THAT(names_in(site.store, "pending/"), IsEmpty());
 }
 
-TEST(BackupRepositoryTest, NoCorruptByteOfASourceObjectIsBackedUp) {
+TEST(BackupRepositoryTest, ACorruptSourceObjectNeverBecomesASharedCopy) {
   Site site;
   (void)site.source_with({1});
   for (std::size_t at = 0; at < site.objects.begin()->second.size(); ++at) {
     auto backup = site.backup({1});
     site.objects.begin()->second[at] ^= 1;
-    const auto written = site.world.run(kMain, std::move(backup));
-    ASSERT_FALSE(written) << at;
-    EXPECT_EQ(written.error().code, Errc::corrupt);
+    // Readers do not need the header.
+    EXPECT_EQ(site.must(std::move(backup)).summary.is_partial, at >= stream::kObjectHeaderSize)
+        << at;
   }
-  EXPECT_THAT(names_in(site.store, "backups/"), IsEmpty());
   EXPECT_THAT(names_in(site.store, "objects/"), IsEmpty());
+  EXPECT_EQ(site.verify().intact.size(), stream::kObjectHeaderSize);
+  site.store.flip(names_in(site.store, "salvaged/").front(), 70);
+  EXPECT_EQ(site.verify().damaged.size(), 1u);
+  site.must(site.backup({1}));
+  site.must(site.prune());
+  EXPECT_EQ(site.store.names().size(), 4u) << "a marker, a manifest, a snapshot and an object";
 }
 
 TEST(BackupRepositoryTest, AKilledBackupResumesAndAPruneRemovesItsLeftovers) {
@@ -226,7 +231,7 @@ TEST(BackupRepositoryTest, ANewCopyRepairsOlderBackups) {
 TEST(BackupRepositoryTest, PruneDeletesNothingIfAManifestIsCorruptOrTheNewestBackupIsIncomplete) {
   Site site;
   site.must(site.backup({1}));
-  const std::string newest = "backups/" + site.must(site.backup({2})).summary.id;
+  const std::string id = site.must(site.backup({2})).summary.id;
   const auto expect_refusal = [&site] {
     const auto before = site.store.names();
     const auto pruned = site.world.run(kMain, site.prune());
@@ -234,9 +239,12 @@ TEST(BackupRepositoryTest, PruneDeletesNothingIfAManifestIsCorruptOrTheNewestBac
     EXPECT_EQ(pruned.error().code, Errc::corrupt);
     EXPECT_EQ(site.store.names(), before);
   };
-  site.store.flip(newest, 20);
-  expect_refusal();
-  site.store.flip(newest, 20);
+  for (const std::string& newest :
+       {"backups/" + id, "snapshots/" + id, names_in(site.store, "objects/").back()}) {
+    site.store.flip(newest, 20);
+    expect_refusal();
+    site.store.flip(newest, 20);
+  }
   site.store.erase(names_in(site.store, "objects/").back());
   expect_refusal();
 }
@@ -262,7 +270,7 @@ TEST(BackupRepositoryTest, APruneNeverBreaksAConcurrentBackupThatNeedsItsGarbage
     site.must(site.backup({3}));
     std::optional<core::Result<PruneResult>> pruned;
     site.world.spawn(kOther, keep_result(site.prune(), pruned));
-    site.world.run_for(core::Time(seed * 300));
+    site.world.run_for(core::Time(seed * 400));
     site.world.pause(kOther);
     site.read_delay = core::Time(site.world.random().below(20'000));
     const core::Time pause(site.world.random().below(40'000));
@@ -299,7 +307,7 @@ TEST(BackupRepositoryTest, ASlowBackupThatAPruneAbandonedCannotComplete) {
   EXPECT_EQ(site.must(site.prune()).plan.abandoned.size(), 1u);
   site.world.run_until_idle();
   ASSERT_TRUE(slow && !*slow);
-  EXPECT_EQ(slow->error().code, Errc::fenced);
+  EXPECT_EQ(slow->error().code, Errc::conflict);
   EXPECT_EQ(site.verify().intact.size(), 1u);
 }
 

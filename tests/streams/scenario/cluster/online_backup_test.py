@@ -271,7 +271,7 @@ def flip_a_byte(path):
     path.write_bytes(content)
 
 
-def test_corruption_is_named_and_neither_backed_up_nor_restored(filled, new_node, tmp_path):
+def test_corruption_is_named_and_never_part_of_a_complete_backup(filled, new_node, tmp_path):
     repository = tmp_path / "repository"
     backup = back_up(filled, repository)
     corrupt, missing = copies(repository)[:2]
@@ -332,7 +332,6 @@ def test_a_recovered_node_with_a_fork_of_a_deleted_stream_is_backed_up_and_resto
     for path in (node.dir / "data").glob("meta.db*"):
         path.unlink()
     run("admin", "recover", "--data-dir", node.dir / "data", "--yes")
-    node.start().terminate()  # Uploads the recovered WAL, for which a backup would wait.
     node.start()
     forking = TYPE | {"Stream-Forked-From": "/v1/stream/parent"}
     assert requests.put(node.stream("fork"), headers=forking, timeout=30).status_code == 201

@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include "streams/http/backup/backup_handler.h"
 #include "streams/model/object/index.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/state/snapshot.h"
+#include "tests/base/support/lone_exchange.h"
 
 namespace sim {
 namespace {
@@ -35,6 +37,30 @@ ports::Task<core::Result<bool>> complete_backup(Coordinator& coordinator, core::
   const drivers::StoredBackup stored{std::to_string(raw(backup)), 1};
   CO_TRY_VOID(co_await coordinator.end(backup, stored));
   co_return true;
+}
+
+class NoOtherRoutes final : public ports::HttpHandler {
+ public:
+  ports::Task<void> handle(ports::HttpExchange& exchange) override {
+    ports::HttpResponse response;
+    response.status = 404;
+    co_return exchange.respond(std::move(response));
+  }
+};
+
+ports::Task<core::Result<ports::AdminResponse>> serve_backup_route(Coordinator& coordinator,
+                                                                   ports::AdminRequest request) {
+  const auto executor = co_await asio::this_coro::executor;
+  NoOtherRoutes other;
+  drivers::BackupHandler handler(other, coordinator, executor);
+  tests::LoneExchange exchange;
+  exchange.request_.method = core::HttpMethod::post;
+  exchange.request_.target = request.target;
+  exchange.request_.body = request.body;
+  co_await handler.handle(exchange);
+  ports::AdminResponse response{exchange.answer.status};
+  for (const core::Bytes& part : exchange.answer.body) response.body += part.view();
+  co_return response;
 }
 
 }  // namespace
@@ -142,6 +168,25 @@ ports::Task<core::Result<bool>> BackupClient::end(StreamNode& node, core::Index 
     return complete_backup(coordinator, backup);
   };
   co_return co_await call(node, request);
+}
+
+class BackupClient::Channel final : public ports::AdminChannel {
+ public:
+  Channel(BackupClient& client, StreamNode& node) : client_(client), node_(node) {}
+
+  ports::Task<core::Result<ports::AdminResponse>> post(ports::AdminRequest request) override {
+    return client_.call<ports::AdminResponse>(node_, [request](Coordinator& coordinator) {
+      return serve_backup_route(coordinator, request);
+    });
+  }
+
+ private:
+  BackupClient& client_;
+  StreamNode& node_;
+};
+
+std::shared_ptr<ports::AdminChannel> BackupClient::channel_to(StreamNode& node) {
+  return std::make_shared<Channel>(*this, node);
 }
 
 }  // namespace sim

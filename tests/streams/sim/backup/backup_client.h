@@ -8,6 +8,7 @@
 
 #include "sim/streams/stream_node.h"
 #include "streams/node/backup/backup_coordinator.h"
+#include "streams/ports/admin_channel.h"
 
 namespace sim {
 
@@ -39,7 +40,11 @@ class BackupClient {
   ports::Task<core::Result<PulledBackup>> pull_objects(StreamNode& node, PulledBackup pulled);
   ports::Task<core::Result<bool>> end(StreamNode& node, core::Index backup);
 
+  /// The fake of ports::AdminChannel: passes requests to the node's real HTTP handler.
+  std::shared_ptr<ports::AdminChannel> channel_to(StreamNode& node);
+
  private:
+  class Channel;
   template <class T>
   using Request = std::function<ports::Task<core::Result<T>>(drivers::BackupCoordinator&)>;
   template <class T>

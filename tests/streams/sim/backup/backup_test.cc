@@ -78,10 +78,10 @@ class BackupTest : public StreamClusterWorld {
     TRY(PulledBackup pulled, world.run(kClient, backups.pull_view(node(kFirst), backup)));
     return world.run(kClient, backups.pull_objects(node(kFirst), std::move(pulled)));
   }
-  std::string failure_of(core::Index backup) {
+  std::string failure_of(core::Index backup, core::Errc code = core::Errc::fenced) {
     const auto pulled = pull(backup);
     if (pulled) return "no failure";
-    EXPECT_EQ(pulled.error().code, core::Errc::fenced);
+    EXPECT_EQ(pulled.error().code, code);
     return pulled.error().context;
   }
   void hold_uploads(bool is_held) {
@@ -183,7 +183,7 @@ TEST_F(BackupTest, AKilledClientStartsAgainAtOnce) {
   const core::Index first = begin();
   const core::Index second = begin();
   hold_uploads(false);
-  EXPECT_THAT(failure_of(first), HasSubstr("same location"));
+  EXPECT_THAT(failure_of(first, core::Errc::conflict), HasSubstr("same location"));
   EXPECT_THAT(pull(second).value().values("a"), ElementsAre("one"));
   EXPECT_EQ(view(kFirst).backups.running.size(), 1u);
 }
@@ -198,13 +198,13 @@ TEST_F(BackupTest, AnAttemptFailsIfANodeDiesAndALaterOneHasItsRecords) {
   EXPECT_THAT(pull(again.value()).value().values("a"), ElementsAre("one"));
 }
 
-TEST_F(BackupTest, AnAttemptFailsIfAStreamIsCorrupt) {
+TEST_F(BackupTest, AClientOfAnEarlierReleaseGetsNoPartialCut) {
   drivers::EngineContext& context = node(kSecond).engine()->context();
   const core::StreamId id = *view(kSecond).names.find("a");
   context.active.set_aside(*context.active.find(id), "stream a: bad checksum");
   context.damaged_streams.insert(id);
   const auto backup = world.run(kClient, backups.begin(node(kFirst), "/to"));
-  EXPECT_THAT(failure_of(backup.value()), HasSubstr("node 2: stream a: bad checksum"));
+  EXPECT_THAT(failure_of(backup.value()), HasSubstr("cannot make a partial backup"));
 }
 
 TEST_F(BackupTest, TheRoutesServeABackupAndRecordIt) {
