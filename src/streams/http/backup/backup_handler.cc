@@ -168,7 +168,7 @@ struct Call {
   std::uint64_t position = 0;
   std::uint64_t length = 0;
   std::optional<StoredBackup> stored{};
-  BackupTolerance tolerance{};
+  BackupRequester requester{};
   stream::RepairChunk chunk{};
   stream::RepairOrder order{};
 };
@@ -187,8 +187,11 @@ core::Result<Call> parse_call(Route route, const std::string& text) {
   TRY(const Json body, core::read_json_body(text, kMaxBodyBytes));
   if (route.action == Action::begin) {
     TRY(call.location, text_field(body, "location"));
-    TRY(call.tolerance.truncated_streams, flag_field(body, "allow_truncated_streams"));
-    TRY(call.tolerance.unrecovered_wals, flag_field(body, "skip_unrecovered_wals"));
+    if (body.contains("run")) {
+      TRY(call.requester.run, number_field(body, "run"));
+    }
+    TRY(call.requester.allows_truncated_streams, flag_field(body, "allow_truncated_streams"));
+    TRY(call.requester.skips_unrecovered_wals, flag_field(body, "skip_unrecovered_wals"));
   } else if (route.action == Action::scan) {
     TRY(call.object, number_field(body, "object"));
   } else if (route.action == Action::snapshot) {
@@ -213,7 +216,7 @@ ports::Task<Reply> execute(BackupCoordinator& coordinator, Call call) {
     co_return bytes_reply(coordinator.snapshot_part(backup, call.part));
   }
   if (action == Action::begin) {
-    const auto status = co_await coordinator.begin(call.location, call.tolerance);
+    const auto status = co_await coordinator.begin(call.location, call.requester);
     co_return status_reply(status);
   }
   if (action == Action::object) {

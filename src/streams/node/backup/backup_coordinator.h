@@ -32,10 +32,11 @@ struct BackupContents {
   std::vector<core::StreamId> truncated{};  // See BackupCut::is_truncated.
 };
 
-/// The kinds of partial cut that a client accepts. Clients of earlier releases accept none.
-struct BackupTolerance {
-  bool truncated_streams = false;
-  bool unrecovered_wals = false;
+/// The client that begins a backup. The defaults are those of earlier releases.
+struct BackupRequester {
+  std::uint64_t run = 0;  // Equal in all attempts of one command. 0: unknown.
+  bool allows_truncated_streams = false;
+  bool skips_unrecovered_wals = false;
 };
 
 struct BackupStatus {
@@ -73,7 +74,7 @@ class BackupCoordinator {
 
   /// Starts a backup, after ending any backup of this node to the same location.
   ports::Task<core::Result<BackupStatus>> begin(std::string location,
-                                                BackupTolerance tolerance = {});
+                                                BackupRequester requester = {});
   core::Result<BackupStatus> renew(core::Index backup);
   core::Result<core::Bytes> snapshot_part(core::Index backup, std::uint64_t part);
   /// Reads directly from the object store, without the block cache. corrupt: the object is missing
@@ -100,7 +101,7 @@ class BackupCoordinator {
   struct Session {
     std::optional<std::string> location;  // None: `begin` has not learned of this backup yet.
     core::WallMs began_ms = 0;
-    BackupTolerance tolerance;
+    BackupRequester requester;
     core::Time began{0};
     core::Time renewed{0};
     std::shared_ptr<stream::BackupCut> cut;  // Until there is an image or a failure.
@@ -116,7 +117,7 @@ class BackupCoordinator {
   std::vector<stream::Command> plan_endings() const;
   ports::Task<core::Result<void>> end_failed();
   ports::Task<core::Result<void>> check_format();
-  ports::Task<core::Result<core::Index>> propose_begin(BackupTolerance tolerance);
+  ports::Task<core::Result<core::Index>> propose_begin(BackupRequester requester);
   core::Result<Session*> use(core::Index backup);
   core::Result<std::shared_ptr<const Image>> image_of(core::Index backup);
 

@@ -74,24 +74,28 @@ ports::Task<core::Result<void>> BackupCoordinator::check_format() {
 }
 
 ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string location,
-                                                                 BackupTolerance tolerance) {
+                                                                 BackupRequester requester) {
   CO_TRY_VOID(check_backup_text("location", location, stream::kMaxBackupTextBytes));
   if (is_stopping_) co_return core::fail(core::Errc::unavailable, "this node is shutting down");
   CO_TRY_VOID(co_await check_format());
   for (auto& [index, session] : sessions_) {
-    if (session.location == location) fail(session, std::string(stream::kBackupSuperseded));
+    if (session.location != location) continue;
+    // A delayed request must not stop the command that sent it.
+    const bool is_own = requester.run != 0 && requester.run == session.requester.run;
+    fail(session,
+         std::string(is_own ? "its client began another attempt" : stream::kBackupSuperseded));
   }
   CO_TRY_VOID(co_await end_failed());
-  CO_TRY(const core::Index backup, co_await propose_begin(tolerance));
+  CO_TRY(const core::Index backup, co_await propose_begin(requester));
   if (const auto found = sessions_.find(backup); found != sessions_.end()) {
     found->second.location = std::move(location);
-    found->second.tolerance = tolerance;
+    found->second.requester = requester;
   }
   co_return renew(backup);
 }
 
-ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupTolerance tolerance) {
-  const auto skipped = stream::plan_skipped_wals(*view(), tolerance.unrecovered_wals);
+ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupRequester requester) {
+  const auto skipped = stream::plan_skipped_wals(*view(), requester.skips_unrecovered_wals);
   const stream::Command command = stream::BeginBackup{context_.life, now_ms(), skipped};
   begins_ += 1;
   const auto outcome = co_await context_.ports.proposer.propose(command);
@@ -112,7 +116,7 @@ ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupTo
 core::Result<BackupCoordinator::Session*> BackupCoordinator::use(core::Index backup) {
   const auto found = sessions_.find(backup);
   if (found != sessions_.end() && found->second.image &&
-      !found->second.tolerance.truncated_streams &&
+      !found->second.requester.allows_truncated_streams &&
       !found->second.image->contents.truncated.empty()) {
     fail(found->second,
          "a stream has unreadable WAL records, and this client cannot make a partial backup; use "

@@ -69,7 +69,7 @@ ports::Task<core::Result<WrittenBackup>> BackupAttempts::copy() {
   const core::Time began = setup_.timers.now();
   const core::Time least_wait = setup_.timeout == core::Time(0) ? kUnlimitedCutWait : kMinCutWait;
   const core::Time cut_deadline = std::max(deadline_, began + least_wait);
-  CO_TRY(BackupInput input, co_await session_->begin(location_, skips_wals_, cut_deadline));
+  CO_TRY(BackupInput input, co_await session_->begin(location_, run_, skips_wals_, cut_deadline));
   input.random = setup_.random.next();
   ObjectTransferOptions limits = setup_.transfer;
   limits.on_progress = [this, began](const TransferProgress& progress) {

@@ -32,6 +32,7 @@ class BackupAttempts {
 
   const BackupClientSetup setup_;
   const std::string location_;
+  const std::uint64_t run_ = setup_.random.next() | 1;  // Identifies this run to the nodes.
   std::shared_ptr<BackupSession> session_;
   core::Time deadline_{};
   std::uint64_t fewest_left_ = std::numeric_limits<std::uint64_t>::max();  // Objects to copy.

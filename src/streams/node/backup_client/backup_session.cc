@@ -81,9 +81,10 @@ Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut(core::Time d
   }
 }
 
-Task<core::Result<BackupInput>> BackupSession::begin(std::string location, bool skips_wals,
-                                                     core::Time deadline) {
+Task<core::Result<BackupInput>> BackupSession::begin(std::string location, std::uint64_t run,
+                                                     bool skips_wals, core::Time deadline) {
   const Json request = {{"location", location},
+                        {"run", run},
                         {"allow_truncated_streams", true},
                         {"skip_unrecovered_wals", skips_wals}};
   const std::string route = "begin";

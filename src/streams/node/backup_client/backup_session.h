@@ -25,8 +25,8 @@ class BackupSession : public std::enable_shared_from_this<BackupSession> {
   /// Begins the backup, waits until all nodes have stored their records, and downloads the
   /// snapshot. The session renews the backup from then on, until end(). The wait ends at `deadline`
   /// unless the nodes make progress.
-  ports::Task<core::Result<BackupInput>> begin(std::string location, bool skips_wals,
-                                               core::Time deadline);
+  ports::Task<core::Result<BackupInput>> begin(std::string location, std::uint64_t run,
+                                               bool skips_wals, core::Time deadline);
 
   /// Lets the cluster resume garbage collection, and records `completed` if it is set.
   ports::Task<core::Result<void>> end(std::optional<stream::BackupSummary> completed);

@@ -123,7 +123,7 @@ ports::Task<core::Result<T>> BackupClient::call(StreamNode& node, Request<T> req
 
 ports::Task<core::Result<core::Index>> BackupClient::begin(StreamNode& node, std::string location) {
   const Request<drivers::BackupStatus> request = [location](Coordinator& coordinator) {
-    return coordinator.begin(location);
+    return coordinator.begin(location, {.run = 1});
   };
   CO_TRY(const drivers::BackupStatus status, co_await call(node, request));
   co_return status.backup;

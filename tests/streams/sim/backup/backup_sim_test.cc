@@ -3,7 +3,6 @@
 #include <set>
 
 #include "sim/base/draw.h"
-#include "streams/model/backup/backup_rules.h"
 #include "streams/model/record/marker.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/topic.h"
@@ -140,9 +139,7 @@ class BackupRun {
       const auto done = co_await back_up_once(location);
       if (done) continue;
       const core::Errc code = done.error().code;
-      // The delayed request of an earlier attempt counts as a newer backup.
-      const bool is_superseded = done.error().context.ends_with(stream::kBackupSuperseded);
-      EXPECT_TRUE(is_superseded || code == core::Errc::fenced || code == core::Errc::unavailable ||
+      EXPECT_TRUE(code == core::Errc::fenced || code == core::Errc::unavailable ||
                   code == core::Errc::unknown)
           << done.error().context;
       for (const char* reason : {"stopped or restarted", "not recovered yet"}) {

@@ -181,11 +181,18 @@ TEST_F(BackupTest, AHoldEndsWithItsCoordinator) {
 TEST_F(BackupTest, AKilledClientStartsAgainAtOnce) {
   hold_uploads(true);
   const core::Index first = begin();
-  const core::Index second = begin();
+  const auto begun = ask(HttpMethod::post, "/begin", R"({"location":"/to","run":2})").json();
+  const core::Index second{begun["backup"].get<std::uint64_t>()};
   hold_uploads(false);
   EXPECT_THAT(failure_of(first, core::Errc::conflict), HasSubstr("same location"));
   EXPECT_THAT(pull(second).value().values("a"), ElementsAre("one"));
   EXPECT_EQ(view(kFirst).backups.running.size(), 1u);
+}
+
+TEST_F(BackupTest, AClientMayRetryAfterItsOwnDelayedBegin) {
+  const core::Index first = begin();
+  begin();
+  EXPECT_THAT(failure_of(first), HasSubstr("another attempt"));
 }
 
 TEST_F(BackupTest, AnAttemptFailsIfANodeDiesAndALaterOneHasItsRecords) {
