@@ -238,7 +238,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> Engine::collect_once(
     }
     for (stream::BatchSlice& slice : *part) {
       // A read that begins in a gap goes on to the next record, however small its limit is.
-      if (!is_compacted || !stream::is_gap(slice)) bytes += slice.batches.size();
+      bytes += is_compacted ? stream::record_bytes(slice) : slice.batches.size();
       from = slice.end;
       slices.push_back(std::move(slice));
     }

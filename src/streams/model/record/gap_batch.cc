@@ -54,15 +54,16 @@ void append_gap_batch(std::string& out, core::Offset base, core::Offset end, cor
   out += bytes;
 }
 
-bool is_gap(const BatchSlice& slice) {
+std::size_t record_bytes(const BatchSlice& slice) {
+  std::size_t bytes = 0;
   for (std::string_view rest = slice.batches.view(); !rest.empty();) {
     const auto header = peek_batch(rest);
-    if (!header) return false;  // The reader of the slice reports it.
+    if (!header) return bytes + rest.size();  // The reader of the slice reports it.
     if (header->base >= slice.end) break;
-    if (header->end > slice.first && header->records > 0) return false;
+    if (header->end > slice.first && header->records > 0) bytes += header->size;
     rest.remove_prefix(header->size);
   }
-  return true;
+  return bytes;
 }
 
 void drop_gaps(std::vector<core::Bytes>& batches) {

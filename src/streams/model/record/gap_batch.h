@@ -19,8 +19,8 @@ inline constexpr core::Offset kMaxGapOffsets = (core::Offset{1} << 31) - 1;
 /// because consumers compare it with the end of that epoch.
 void append_gap_batch(std::string& out, core::Offset base, core::Offset end, core::Epoch epoch);
 
-/// Whether the slice's range lies entirely in gap batches.
-bool is_gap(const BatchSlice& slice);
+/// Returns the size of the batches in the slice's range, without the gap batches.
+std::size_t record_bytes(const BatchSlice& slice);
 
 /// Removes the gap batches, which Kafka does not send between records. If there are only gap
 /// batches, the last one stays, so that a consumer can advance to its end.
