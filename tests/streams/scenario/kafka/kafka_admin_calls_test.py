@@ -207,6 +207,32 @@ def test_a_token_sees_and_changes_only_what_it_is_granted(new_kafka_node, tmp_pa
         app.describe_user_scram_credentials(["ops"])["ops"].result(60)
 
 
+def test_the_rollback_files_of_kafkas_reassignment_tool_work(cluster, start_java, tmp_path):
+    trio = Trio(cluster)
+    tool = Tools(start_java, trio.servers)
+    file = tmp_path / "input.json"
+
+    def reassign(content, *words):
+        file.write_text(content)
+        return tool("reassign.ReassignPartitionsCommand", *words, file)
+
+    def execute(plan, owner):
+        """Returns the rollback file that the tool prints."""
+        [rollback] = [line for line in reassign(plan, "--execute", "--reassignment-json-file") if line.startswith("{")]
+        trio.wait_for_owner(owner)
+        wait_for("the tool to confirm the move",
+                 lambda: "Reassignment of partition t-0 is completed." in reassign(plan, "--verify", "--reassignment-json-file"))
+        return rollback
+
+    first = trio.place()["owner"]
+    second = first % 3 + 1
+    generated = reassign('{"version": 1, "topics": [{"topic": "t"}]}', "--generate", "--broker-list", second, "--topics-to-move-json-file")
+    current, proposed = [line for line in generated if line.startswith("{")]
+    execute(proposed, second)
+    rollback = execute(current, first)
+    execute(rollback, second)
+
+
 @pytest.mark.long
 def test_kafkas_tools_reassign_elect_and_describe_the_quorum(cluster, start_java, tmp_path):
     trio = Trio(cluster)

@@ -47,6 +47,18 @@ def test_kafkas_tools_make_describe_and_configure_topics(either, start_java):  #
     assert "orders" not in tool("TopicCommand", "--list")
 
 
+def test_a_minimum_of_in_sync_replicas_reads_back_and_raises_no_alarm(new_kafka_node, start_java):  # noqa: F811
+    tool = Tools(start_java, new_kafka_node().start().kafka)
+    for minimum in (2, 3):
+        topic, setting = ("--topic", f"t{minimum}"), f"min.insync.replicas={minimum}"
+        tool("TopicCommand", "--create", *topic, "--replication-factor", 3, "--config", setting)
+        assert tool("ConfigCommand", "--describe", *topic)[1].split()[0] == setting
+    for report in ("under-min-isr", "at-min-isr", "under-replicated", "unavailable"):
+        assert tool("TopicCommand", "--describe", f"--{report}-partitions") == [], report
+    tool("TopicCommand", "--create", "--topic", "huge", "--config", "min.insync.replicas=2147483647")
+    assert f"Replicas: 1\tIsr: {','.join('1' * 16)}\t" in tool("TopicCommand", "--describe", "--topic", "huge")[1]
+
+
 def test_kafkas_tools_write_read_and_delete_records(either, start_java, tmp_path):  # noqa: F811
     tool = Tools(start_java, either)
     orders = ("--topic", "orders")

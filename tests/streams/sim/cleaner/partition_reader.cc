@@ -16,6 +16,12 @@ ErrorCode error_of_http_read(const HttpRead& read) {
                                                   : ErrorCode::not_leader_or_follower;
 }
 
+/// A gap batch is the whole response, and reaches the last stable offset.
+void check_gap(const kafka::FetchAnswer::Partition& fetched, const stream::BatchHeader& gap) {
+  EXPECT_TRUE(fetched.records.size() == 1 && fetched.records[0].size() == gap.size) << gap.base;
+  EXPECT_GE(static_cast<std::int64_t>(gap.end), fetched.decided_end);
+}
+
 /// Filters a response by its list of aborted transactions, as Kafka's consumer does.
 void consume(const kafka::FetchAnswer::Partition& fetched, tests::CommittedRead& read) {
   const auto aborted = fetched.aborted.value_or(std::vector<kafka::AbortedTransaction>());
@@ -24,6 +30,7 @@ void consume(const kafka::FetchAnswer::Partition& fetched, tests::CommittedRead&
   for (const core::Bytes& some : fetched.records) {
     for (const std::string_view batch : tests::split_batches(some.view())) {
       const stream::BatchHeader header = stream::peek_batch(batch).value();
+      if (header.records == 0) check_gap(fetched, header);
       for (; next != aborted.end() && std::cmp_less(next->first, header.end); ++next) {
         dropped.insert(next->producer);
       }
