@@ -107,6 +107,25 @@ TEST_F(ChainWalTest, WhatFollowsAFailedAppendFailsThoughItsObjectIsThere) {
   EXPECT_EQ(user_.content(kLife), "0:a 1:e 2:f");
 }
 
+TEST_F(ChainWalTest, ATrimThatOnlyAFailedAppendDeclaresKeepsTheLength) {
+  const auto wal = user_.create(kLife);
+  append_all(*wal, {"a", "b"});
+  ASSERT_TRUE(user_.run(wal->trim(2)));
+  faults().least_latency = faults().most_latency = 10ms;
+  faults().is_full = true;
+  start(*wal, "c");
+  twin_.here.world().run_for(6ms);
+  faults().is_full = false;
+  start(*wal, "d");
+  expect_answers({"c full", "d full"});
+  ports::SharedWalStore& store = *ports::as_shared(twin_.store());
+  EXPECT_FALSE(user_.run(store.take_over_complete(kLife, 3)));
+  EXPECT_FALSE(twin_.objects.find(object(2))) << "a truncated chain gets no seal";
+  EXPECT_TRUE(user_.run(store.take_over_complete(kLife, 2)));
+  EXPECT_EQ(user_.content(kLife), "");
+  EXPECT_EQ(user_.run(store.trimmed_records(kLife)).value(), 2u);
+}
+
 TEST_F(ChainWalTest, TheSealStandsWhereTheWriterWouldGoOn) {
   const auto wal = user_.create(kLife);
   faults().is_full = true;

@@ -230,6 +230,18 @@ TEST_P(WalContract, AllMayBeTrimmedAndTheLogGoesOn) {
   EXPECT_EQ(user_.content(kOne, 40), "40:last");
 }
 
+TEST_P(WalContract, TrimmedAndReplayedRecordsAddUpToTheLength) {
+  const auto wal = user_.create(kOne);
+  for (int i = 0; i < 40; ++i) {
+    ASSERT_TRUE(user_.append(*wal, std::string(5'000, 'x')));
+    ASSERT_TRUE(user_.run(wal->trim(static_cast<std::uint64_t>(i) + 1)));
+  }
+  ASSERT_TRUE(user_.run(store().take_over(kOne)));
+  const std::uint64_t trimmed = user_.run(store().trimmed_records(kOne)).value();
+  EXPECT_GT(trimmed, 0u);
+  EXPECT_EQ(trimmed + user_.replay(kOne)->size(), 40u);
+}
+
 TEST_P(WalContract, RecordsOfAllSizesComeBack) {
   std::vector<std::string> payloads;
   core::Random random(5);

@@ -91,7 +91,8 @@ def test_a_flipped_byte_in_a_data_object_costs_one_stream_and_is_named(new_node,
 
 
 def test_a_torn_tail_is_cut_with_one_line(new_node, tmp_path):
-    node = start_with_two_streams(new_node(**urls("file", tmp_path)))
+    # A write that is really torn was never durable, so no heartbeat has recorded it.
+    node = start_with_two_streams(new_node(**urls("file", tmp_path), heartbeat_interval_sec=600, node_timeout_sec=3600))
     requests.post(node.stream("two"), data=b"x" * 20_000, headers=TYPE)
     node.kill9()
     segment = sorted((tmp_path / "wal").rglob("*.wal"))[0]
