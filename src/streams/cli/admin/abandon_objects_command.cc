@@ -18,6 +18,8 @@ namespace {
 using LossJson = nlohmann::ordered_json;
 
 constexpr const char* kAbandonObjects = "admin abandon-objects";
+// The node reports its own timeout, which tells that it has changed nothing.
+constexpr std::chrono::seconds kLastPageGrace(5);
 
 struct AbandonObjectsOptions {
   Endpoints endpoints;
@@ -45,7 +47,7 @@ core::Result<AbandonObjectsOptions> abandon_objects_options(const Flags& flags) 
   return options;
 }
 
-ports::Task<core::Result<void>> collect_object_losses(StreamClient& client,
+ports::Task<core::Result<void>> collect_object_losses(ports::asio::any_io_executor executor,
                                                       const AbandonObjectsOptions& options,
                                                       ObjectLossReport& report) {
   using Clock = std::chrono::steady_clock;
@@ -56,6 +58,9 @@ ports::Task<core::Result<void>> collect_object_losses(StreamClient& client,
       co_return core::fail(core::Errc::unavailable,
                            "the check did not finish within --timeout; use a longer one");
     }
+    adapters::HttpClientOptions limits;
+    limits.silence_timeout = std::min<core::Time>(limits.silence_timeout, left + kLastPageGrace);
+    StreamClient client(executor, options.endpoints, limits);
     AdminQuestion request{.target = std::string(drivers::AbandonHandler::kPath)};
     request.body["from"] = from;
     request.body["accept_loss"] = options.accepts_loss;
@@ -77,8 +82,7 @@ ports::Task<core::Result<void>> collect_object_losses(StreamClient& client,
 ports::Task<int> run_abandon_objects(ports::asio::any_io_executor executor,
                                      const AbandonObjectsOptions& options,
                                      ObjectLossReport& report) {
-  StreamClient client(executor, options.endpoints);
-  const core::Result<void> done = co_await collect_object_losses(client, options, report);
+  const core::Result<void> done = co_await collect_object_losses(executor, options, report);
   co_return done ? kDone : complain(kAbandonObjects, done.error().context, kFailed);
 }
 
@@ -100,10 +104,9 @@ int admin_abandon_objects(const Invocation& invocation) {
   const auto options = abandon_objects_options(invocation.flags);
   if (!options) return complain(kAbandonObjects, options.error());
   ObjectLossReport report;
-  const int status = run_client_within(kAbandonObjects, options->timeout,
-                                       [&](const ports::asio::any_io_executor& executor) {
-                                         return run_abandon_objects(executor, *options, report);
-                                       });
+  const int status = run_client([&](const ports::asio::any_io_executor& executor) {
+    return run_abandon_objects(executor, *options, report);
+  });
   // The pages before a failure have taken effect, so they are printed.
   const bool has_damage = !report.objects.empty();
   if (status != kDone && !has_damage) return status;

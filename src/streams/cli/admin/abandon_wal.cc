@@ -15,7 +15,7 @@
 #include "streams/adapters/postgres/log/postgres_log.h"
 #include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/admin/abandoned_place.h"
-#include "streams/cli/admin/process_deadline.h"
+#include "streams/cli/backup/watchdog.h"
 #include "streams/cli/server/log_location.h"
 #include "streams/cli/server/serve_options.h"
 #include "streams/cli/stream_commands.h"
@@ -121,10 +121,7 @@ core::Result<Abandonment> parse(const Invocation& invocation) {
 int run(const Invocation& invocation) {
   const auto what = parse(invocation);
   if (!what) return complain(kCommand, what.error());
-  const ProcessDeadline deadline(
-      kCommand, what->timeout + what->node_timeout,
-      "the command log or the write-ahead log could not be accessed within --timeout. Check their "
-      "stores or raise --timeout, and run the command again to see the current state");
+  const auto watchdog = Watchdog::for_whole_run(kCommand, what->timeout + what->node_timeout);
   return run_client([&](auto executor) -> ports::Task<int> { return abandon(executor, *what); });
 }
 

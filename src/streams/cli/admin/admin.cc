@@ -10,6 +10,7 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
 #include "base/cli/command.h"
+#include "streams/cli/backup/watchdog.h"
 #include "streams/cli/balance/balance_commands.h"
 #include "streams/cli/stream_commands.h"
 
@@ -123,8 +124,8 @@ core::Result<TransferWish> transfer_wish(const Invocation& invocation) {
 int transfer(const Invocation& invocation) {
   const auto moving = transfer_wish(invocation);
   if (!moving) return complain("admin transfer", moving.error());
-  return run_client_within("admin transfer", moving->patience,
-                           [&](auto executor) { return run_transfer(executor, *moving); });
+  const auto watchdog = Watchdog::for_whole_run("admin transfer", moving->patience);
+  return run_client([&](auto executor) { return run_transfer(executor, *moving); });
 }
 
 int set_slots(const Invocation& invocation) {

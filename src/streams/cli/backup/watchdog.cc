@@ -103,7 +103,8 @@ void Watchdog::run() {
       changed_.wait_until(lock, deadline);
     } else {
       reason_ =
-          "no progress within --timeout: the repository, a store or the node does not respond. "
+          "no progress within --timeout: a node or a store does not respond, and the last request "
+          "may still take effect. "
           "Check them, and run the command again";
     }
   }

@@ -23,6 +23,11 @@ class Watchdog {
   Watchdog& operator=(const Watchdog&) = delete;
   ~Watchdog() { stop(); }
 
+  /// For a command whose `timeout` limits the whole run, so that 0 allows one request.
+  static Watchdog for_whole_run(std::string command, core::Time timeout) {
+    return {std::move(command), timeout + core::Time(1)};
+  }
+
   /// Restarts the timeout, which begins after an intended wait of `delay`.
   void note_progress(core::Time delay = {});
   /// Returns a store whose successful requests count as progress.

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -17,6 +16,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
+#include "streams/cli/backup/watchdog.h"
 
 namespace app {
 namespace {
@@ -73,18 +73,16 @@ ports::Task<int> run_in_session(ports::asio::any_io_executor executor, Endpoints
   co_return finish(command, done);
 }
 
-int run_balance_action(const std::string& command, const Flags& flags, bool has_timeout,
+int run_balance_action(const std::string& command, const Flags& flags,
                        const core::Result<BalanceAction>& action) {
   if (!action) return complain(command, action.error());
   const auto endpoint = endpoints_of(flags, "admin-endpoint");
   if (!endpoint) return complain(command, endpoint.error());
   const auto is_json = flags.on("json");
   if (!is_json) return complain(command, is_json.error());
-  const auto body = [&](const ports::asio::any_io_executor& executor) {
+  return run_client([&](const ports::asio::any_io_executor& executor) {
     return run_in_session(executor, *endpoint, *is_json, command, *action);
-  };
-  if (!has_timeout) return run_client(body);
-  return run_client_within(command, flags.seconds("timeout", core::Time(0)).value(), body);
+  });
 }
 
 std::uint64_t count_in(const AdminJson& object, const char* name) {
@@ -165,6 +163,7 @@ ports::Task<core::Result<std::uint64_t>> run_steps(BalanceSession& session, core
 }
 
 Printed rebalance(BalanceSession& session, core::Time timeout) {
+  const auto watchdog = Watchdog::for_whole_run("admin rebalance", timeout);
   if (!session.is_json()) CO_TRY_VOID(co_await show_plan(session));
   CO_TRY(const std::uint64_t moved, co_await run_steps(session, timeout));
   CO_TRY(AdminJson status, co_await session.call("/admin/balance", nullptr));
@@ -209,6 +208,7 @@ core::Result<std::uint64_t> streams_left(const AdminJson& list, std::uint64_t no
 }
 
 Printed drain(BalanceSession& session, std::uint64_t node, core::Time timeout) {
+  const auto watchdog = Watchdog::for_whole_run("admin drain", timeout);
   const auto deadline = BalanceClock::now() + timeout;
   const AdminJson body{{"node", node}};
   CO_TRY(AdminJson reply, co_await session.call("/admin/balance/drain", body));
@@ -260,9 +260,8 @@ core::Result<BalanceAction> unpin_action(const Invocation& invocation) {
 }
 
 CommandSpec with_action(CommandSpec spec, core::Result<BalanceAction> (*parse)(const Invocation&)) {
-  const bool has_timeout = std::ranges::count(spec.flags, "timeout", &FlagSpec::name) > 0;
-  spec.run = [path = spec.path, has_timeout, parse](const Invocation& invocation) {
-    return run_balance_action(path, invocation.flags, has_timeout, parse(invocation));
+  spec.run = [path = spec.path, parse](const Invocation& invocation) {
+    return run_balance_action(path, invocation.flags, parse(invocation));
   };
   return spec;
 }

@@ -13,6 +13,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
+#include "streams/cli/backup/watchdog.h"
 #include "streams/cli/cleaner/compaction_client.h"
 
 namespace app {
@@ -250,10 +251,10 @@ core::Result<CompactOptions> compact_options(const Invocation& invocation) {
 int topic_compact(const Invocation& invocation) {
   const auto options = compact_options(invocation);
   if (!options) return complain(kCompactCommand, options.error());
-  return run_client_within(kCompactCommand, options->timeout,
-                           [&options](const ports::asio::any_io_executor& executor) {
-                             return run_compact(executor, *options);
-                           });
+  const auto watchdog = Watchdog::for_whole_run(kCompactCommand, options->timeout);
+  return run_client([&options](const ports::asio::any_io_executor& executor) {
+    return run_compact(executor, *options);
+  });
 }
 
 }  // namespace

@@ -14,4 +14,4 @@ def test_commands_do_not_wait_for_a_hung_node(node):
         return node.cli(*command.split(), "--timeout", 1, "--admin-endpoint", node.admin_url, check=False)
     with concurrent.futures.ThreadPoolExecutor(len(COMMANDS)) as pool:
         for done in pool.map(run, COMMANDS):
-            assert done.returncode == 1 and b"did not respond within --timeout" in done.stderr, done
+            assert done.returncode == 1 and b"no progress within --timeout" in done.stderr, done
