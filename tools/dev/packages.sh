@@ -27,7 +27,7 @@ NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go dnsmasq-base co
 SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGES[@]}" iptables procps
   busybox-static git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
-  openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs)
+  openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli)
 CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common)
 LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
