@@ -21,11 +21,11 @@ namespace restore_sim_test {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 2;
+constexpr std::uint64_t kRestoreSeeds = 2;
 #else
-constexpr std::uint64_t kSeeds = 10;
+constexpr std::uint64_t kRestoreSeeds = 10;
 #endif
-constexpr std::uint64_t kSeedsToReachAll = 10;
+constexpr std::uint64_t kFullRestoreSeeds = 10;
 constexpr std::size_t kRestores = 3;
 
 using Values = std::set<std::string>;
@@ -221,7 +221,7 @@ class RestoreRun {
 TEST(RestoreSimTest, ClientsThatSurviveRestoresLoseAndSkipNoNewRecord) {
   const std::uint64_t only = setting("SIM_SEED", 0);
   const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
+  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kRestoreSeeds);
   std::map<std::string, std::uint64_t> reached;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format(
@@ -231,7 +231,7 @@ TEST(RestoreSimTest, ClientsThatSurviveRestoresLoseAndSkipNoNewRecord) {
     run.run();
     for (const auto& [what, times] : run.reached()) reached[what] += times;
   }
-  if (seeds < kSeedsToReachAll || HasFailure()) return;
+  if (seeds < kFullRestoreSeeds || HasFailure()) return;
   for (const char* what :
        {"crash", "commit beyond the end", "restored twice", "restore in a transaction"}) {
     EXPECT_GT(reached[what], 0u) << what;
