@@ -16,11 +16,11 @@ namespace backup_damage_sim_test {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 3;
+constexpr std::uint64_t kDamageSeeds = 3;
 #else
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kDamageSeeds = 20;
 #endif
-constexpr std::uint64_t kSeedsToReachAll = 20;
+constexpr std::uint64_t kDamageSeedsToReachAll = 20;
 constexpr core::NodeId kKilledCommand{50};
 
 using Counts = std::map<std::string, std::uint64_t>;
@@ -244,7 +244,7 @@ class DamageRun {
 TEST(BackupDamageSimTest, EveryAcknowledgedRecordIsReadableOrReportedAsLost) {
   const std::uint64_t only = setting("SIM_SEED", 0);
   const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
+  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kDamageSeeds);
   Counts reached;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format(
@@ -254,7 +254,7 @@ TEST(BackupDamageSimTest, EveryAcknowledgedRecordIsReadableOrReportedAsLost) {
     run.run();
     for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
   }
-  if (seeds < kSeedsToReachAll || HasFailure()) return;
+  if (seeds < kDamageSeedsToReachAll || HasFailure()) return;
   for (const char* what : {"superseded", "partial", "complete", "repaired", "unrepaired"}) {
     EXPECT_GT(reached[what], 0u) << what;
     RecordProperty(what, std::to_string(reached[what]));
