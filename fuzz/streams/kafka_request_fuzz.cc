@@ -7,6 +7,7 @@
 #include "base/core/check.h"
 #include "streams/protocol/kafka/admin/acls.h"
 #include "streams/protocol/kafka/admin/config_resources.h"
+#include "streams/protocol/kafka/admin/log_dir_moves.h"
 #include "streams/protocol/kafka/admin/quorum.h"
 #include "streams/protocol/kafka/admin/quotas.h"
 #include "streams/protocol/kafka/admin/reassignments.h"
@@ -90,6 +91,7 @@ void read_body(const kafka::RequestHeader& header, std::string_view body) {
     case ApiKey::describe_topic_partitions: (void)kafka::read_topic_page(body, header); break;
     case ApiKey::list_config_resources: (void)kafka::read_config_resources(body, header); break;
     case ApiKey::describe_quorum: (void)kafka::read_quorum(body, header); break;
+    case ApiKey::alter_replica_log_dirs: (void)kafka::read_log_dir_moves(body, header); break;
     case ApiKey::elect_leaders: (void)kafka::read_elect(body, header); break;
     case ApiKey::alter_partition_reassignments: (void)kafka::read_reassign(body, header); break;
     case ApiKey::list_partition_reassignments:

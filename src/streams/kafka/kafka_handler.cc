@@ -161,6 +161,7 @@ Task<KafkaHandler::Reply> KafkaHandler::answer(const RequestHeader& header, std:
     case ApiKey::describe_quorum: co_return co_await answer_report(header, body, asking);
     case ApiKey::alter_partition_reassignments:
     case ApiKey::list_partition_reassignments:
+    case ApiKey::alter_replica_log_dirs:
     case ApiKey::elect_leaders: co_return co_await answer_move(header, body, asking);
     case ApiKey::describe_acls:
     case ApiKey::describe_user_scram_credentials:

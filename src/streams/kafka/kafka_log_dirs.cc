@@ -1,15 +1,12 @@
 #include <algorithm>
 
 #include "streams/kafka/kafka_service.h"
+#include "streams/protocol/kafka/admin/log_dir_moves.h"
 
 // How much there is of each partition that this node leads.
 
 namespace drivers {
 namespace {
-
-// kafka-reassign-partitions copies this name into its rollback file. For any other name, it then
-// requests a move between log directories, which a node does not have.
-constexpr const char* kDirectory = "any";
 
 std::int64_t stored_bytes(const stream::StreamRow& row) {
   std::uint64_t bytes = 0;
@@ -26,7 +23,7 @@ ports::Task<kafka::LogDirs> KafkaService::log_dirs(kafka::LogDirsRequest request
     request.topics.emplace();
     for (const std::string& topic : stream::topics(*now)) request.topics->push_back({topic, {}});
   }
-  kafka::LogDirs answer{kDirectory, {}};
+  kafka::LogDirs answer{std::string(kafka::kLogDirectory), {}};
   for (const kafka::TopicPartitions& wanted : *request.topics) {
     kafka::LogDirs::Topic told{wanted.name, {}};
     std::int32_t index = -1;

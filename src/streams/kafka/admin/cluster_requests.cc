@@ -65,6 +65,11 @@ ports::Task<KafkaHandler::Reply> KafkaHandler::answer_move(const kafka::RequestH
     const auto response = co_await on_logic(mover_.list(sender, std::move(request)));
     count_admin_response(response, sender, asking.meter);
     kafka::write_reassignments(out, response);
+  } else if (header.api->key == kafka::ApiKey::alter_replica_log_dirs) {
+    CO_TRY(auto moves, kafka::read_log_dir_moves(body, header));
+    const auto response = co_await on_logic(mover_.confirm_log_dirs(sender, std::move(moves)));
+    count_admin_response(response, sender, asking.meter);
+    kafka::write_log_dir_moves(out, response);
   } else {
     CO_TRY(auto request, kafka::read_elect(body, header));
     const auto response = co_await on_logic(mover_.elect(sender, std::move(request)));

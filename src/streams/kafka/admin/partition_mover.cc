@@ -53,6 +53,16 @@ bool may_see_transfers(const KafkaSender* sender, const std::string& topic) {
   return sender_may(sender, permit::Right::view) || sender_may(sender, permit::Right::see, topic);
 }
 
+/// As in Kafka, the target of a pending reassignment already counts as a replica.
+kafka::ErrorCode log_dir_error(const stream::View& view, core::NodeId self,
+                               const kafka::LogDirMove& move, std::int32_t index) {
+  if (!move.is_known_directory) return kafka::ErrorCode::log_dir_not_found;
+  const stream::StreamRow* row = stream::partition_of(view, move.name, index).row;
+  if (row == nullptr) return kafka::ErrorCode::unknown_topic_or_partition;
+  const bool is_replica = row->owner.node == self || row->transfer == self;
+  return is_replica ? kafka::ErrorCode::none : kafka::ErrorCode::replica_not_available;
+}
+
 }  // namespace
 
 /// Collects the results of one request, and proposes their commands in batches.
@@ -146,6 +156,23 @@ ports::Task<kafka::PartitionResults> PartitionMover::reassign(const KafkaSender*
     }
   }
   co_await batch.flush();
+  co_return batch.take();
+}
+
+ports::Task<kafka::PartitionResults> PartitionMover::confirm_log_dirs(
+    const KafkaSender* sender, std::vector<kafka::LogDirMove> moves) {
+  const auto refusal = co_await admit_change(sender, count_named_partitions(moves));
+  if (refusal) co_return refuse_partitions(moves, refusal->error, refusal->message);
+  Batch batch(context_);
+  for (const kafka::LogDirMove& move : moves) {
+    batch.begin_topic(move.name);
+    for (const std::int32_t index : move.partitions) {
+      const kafka::ErrorCode error =
+          log_dir_error(*context_.view(), context_.life.node, move, index);
+      batch.add({.result = {index, error}});
+      if (batch.is_full()) co_await batch.flush();
+    }
+  }
   co_return batch.take();
 }
 

@@ -6,6 +6,7 @@
 
 #include "streams/engine/context.h"
 #include "streams/kafka/kafka_judge.h"
+#include "streams/protocol/kafka/admin/log_dir_moves.h"
 #include "streams/protocol/kafka/admin/reassignments.h"
 
 namespace drivers {
@@ -22,6 +23,10 @@ class PartitionMover {
                                                 kafka::ReassignRequest request);
   ports::Task<kafka::PartitionResults> elect(const KafkaSender* sender,
                                              kafka::ElectRequest request);
+
+  /// Changes nothing, because a node has one log directory.
+  ports::Task<kafka::PartitionResults> confirm_log_dirs(const KafkaSender* sender,
+                                                        std::vector<kafka::LogDirMove> moves);
 
   /// Lists the pending transfers of partitions, including those that Kafka clients did not start.
   ports::Task<kafka::Reassignments> list(const KafkaSender* sender,

@@ -40,6 +40,7 @@ constexpr std::array kApis{
     Api{ApiKey::describe_acls, 1, 3, 2, 1, "DescribeAcls"},
     Api{ApiKey::describe_configs, 1, 4, 4, 1, "DescribeConfigs"},
     Api{ApiKey::alter_configs, 0, 2, 2, 0, "AlterConfigs"},
+    Api{ApiKey::alter_replica_log_dirs, 1, 2, 2, 1, "AlterReplicaLogDirs"},
     Api{ApiKey::describe_log_dirs, 1, 4, 2, 1, "DescribeLogDirs"},
     Api{kSaslAuthenticate, 0, 2, 2, 0, "SaslAuthenticate"},
     Api{ApiKey::create_partitions, 0, 3, 2, 0, "CreatePartitions"},

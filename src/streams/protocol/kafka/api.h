@@ -38,6 +38,7 @@ enum class ApiKey : std::int16_t {
   describe_acls = 29,
   describe_configs = 32,
   alter_configs = 33,
+  alter_replica_log_dirs = 34,
   describe_log_dirs = 35,
   create_partitions = 37,
   delete_groups = 42,

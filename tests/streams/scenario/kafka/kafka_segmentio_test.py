@@ -3,6 +3,7 @@ import pytest
 import requests
 
 from compacted_topic import PROMPT, Topic
+from conftest import wait_for
 from kafka_clients_test import CODECS, EACH, run
 from kafka_compaction_http_test import offset
 from kafka_go import kafka_go
@@ -11,7 +12,7 @@ from kafka_test import make_topic, new_kafka_node, produce  # noqa: F401
 
 @pytest.fixture
 def node(new_kafka_node):
-    return new_kafka_node(**PROMPT).start()
+    return new_kafka_node(upload_interval_sec=0.1, compact_count=1000, **PROMPT).start()
 
 
 def client(node, command, topic, *words):
@@ -19,11 +20,12 @@ def client(node, command, topic, *words):
 
 
 def write_gaps(topic, count):
-    """Compacts after each write, so that each superseded record becomes a gap batch of its own."""
+    """Uploads each record separately, so that each superseded one becomes a gap batch of its own."""
     producer = topic.producer()
     for _ in range(count):
         topic.write([("hot", "value")], producer)
-        topic.compact()
+        wait_for("the upload", lambda: topic.node.metric("clouduler_backlog_bytes") == 0)
+    topic.compact()
 
 
 def fork(node, name, at):
