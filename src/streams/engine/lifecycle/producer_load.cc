@@ -107,23 +107,29 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
   }
 }
 
-ports::Task<bool> reload_lost_producers(EngineContext& context, core::StreamId id) {
+ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, core::StreamId id) {
   const auto lacks_producers = [&context, id] {
     const ActiveStream* active = context.active.find(id);
     return active != nullptr && active->has_producers && active->producers.has_loss();
   };
   const stream::ViewPtr view = context.view();
   const stream::StreamRow* row = view->find(id);
-  if (row == nullptr || row->extents.empty() || !lacks_producers()) co_return true;
+  if (row == nullptr || row->extents.empty() || !lacks_producers()) co_return core::Result<void>{};
   auto table = co_await stored_producers(context, id, row->extents);
-  if (!has_same_extents(context, id, *row)) co_return false;
-  if (!table) co_return table.error().code != core::Errc::unavailable;
-  if (table->has_loss() || !lacks_producers()) co_return true;
+  if (!has_same_extents(context, id, *row)) {
+    co_return core::fail(core::Errc::conflict, "the extents have changed");
+  }
+  if (!table && table.error().code == core::Errc::unavailable) {
+    co_return tl::unexpected<core::Error>(table.error());
+  }
+  if (!table || table->has_loss() || !lacks_producers()) co_return core::Result<void>{};
   ActiveStream& active = *context.active.find(id);
-  if (active.undo) co_return false;  // Rolling back an append would erase a reloaded producer.
+  // Rolling back an append would erase a reloaded producer.
+  if (active.undo) co_return core::fail(core::Errc::conflict, "an append is under way");
+  complete_undo(active, *table);
   table->take_later(active.producers);
   active.producers = std::move(*table);
-  co_return true;
+  co_return core::Result<void>{};
 }
 
 }  // namespace drivers

@@ -19,7 +19,7 @@ ports::Task<core::Result<stream::ProducerTable>> stored_producers(
 ports::Task<core::Result<void>> load_producers(EngineContext& context, core::StreamId id);
 
 /// Completes the producers of an active stream that were loaded while an object was unreadable.
-/// Returns false if the stream was busy or the store unavailable, so that a retry may help.
-ports::Task<bool> reload_lost_producers(EngineContext& context, core::StreamId id);
+/// Fails only if a retry may help. conflict: the stream was busy. unavailable: the store is.
+ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, core::StreamId id);
 
 }  // namespace drivers

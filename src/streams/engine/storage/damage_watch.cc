@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/drivers/slice.h"
 #include "streams/engine/lifecycle/producer_load.h"
 #include "streams/model/plan/time_plan.h"
 
@@ -37,6 +38,7 @@ ports::Task<void> DamageWatch::pass() {
   forget_unneeded();
   report_new();
   co_await recheck_some();
+  if (std::exchange(has_repair_, false)) co_await reload_producers();
 }
 
 /// Damage ends without a repair when its records are deleted, trimmed or abandoned.
@@ -50,13 +52,16 @@ void DamageWatch::forget_unneeded() {
     for (const auto& [position, block] : damage.blocks) {
       if (!damage.is_missing && !is_live_block(*view, id, block)) damaged.clear(id, block);
     }
-    if (damaged.find(id) == nullptr) reported_.erase(id);
+    if (damaged.find(id) == nullptr && reported_.erase(id) > 0) has_repair_ = true;
   }
 }
 
 void DamageWatch::report_new() {
   for (const auto& [id, damage] : context_.blocks.damaged().all()) {
-    if (!reported_.try_emplace(id, context_.ports.timers.now()).second) continue;
+    const std::uint64_t live = context_.view()->objects.find(id)->live;
+    const auto [known, is_new] = reported_.try_emplace(id, Reported{.live_bytes = live});
+    if (std::exchange(known->second.live_bytes, live) != live) has_repair_ = true;
+    if (!is_new) continue;
     context_.log_line(fmt::format(
         "a data object is missing or corrupt: {}: {}; other records are not affected. List the "
         "unreadable records with `clouduler admin abandon-objects`, and restore them with "
@@ -68,36 +73,38 @@ void DamageWatch::report_new() {
 ports::Task<void> DamageWatch::recheck_some() {
   const core::Time now = context_.ports.timers.now();
   std::vector<std::pair<core::Time, core::ObjectId>> due;
-  for (const auto& [id, at] : reported_) {
-    if (at <= now) due.emplace_back(at, id);
+  for (const auto& [id, known] : reported_) {
+    if (known.next_check <= now) due.emplace_back(known.next_check, id);
   }
   std::ranges::sort(due);
   due.resize(std::min(due.size(), kRechecksPerPass));
   for (const auto& [at, id] : due) {
-    reported_[id] = now + kSweepsBetweenRechecks * context_.options.sweep_interval;
+    reported_[id].next_check = now + kSweepsBetweenRechecks * context_.options.sweep_interval;
     co_await context_.blocks.recheck(id);
-    if (context_.blocks.damaged().find(id) == nullptr) co_await resume(id);
+    if (context_.blocks.damaged().find(id) == nullptr) {
+      reported_.erase(id);
+      has_repair_ = true;
+      const auto object = context_.data_object(id);
+      if (object) context_.log_line("data object " + name_of(*object) + " is readable again");
+    }
     // In an outage, each check lasts until the store's timeout.
     if (context_.ports.timers.now() > now + context_.options.sweep_interval) break;
   }
 }
 
-/// Restores the producer state that the object's streams went on without. After a failure the
-/// object stays in `reported_`, so a later pass retries.
-ports::Task<void> DamageWatch::resume(core::ObjectId object) {
-  const auto known = context_.data_object(object);
-  if (known) {
-    const auto index = co_await context_.blocks.index(object);
-    if (!index) co_return;
-    bool is_done = true;
-    for (const stream::ObjectStream& part : (*index)->streams()) {
-      const bool is_reloaded = co_await reload_lost_producers(context_, part.id);
-      is_done = is_done && is_reloaded;
-    }
-    if (!is_done) co_return;
-    context_.log_line("data object " + name_of(*known) + " is readable again");
+/// Restores the producer state that streams went on without.
+ports::Task<void> DamageWatch::reload_producers() {
+  const stream::ViewPtr view = context_.view();
+  Slice slice(context_.ports.executor);
+  for (const auto& [id, row] : view->streams) {
+    if (slice.is_full()) co_await slice.pause();
+    const ActiveStream* active = context_.active.find(id);
+    if (active == nullptr || !active->producers.has_loss()) continue;
+    const core::Result<void> reloaded = co_await reload_lost_producers(context_, id);
+    if (reloaded) continue;
+    has_repair_ = true;
+    if (reloaded.error().code == core::Errc::unavailable) co_return;
   }
-  reported_.erase(object);
 }
 
 }  // namespace drivers

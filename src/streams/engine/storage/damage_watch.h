@@ -18,13 +18,19 @@ class DamageWatch {
   ports::Task<void> pass();
 
  private:
+  struct Reported {
+    core::Time next_check{};
+    std::uint64_t live_bytes = 0;  // Falls when a repair moves extents to another object.
+  };
+
   void forget_unneeded();
   void report_new();
   ports::Task<void> recheck_some();
-  ports::Task<void> resume(core::ObjectId object);
+  ports::Task<void> reload_producers();
 
   EngineContext& context_;
-  std::map<core::ObjectId, core::Time> reported_;  // With the time of the next check.
+  std::map<core::ObjectId, Reported> reported_;
+  bool has_repair_ = false;  // Since the last complete reload_producers().
 };
 
 }  // namespace drivers

@@ -40,7 +40,9 @@ bool GroupCoordinator::needs_reload(const Shard& shard) const {
   const EngineContext& context = engine_.context();
   return std::ranges::any_of(shard.lost.unreadable, [&](const stream::Extent& extent) {
     const core::StreamId* id = context.view()->names.find(shard.stream);
-    return id == nullptr || !context.blocks.damaged().affects(*id, extent);
+    if (id == nullptr) return true;
+    const auto run = stream::stored_run_at(*context.view(), *id, extent.end - 1);
+    return !run || run->extent != extent || !context.blocks.damaged().affects(*id, extent);
   });
 }
 
