@@ -102,6 +102,7 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   kafka::JoinGroupAnswer answer;
   answer.member = request.member;
   const Found found = co_await look_up(request.group, request.member.empty());
+  note_if_lost(found, request.group);
   answer.error = found.error;
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
@@ -230,6 +231,7 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
 
 ports::Task<ErrorCode> GroupCoordinator::heartbeat(kafka::HeartbeatRequest request) {
   const Found found = co_await look_up(request.group, false);
+  note_if_lost(found, request.group);
   if (found.error != ErrorCode::none) co_return found.error;
   if (!found.entry) co_return ErrorCode::unknown_member_id;
   co_return error_of(

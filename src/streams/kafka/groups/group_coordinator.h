@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -159,7 +160,8 @@ class GroupCoordinator {
     std::map<std::string, std::shared_ptr<Entry>> entries;
     stream::GroupLedger ledger;
     stream::LostCommits lost;
-    AppendLine line;  // Keeps the records that wait for a rewrite in order.
+    std::set<std::string> lost_groups;  // See note_if_lost().
+    AppendLine line;                    // Keeps the records that wait for a rewrite in order.
     ports::Signal changed;
   };
   using ShardPtr = std::shared_ptr<Shard>;
@@ -203,7 +205,8 @@ class GroupCoordinator {
   core::Result<core::Offset> skip_unreadable(Shard& shard, core::Offset from,
                                              const core::Result<stream::ReadReply>& read);
   bool needs_reload(const Shard& shard) const;
-  void prevent_reset(const Shard& shard, const std::string& topic,
+  static void note_if_lost(const Found& found, const std::string& group);
+  void prevent_reset(const Shard& shard, const std::string& group, const std::string& topic,
                      kafka::OffsetFetchAnswer::Partition& fetched) const;
 
   // Groups whose partitions the server shares out, group_consumers.cc.

@@ -46,11 +46,20 @@ bool GroupCoordinator::needs_reload(const Shard& shard) const {
   });
 }
 
+/// Call for a request of a member. If its group does not exist, a rewind has lost the whole group.
+void GroupCoordinator::note_if_lost(const Found& found, const std::string& group) {
+  constexpr std::size_t kMaxLostGroups = 1'000;  // Of one shard; clients choose the names.
+  if (!found.shard || found.entry || found.shard->rewinds == 0) return;
+  if (found.shard->lost_groups.size() < kMaxLostGroups) found.shard->lost_groups.insert(group);
+}
+
 /// A consumer that gets no offset, or a trimmed one, may reset to the end and skip records.
-void GroupCoordinator::prevent_reset(const Shard& shard, const std::string& topic,
+void GroupCoordinator::prevent_reset(const Shard& shard, const std::string& group,
+                                     const std::string& topic,
                                      kafka::OffsetFetchAnswer::Partition& fetched) const {
   const auto kept = std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
-  if (!shard.lost.may_lack_offsets(wall_now(), kept.count())) return;
+  if (!shard.lost_groups.contains(group) && !shard.lost.may_lack_offsets(wall_now(), kept.count()))
+    return;
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = stream::partition_of(*view, topic, fetched.index).row;
   if (row == nullptr || fetched.error != kafka::ErrorCode::none) return;

@@ -38,6 +38,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
     kafka::OffsetCommitRequest request) {
   const bool is_alone = request.generation < 0;  // It assigns partitions itself.
   const Found found = co_await look_up(request.group, is_alone);
+  note_if_lost(found, request.group);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && !found.entry) error = ErrorCode::illegal_generation;
   if (error == ErrorCode::none) error = may_commit(*found.entry, request);
@@ -134,7 +135,7 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
         named.name = topic.name;
         for (const std::int32_t index : topic.partitions) {
           named.partitions.push_back(tell(topic.name, index));
-          prevent_reset(*found.shard, topic.name, named.partitions.back());
+          prevent_reset(*found.shard, wanted.id, topic.name, named.partitions.back());
         }
       }
     } else {
@@ -184,6 +185,7 @@ ports::Task<void> GroupCoordinator::forget_leftovers(ShardPtr shard) {
 /// From here on the group is another one, whoever comes while the log is told.
 ports::Task<core::Result<void>> GroupCoordinator::remove_group(ShardPtr shard, std::string name) {
   const auto removed = shard->entries.extract(name);
+  shard->lost_groups.erase(name);
   stream::GroupRecord removal = stream::StoredRemoval{name};
   const auto done = co_await store(shard, std::move(removal));
   if (!done && !removed.empty()) shard->entries.try_emplace(name, removed.mapped());

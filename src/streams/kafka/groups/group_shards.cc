@@ -118,7 +118,8 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
 /// Its own record first: with it the stream is this life's, and what is read then is all there is.
 ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
   shard->rewinds = engine_.context().view()->nodes.abandoned.size();
-  const auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
+  const auto opening =
+      stream::opening_of(*engine_.context().view(), engine_.context().life.node, shard->rewinds);
   std::vector<std::string> values{stream::encode_group_record(opening)};
   CO_TRY_VOID(co_await append(*shard, std::move(values)));
   const stream::ViewPtr view = engine_.context().view();
@@ -224,7 +225,8 @@ ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
   std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
   if (batches.empty()) batches.emplace_back();
-  auto opening = stream::opening_of(engine_.context().life.node, shard->rewinds);
+  auto opening =
+      stream::opening_of(*engine_.context().view(), engine_.context().life.node, shard->rewinds);
   opening.abandoned_ms = shard->lost.abandoned_ms;
   batches.front().insert(batches.front().begin(), stream::encode_group_record(opening));
   std::optional<core::Offset> first;

@@ -10,6 +10,8 @@ namespace stream {
 namespace {
 
 constexpr int kNodeIdBits = 32;
+// A loss mark has the time of the operator's machine, from before the nodes applied it.
+constexpr core::WallMs kLossTimeMarginMs = 60'000;
 
 const StreamRow* partition_row(const View& view, const StoredOffset& offset) {
   if (offset.stream != 0) return view.find(core::StreamId{offset.stream});
@@ -25,7 +27,8 @@ bool lower_to(StoredOffset& offset, std::optional<core::Offset> end) {
 
 }  // namespace
 
-StoredOpening opening_of(core::NodeId node, std::size_t rewinds) {
+StoredOpening opening_of(const View& view, core::NodeId node, std::size_t rewinds) {
+  if (rewinds == 0 && view.nodes.cluster.format_level < kLossFormat) return {raw(node)};
   return {(std::uint64_t{rewinds + 1} << kNodeIdBits) | raw(node)};
 }
 
@@ -77,7 +80,7 @@ bool GroupReplay::precedes_any_rewind() const {
 }
 
 bool GroupReplay::precedes_loss(const Loss& mark, core::WallMs written_ms) const {
-  if (!known_) return written_ms <= mark.at_ms;
+  if (!known_) return written_ms - kLossTimeMarginMs <= mark.at_ms;
   const auto& all = view_.nodes.abandoned;
   const auto entry = std::ranges::find(all, mark.life);
   return entry != all.end() && precedes_rewind(static_cast<std::size_t>(entry - all.begin()));

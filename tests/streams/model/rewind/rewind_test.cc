@@ -65,7 +65,7 @@ class RewindTest : public testing::Test {
     return {"g", {{"orders", 0, offset, -1, "", raw(kOrders)}}, ++now_ms};
   }
   GroupLedger load() {
-    write(opening_of(kFirst.node, view.nodes.abandoned.size()));
+    write(opening_of(view, kFirst.node, view.nodes.abandoned.size()));
     GroupLedger ledger;
     GroupReplay replay(view, *view.find(shard), ledger, now_ms);
     for (const auto& [record, epoch] : records) replay.apply(record, epoch);
@@ -179,6 +179,7 @@ TEST_F(RewindTest, AnUpgradeKeepsCommitsThatFollowedAnOldLoss) {
   abandon(kOrders);
   EXPECT_EQ(committed(), 30);
   write(StoredOpening{1});
+  now_ms += kHourMs;
   write(commit_of(200));
   EXPECT_EQ(committed(), 200);
 }
@@ -257,6 +258,16 @@ TEST_F(RewindTest, EarlierLossesAreStoredOnlyFromLevel11) {
       tests::golden("streams/stream_row_11_losses.bin", core::encoded(orders()));
   EXPECT_EQ(stored, core::encoded(orders()));
   EXPECT_EQ(core::decoded<StreamRow>(stored).value(), orders());
+}
+
+TEST_F(RewindTest, BelowLevel11OnlyARewindChangesTheStoredValues) {
+  view.nodes.cluster.format_level = kLossFormat - 1;
+  EXPECT_EQ(opening_of(view, kFirst.node, 0), StoredOpening{1});
+  restore(view);
+  const std::string opening = encode_group_record(opening_of(view, kFirst.node, 1));
+  EXPECT_EQ(tests::golden("streams/rewind_opening.bin", opening), opening);
+  const std::string rewinds = core::encoded(view.nodes.abandoned);
+  EXPECT_EQ(tests::golden("streams/rewind_list.bin", rewinds), rewinds);
 }
 
 }  // namespace rewind_test

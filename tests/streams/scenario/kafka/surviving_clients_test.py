@@ -182,9 +182,11 @@ def follow_with_kafka_python(servers, group, seen, stop):
             seen.update(record.value for records in consumer.poll(200).values() for record in records)
 
 
-@pytest.mark.parametrize("refills_first", [True, pytest.param(False, marks=pytest.mark.long)])
-@pytest.mark.parametrize("rewind", [restore, abandon_wal, pytest.param(recover_with_loss, marks=pytest.mark.long)])
-def test_running_consumers_receive_all_new_records(source, rewind, refills_first):
+@pytest.mark.parametrize(("rewind", "new_records", "keeps_groups"), [
+    (restore, 500, True), (abandon_wal, 500, False),
+    *(pytest.param(*case, marks=pytest.mark.long) for case in [
+        (restore, 50, True), (restore, 500, False), (abandon_wal, 50, True), (recover_with_loss, 500, True)])])
+def test_running_consumers_receive_all_new_records(source, rewind, new_records, keeps_groups):
     """All of them have auto.offset.reset=latest, so a reset would skip records."""
     followers = dict.fromkeys(LIBRDKAFKA_GROUPS, follow_with_librdkafka) | {"python": follow_with_kafka_python}
     seen = {group: set() for group in followers}
@@ -195,18 +197,20 @@ def test_running_consumers_receive_all_new_records(source, rewind, refills_first
             wait_for(f"records in group {group}", lambda group=group, running=running:
                      running.result() if running.done() else seen[group] >= set(wanted), 60)
 
+    save(source)
     for group in followers:
         commit(source, group, 0)
     with concurrent.futures.ThreadPoolExecutor(len(followers)) as pool:
         runs = {group: pool.submit(follow, source.kafka, group, seen[group], stop) for group, follow in followers.items()}
         try:
             wait_until_received(values("kept", 30))
-            save(source)
+            if keeps_groups:
+                save(source)
             produce(source.kafka, "t", values("lost", 160))
             wait_until_received(values("lost", 160))
             rewind(source)
             elsewhere = f"127.0.0.1:{free_port()}"
-            new = values("new", 500 if refills_first else 50)
+            new = values("new", new_records)
             source.start(kafka_listen=elsewhere)
             produce(elsewhere, "t", new)
             source.restart(kafka_listen=source.kafka)
