@@ -166,7 +166,7 @@ ports::Task<int> run_recovery(ports::asio::any_io_executor executor, RecoverRequ
     if (request.is_json) (void)print(recovery_json(*surveyed, clusters, false));
     co_return complain(kRecoverCommand, "nothing was changed; " + reason, kUsage);
   }
-  const auto report = co_await replace_log(stores, request, *surveyed);
+  auto report = co_await replace_log(stores, request, *surveyed);
   if (!report) {
     co_return complain(kRecoverCommand,
                        report.error().context +
@@ -174,6 +174,7 @@ ports::Task<int> run_recovery(ports::asio::any_io_executor executor, RecoverRequ
                            "command has succeeded",
                        kFailed);
   }
+  warn_of_other_database(clusters, request.options.database, *report);
   co_return finish(kRecoverCommand,
                    print(request.is_json ? recovery_json(*report, clusters, true)
                                          : recovered_text(*report, *surveyed, clusters)));
