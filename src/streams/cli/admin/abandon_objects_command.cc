@@ -65,7 +65,13 @@ ports::Task<core::Result<void>> collect_object_losses(ports::asio::any_io_execut
     request.body["from"] = from;
     request.body["accept_loss"] = options.accepts_loss;
     request.body["timeout_ms"] = left.count();
-    CO_TRY(LossJson page, co_await ask_admin(client, std::move(request)));
+    auto response = co_await ask_admin(client, std::move(request));
+    if (!response && Clock::now() >= deadline) {
+      response.error().context +=
+          "; --timeout has ended, so check the node and its object store, and run the command "
+          "again";
+    }
+    CO_TRY(LossJson page, std::move(response));
     if (!page.is_object() || !page["checked_objects"].is_number_unsigned()) {
       co_return core::fail(core::Errc::invalid,
                            "unexpected response; check that --admin-endpoint is the admin listener "

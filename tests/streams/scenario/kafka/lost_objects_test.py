@@ -5,6 +5,7 @@ import pytest
 import requests
 from confluent_kafka import Consumer, KafkaError, TopicPartition
 
+import golden_directories
 from cluster import TYPE, append, create, text_of
 from conftest import wait_for
 from damage_test import flip_byte_of
@@ -137,6 +138,20 @@ def test_a_refused_key_a_missing_bucket_and_a_hanging_store_are_no_damage(new_no
         finally:
             s3.resume()
         assert node.metric("clouduler_damaged_objects") == 0 and text_of(node, "s") == "intact"
+
+
+def test_an_upgraded_cluster_goes_around_damage_and_abandons_only_after_finalizing(new_node):
+    node = new_node(**FAST, compact_count=2)
+    golden_directories.unpack("a12c56b-stopped", node.dir)
+    files_of(node.dir / "data/objects/data")[0].unlink()
+    node.start()
+    wait_for("a merge", lambda: node.metric("clouduler_compactions_total") > 0)
+    expected = ranges_of(abandon(node, "--json", status=2))
+    assert expected and "admin finalize-upgrade" in abandon(node, "--i-accept-loss", status=1).stderr
+    admin("finalize-upgrade", "--admin-endpoint", node.admin_url)
+    assert ranges_of(abandon(node, "--json", "--i-accept-loss")) == expected
+    assert node.metric("clouduler_damaged_objects") == 0
+    assert_fsck_is_clean("--online", "--admin-endpoint", node.admin_url)
 
 
 def test_the_route_refuses_malformed_requests(node):
