@@ -152,7 +152,7 @@ def test_objects_are_repaired_or_abandoned(site, book):
     behind_gap = re.search(r"\d{16}_\d{16}", book.next("--i-accept-loss"))[0]
     assert " 0 damaged" in book.next("fsck")
     assert behind_gap in book.run("clouduler admin stream orders")
-    assert book.run(f"clouduler stream read orders --offset {behind_gap}").strip() == "third"
+    assert book.run(f"clouduler stream read orders --offset {behind_gap} 2>/dev/null") == "third"
 
 
 @follows("A write-ahead log is lost")
