@@ -4,6 +4,8 @@
 #include <array>
 #include <charconv>
 
+#include "streams/adapters/s3/xml.h"
+
 namespace adapters::s3 {
 namespace {
 
@@ -82,9 +84,9 @@ bool rejects_credentials(const Answer& answer, std::string_view code, bool is_ob
 }
 
 bool refuses_access(const Answer& answer, Meaning meaning) {
-  constexpr int kForbidden = 403;  // Lower statuses report a wrong key, token or region.
+  // The status does not decide this: versitygw responds to an unknown key with 404.
   return answer.is_untrusted || meaning == Meaning::skewed ||
-         (meaning == Meaning::refused && answer.status <= kForbidden);
+         (meaning == Meaning::refused && parse_error(answer.body).code != "NoSuchBucket");
 }
 
 std::optional<ContentRange> parse_content_range(std::string_view value) {
