@@ -94,7 +94,7 @@ core::Result<core::ClusterIdentity> find_droppable_cluster(const BackupCatalog& 
   }
   return core::fail(core::Errc::invalid,
                     fmt::format("the repository has no backup of cluster {}; `clouduler admin "
-                                "backups --from URL` shows the identities in the column CLUSTER",
+                                "backups --from URL` shows the identities in the column `cluster`",
                                 text));
 }
 
