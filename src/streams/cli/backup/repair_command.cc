@@ -38,21 +38,33 @@ int print_repair_report(const RepositoryCall& call, const drivers::RepairReport&
                                  {"repaired", nlohmann::ordered_json::array()},
                                  {"unrepaired", nlohmann::ordered_json::array()},
                                  {"abandoned", missing_records_json(abandoned)}};
-  std::string text = missing_records_text("abandoned earlier, and stays lost", abandoned);
+  std::string text = missing_records_text("abandoned", abandoned);
   for (const drivers::RepairedObject& one : report.repaired) {
     json["repaired"].push_back(repair_target_json(one.target));
     json["repaired"].back()["backup"] = one.backup;
     text += fmt::format("repaired {} from backup {}\n", repair_target_name(one.target), one.backup);
   }
+  bool can_restore_more = false;
   for (const stream::RepairTarget& target : report.unrepaired) {
     json["unrepaired"].push_back(repair_target_json(target));
     text += fmt::format("not repaired: {}\n", one_line(target.reason));
     text += missing_records_text("  unreadable", as_missing_records(target.ranges));
+    const auto restorable = as_missing_records(target.restorable);
+    json["unrepaired"].back()["restorable"] = missing_records_json(restorable);
+    text += missing_records_text("  restorable with --i-accept-loss", restorable);
+    can_restore_more = can_restore_more || !restorable.empty();
   }
   text += fmt::format("checked {} data objects; repaired: {}, not repaired: {}\n", report.checked,
                       report.repaired.size(), report.unrepaired.size());
   const int status = call.print(json, text);
   if (report.unrepaired.empty()) return status;
+  if (can_restore_more) {
+    return complain(kRepairCommand,
+                    "the backups have only the older of the unreadable records. Add "
+                    "--i-accept-loss to restore those and abandon the newer ones. Do not run "
+                    "`clouduler admin abandon-objects` before that, because it abandons both",
+                    kFailed);
+  }
   return complain(
       kRepairCommand,
       fmt::format("{} has no replacement for {} of the damaged objects. Try another repository, or "
@@ -63,10 +75,11 @@ int print_repair_report(const RepositoryCall& call, const drivers::RepairReport&
 }
 
 ports::Task<core::Result<int>> repair_cluster(const RepositoryCall& call, Endpoints nodes,
-                                              std::string id) {
+                                              std::string id, bool accepts_loss) {
   core::Random random(system_random_number());
   drivers::BackupClientSetup setup = backup_client_setup(call, nodes, random);
-  CO_TRY(const auto report, co_await drivers::repair_objects(std::move(setup), std::move(id)));
+  CO_TRY(const auto report,
+         co_await drivers::repair_objects(std::move(setup), std::move(id), accepts_loss));
   co_return print_repair_report(call, report);
 }
 
@@ -75,8 +88,11 @@ int run_admin_repair(const Invocation& invocation) {
   if (!nodes) return complain(kRepairCommand, nodes.error());
   const auto id = chosen_backup(invocation.flags);
   if (!id) return complain(kRepairCommand, id.error());
+  const auto accepts_loss = invocation.flags.on("i-accept-loss");
+  if (!accepts_loss) return complain(kRepairCommand, accepts_loss.error());
   const RepositoryWork work = [&](const RepositoryCall& call) {
-    return repair_cluster(call, *nodes, *id);
+    return repair_cluster(call, *nodes, *id,
+                          *accepts_loss && invocation.flags.is_typed("i-accept-loss"));
   };
   return run_on_repository(kRepairCommand, invocation.flags, RepositoryAccess::read, work);
 }
@@ -90,6 +106,9 @@ CommandSpec admin_repair_command() {
           .flags = admin_flags(
               {repository_flags().front(),
                {"backup", "ID", "", "Use only this backup (default: all backups, newest first)"},
+               {"i-accept-loss", "", "",
+                "If a backup has only a stream's older records in a damaged object, restore those "
+                "and abandon the newer unreadable ones"},
                progress_timeout_flag("120")}),
           .examples =
               "  # Repair a running cluster\n"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/state/retention.h"
 
 namespace stream {
@@ -45,20 +46,24 @@ const ManifestObject* find_same_object(const BackupManifest& manifest, const Vie
 std::vector<Extent> find_same_records(const View& view, const DamagedExtent& damaged) {
   const StreamRow* row = find_same_stream(view, damaged);
   const Extent& wanted = damaged.extent;
-  if (row == nullptr || !damaged.epoch || epoch_at(*row, wanted.end - 1) != damaged.epoch)
-    return {};
+  if (row == nullptr) return {};
   std::vector<Extent> found;
   std::uint64_t bytes = 0;
   for (const Extent& extent : row->extents) {
-    if (extent.base < wanted.base || extent.end > wanted.end) continue;
-    if (extent.is_lost()) return {};
+    if (extent.base < wanted.base) continue;
+    if (extent.is_lost() || extent.end > wanted.end) break;
     found.push_back(extent);
     bytes += extent.bytes;
   }
-  const bool is_same =
-      !found.empty() && found.front().base == wanted.base && found.back().end == wanted.end &&
-      bytes == wanted.bytes &&
-      std::ranges::max(found, {}, &Extent::newest_ms).newest_ms == wanted.newest_ms;
+  if (found.empty() || found.front().base != wanted.base) return {};
+  const core::Offset end = found.back().end;
+  const auto epoch = epoch_at({.name = "", .owner = {}, .epochs = damaged.epochs}, end - 1);
+  if (!epoch || epoch != epoch_at(*row, end - 1)) return {};
+  const core::WallMs newest_ms = std::ranges::max(found, {}, &Extent::newest_ms).newest_ms;
+  // The size of a part cannot show whether key compaction has erased records, but the revision can.
+  const bool is_same = end == wanted.end ? bytes == wanted.bytes && newest_ms == wanted.newest_ms
+                                         : bytes < wanted.bytes && newest_ms <= wanted.newest_ms &&
+                                               cleaner_row(*row).revision == damaged.revision;
   return is_same ? found : std::vector<Extent>();
 }
 

@@ -17,8 +17,9 @@ struct DamagedExtent {
   core::StreamId stream{};
   std::string name;
   core::WallMs created_ms = 0;
-  std::optional<core::Epoch> epoch{};  // At which its last record was written.
+  std::vector<EpochStart> epochs{};
   Extent extent;
+  std::uint64_t revision = 0;  // See CleanerRow.
   bool operator==(const DamagedExtent&) const = default;
 };
 
@@ -28,6 +29,8 @@ struct RepairTarget {
   std::string reason{};
   std::vector<DamagedExtent> extents{};
   std::vector<LostRange> ranges{};
+  /// The records that a backup can restore if the loss of newer ones is accepted.
+  std::vector<LostRange> restorable{};
   bool operator==(const RepairTarget&) const = default;
 };
 
@@ -53,7 +56,8 @@ struct RepairChunk {
 struct RepairOrder {
   std::uint64_t upload = 0;
   core::ObjectId object{};
-  bool is_copy = false;  // False: the upload has only the records of some damaged extents.
+  bool is_copy = false;       // False: the upload has only the records of some damaged extents.
+  bool accepts_loss = false;  // See plan_rebuild.
   bool operator==(const RepairOrder&) const = default;
 };
 
@@ -62,7 +66,7 @@ struct RepairOrder {
 const ManifestObject* find_same_object(const BackupManifest& manifest, const View& view,
                                        const RepairTarget& target);
 
-/// Returns the backup's extents that have exactly the records of `damaged`, or none.
+/// Returns the backup's extents that have all records of `damaged` or its first ones, or none.
 std::vector<Extent> find_same_records(const View& view, const DamagedExtent& damaged);
 
 /// Null if the manifest does not list the object.

@@ -7,9 +7,9 @@
 
 #include "base/drivers/slice.h"
 #include "streams/engine/storage/object_writer.h"
+#include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/whole_object.h"
-#include "streams/model/state/retention.h"
 #include "streams/node/loss/object_inspection.h"
 
 namespace drivers {
@@ -54,26 +54,10 @@ stream::RepairTarget make_repair_target(const stream::View& view, core::ObjectId
                               .ranges = stream::affected_ranges(view, damage.losses)};
   for (const stream::ExtentLoss& loss : damage.losses) {
     const stream::StreamRow& row = *view.find(loss.stream);
-    target.extents.push_back({loss.stream, row.name, row.created_ms,
-                              stream::epoch_at(row, loss.from.end - 1), loss.from});
+    target.extents.push_back({loss.stream, row.name, row.created_ms, row.epochs, loss.from,
+                              stream::cleaner_row(row).revision});
   }
   return target;
-}
-
-/// Pairs each stream of the replacement with the damaged extent that has the same records.
-core::Result<std::vector<stream::StreamRewrite>> plan_repair_rewrites(
-    const stream::RepairTarget& target, const core::Bytes& bytes) {
-  TRY(const auto index, stream::parse_whole_index(object_to_repair(target), bytes));
-  std::vector<stream::StreamRewrite> rewrites;
-  for (const stream::DamagedExtent& damaged : target.extents) {
-    const stream::ObjectStream* part = index.find(damaged.stream);
-    stream::Extent to = damaged.extent;
-    if (part == nullptr || part->base != to.base || part->end != to.end || part->bytes != to.bytes)
-      continue;
-    to.position = part->position;
-    rewrites.push_back({damaged.stream, {damaged.extent}, to});
-  }
-  return rewrites;
 }
 
 }  // namespace
@@ -184,15 +168,17 @@ Task<core::Result<ObjectRepairer::Damage>> ObjectRepairer::replace(stream::Repai
   const stream::DataObject object = object_to_repair(*before.damage);
   const auto checked = stream::check_whole_object(object, bytes);
   if (!checked) co_return wrong_replacement(checked.error().context);
+  std::vector<stream::LostRange> restorable;
   if (order.is_copy) {
     CO_TRY_VOID(co_await put_back(before, bytes));
   } else {
-    CO_TRY_VOID(co_await move_extents(*before.damage, bytes));
+    CO_TRY(restorable, co_await rebuild(before, bytes, order.accepts_loss));
   }
   CO_TRY(Inspection after, co_await inspect(order.object));
   if (after.damage != before.damage) {
     context_.log_line("repaired records from a backup in data object " + name_of(object));
   }
+  if (after.damage) after.damage->restorable = std::move(restorable);
   co_return std::move(after.damage);
 }
 
@@ -218,38 +204,56 @@ Task<core::Result<void>> ObjectRepairer::put_back(Inspection found, core::Bytes 
   co_return written;
 }
 
-/// Stores the records in a new object, and commits that object as a merge does.
-Task<core::Result<void>> ObjectRepairer::move_extents(stream::RepairTarget target,
-                                                      core::Bytes bytes) {
-  CO_TRY(auto rewrites, plan_repair_rewrites(target, bytes));
-  if (rewrites.empty()) co_return core::Result<void>();
+Task<core::Result<std::vector<stream::LostRange>>> ObjectRepairer::rebuild(Inspection found,
+                                                                           core::Bytes bytes,
+                                                                           bool accepts_loss) {
+  if (accepts_loss && context_.view()->nodes.cluster.format_level < stream::kLossFormat) {
+    co_return core::fail(Errc::conflict, fmt::format("abandoning records needs format level {}; "
+                                                     "run `clouduler admin finalize-upgrade` first",
+                                                     stream::kLossFormat));
+  }
   ObjectWriter writer(context_);
   CO_TRY(const core::ObjectId id, co_await writer.reserve());
-  for (stream::StreamRewrite& rewrite : rewrites) rewrite.to.object = id;
-  const stream::BuiltObject built{
-      stream::rename_object(bytes, writer.object(id)), bytes.size(), {}};
-  auto stored = co_await writer.store(id, built);
-  if (stored) {
-    const auto read =
-        co_await context_.ports.store.get_range(name_of(writer.object(id)), 0, built.size);
-    stored = read.and_then([&](const core::Bytes& copy) {
-      return stream::check_whole_object(writer.object(id), copy);
-    });
+  const stream::DataObject object = writer.object(id);
+  const auto plan = stream::plan_rebuild(*found.damage, found.stored.value_or(core::Bytes()), bytes,
+                                         object, accepts_loss);
+  const bool has_work = plan && !plan->rewrites.empty();
+  core::Result<void> committed;
+  if (has_work) committed = co_await commit(object, *plan);
+  if (has_work && committed) {
+    writer.done(id);
+  } else {
+    co_await writer.abandon(id);  // This has no effect on an object that was committed after all.
   }
-  if (stored) {
-    const stream::Command command =
-        stream::CompactObjects{context_.life, id, built.size, std::move(rewrites)};
+  if (!plan) co_return wrong_replacement(plan.error().context);
+  CO_TRY_VOID(committed);
+  co_return plan->restorable;
+}
+
+/// After a crash between the two commands, the next repair finds the split extent in the backup.
+Task<core::Result<void>> ObjectRepairer::commit(stream::DataObject object,
+                                                const stream::RebuildPlan& plan) {
+  ObjectWriter writer(context_);
+  CO_TRY_VOID(co_await writer.store(object.id, plan.built));
+  CO_TRY(const core::Bytes copy,
+         co_await context_.ports.store.get_range(name_of(object), 0, plan.built.size));
+  CO_TRY_VOID(stream::check_whole_object(object, copy));
+  std::vector<stream::Command> commands;
+  if (!plan.losses.empty())
+    commands.emplace_back(stream::AbandonRecords{context_.life, plan.losses});
+  commands.emplace_back(
+      stream::CompactObjects{context_.life, object.id, plan.built.size, plan.rewrites});
+  for (const stream::Command& command : commands) {
     CO_TRY(const cmdlog::Outcome outcome,
            co_await context_.ports.proposer.propose_until_known(command));
-    if (outcome.holds()) {
-      writer.done(id);
-      co_return stored;
-    }
-    stored = core::fail(Errc::unavailable,
-                        "the streams changed or this node was fenced during the repair");
+    if (outcome.holds()) continue;
+    co_return core::fail(Errc::unavailable,
+                         "the streams changed or this node was fenced during the repair");
   }
-  co_await writer.abandon(id);
-  co_return stored;
+  for (const stream::LostRange& range : stream::affected_ranges(*context_.view(), plan.losses)) {
+    context_.log_line("an operator abandoned the records of " + describe(range));
+  }
+  co_return co_await context_.make_durable();
 }
 
 }  // namespace drivers

@@ -5,8 +5,7 @@
 #include <string>
 
 #include "streams/engine/context.h"
-#include "streams/model/object/builder.h"
-#include "streams/model/repository/repair_plan.h"
+#include "streams/model/repository/rebuild_plan.h"
 
 namespace drivers {
 
@@ -42,7 +41,12 @@ class ObjectRepairer {
   ports::Task<core::Result<Inspection>> inspect(core::ObjectId id);
   ports::Task<core::Result<Damage>> replace(stream::RepairOrder order, core::Bytes bytes);
   ports::Task<core::Result<void>> put_back(Inspection found, core::Bytes bytes);
-  ports::Task<core::Result<void>> move_extents(stream::RepairTarget target, core::Bytes bytes);
+  /// Returns RebuildPlan::restorable.
+  ports::Task<core::Result<std::vector<stream::LostRange>>> rebuild(Inspection found,
+                                                                    core::Bytes bytes,
+                                                                    bool accepts_loss);
+  ports::Task<core::Result<void>> commit(stream::DataObject object,
+                                         const stream::RebuildPlan& plan);
 
   EngineContext& context_;
   std::map<std::uint64_t, Upload> uploads_;

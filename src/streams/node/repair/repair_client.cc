@@ -19,19 +19,22 @@ namespace {
 constexpr std::size_t kRepairChunkBytes = 1u << 20;
 constexpr core::Time kRepairRetryPause = std::chrono::milliseconds(250);
 constexpr core::Time kRepairNoticeInterval = std::chrono::seconds(5);
+constexpr core::ObjectId kFirstObjectId{0};
+constexpr core::ObjectId kBeyondAllObjects{~std::uint64_t{0}};
 
 class RepairClient {
  public:
   RepairClient(BackupClientSetup setup, std::string id)
       : setup_(std::move(setup)), chosen_(std::move(id)), routes_(setup_.nodes.front()) {}
 
-  Task<core::Result<RepairReport>> run() {
+  Task<core::Result<RepairReport>> run(bool accepts_loss) {
     CO_TRY(const std::vector<std::string> backups, co_await list_backups());
-    CO_TRY_VOID(co_await scan());
-    for (const std::string& id : backups) {
-      if (report_.unrepaired.empty()) break;
-      const auto tried = co_await repair_from(id);
-      CO_TRY_VOID(skip_if_unusable(id, tried));
+    CO_TRY_VOID(co_await scan(kFirstObjectId));
+    CO_TRY_VOID(co_await repair_from_each(backups));
+    if (accepts_loss) {  // Only now, because an older backup might have avoided the loss.
+      is_abandoning_ = true;
+      CO_TRY_VOID(co_await repair_from_each(backups));
+      CO_TRY_VOID(co_await scan(kBeyondAllObjects));  // Updates the abandoned ranges.
     }
     co_return report_;
   }
@@ -81,9 +84,9 @@ class RepairClient {
     }
   }
 
-  Task<core::Result<void>> scan() {
+  Task<core::Result<void>> scan(core::ObjectId first) {
     core::Time noticed = setup_.timers.now();
-    for (std::optional<core::ObjectId> from = core::ObjectId{}; from;) {
+    for (std::optional<core::ObjectId> from = first; from;) {
       const Step step = [this, from] {
         return routes_.post("repair/scan", fmt::format(R"({{"object":{}}})", raw(*from)));
       };
@@ -96,6 +99,15 @@ class RepairClient {
       if (setup_.timers.now() - noticed < kRepairNoticeInterval) continue;
       noticed = setup_.timers.now();
       setup_.on_notice(fmt::format("checked {} data objects", report_.checked));
+    }
+    co_return core::Result<void>();
+  }
+
+  Task<core::Result<void>> repair_from_each(std::vector<std::string> backups) {
+    for (const std::string& id : backups) {
+      if (report_.unrepaired.empty()) break;
+      const auto tried = co_await repair_from(id);
+      CO_TRY_VOID(skip_if_unusable(id, tried));
     }
     co_return core::Result<void>();
   }
@@ -121,7 +133,8 @@ class RepairClient {
   /// Sets `damage` to the damage that remains.
   Task<core::Result<void>> repair_object(RepairSource& source, Damage& damage) {
     CO_TRY(std::string bytes, co_await source.copy_of(*damage));
-    const stream::RepairOrder order{setup_.random.next(), damage->object.id, !bytes.empty()};
+    const stream::RepairOrder order{setup_.random.next(), damage->object.id, !bytes.empty(),
+                                    is_abandoning_};
     // After a restore, both clusters can have other records at the same offsets and epochs.
     const bool is_same_history = source.backup().cluster == damage->cluster || !chosen_.empty();
     if (bytes.empty() && is_same_history) {
@@ -132,7 +145,10 @@ class RepairClient {
     auto response = co_await retry(step);
     if (!response && routes_.last_status() == 400) response.error().code = Errc::corrupt;
     CO_TRY_VOID(response);
+    const stream::RepairTarget before = *damage;
     CO_TRY(damage, core::decoded<Damage>(*response));
+    // A newer backup has offered more than this one can.
+    if (damage && damage->extents == before.extents && !before.restorable.empty()) damage = before;
     co_return core::Result<void>();
   }
 
@@ -153,14 +169,16 @@ class RepairClient {
   BackupRoutes routes_;
   std::size_t failures_ = 0;
   bool has_reached_node_ = false;
+  bool is_abandoning_ = false;
   RepairReport report_;
 };
 
 }  // namespace
 
-Task<core::Result<RepairReport>> repair_objects(BackupClientSetup setup, std::string id) {
+Task<core::Result<RepairReport>> repair_objects(BackupClientSetup setup, std::string id,
+                                                bool accepts_loss) {
   RepairClient client(std::move(setup), std::move(id));
-  co_return co_await client.run();
+  co_return co_await client.run(accepts_loss);
 }
 
 }  // namespace drivers

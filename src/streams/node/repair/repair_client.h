@@ -22,6 +22,8 @@ struct RepairReport {
 
 /// Has a node check all data objects, and repairs the damaged ones from the backup `id`, or from
 /// any backup if `id` is empty. It can be killed at any point and run again.
-ports::Task<core::Result<RepairReport>> repair_objects(BackupClientSetup setup, std::string id);
+/// With `accepts_loss`, it also restores RepairTarget::restorable.
+ports::Task<core::Result<RepairReport>> repair_objects(BackupClientSetup setup, std::string id,
+                                                       bool accepts_loss = false);
 
 }  // namespace drivers

@@ -19,7 +19,7 @@ class RepairSource {
   /// Returns the damaged object as it was written.
   ports::Task<core::Result<std::string>> copy_of(stream::RepairTarget target);
 
-  /// Returns a new object with those damaged extents whose records the backup has in other objects.
+  /// Returns a new object with the records of damaged extents that the backup has in other objects.
   ports::Task<core::Result<std::string>> rebuild(stream::RepairTarget target);
 
  private:

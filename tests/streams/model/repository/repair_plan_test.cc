@@ -11,7 +11,7 @@ constexpr Extent kFirst{kObject, 0, 4, 56, 400, 70};
 constexpr Extent kSecond{core::ObjectId{4}, 4, 6, 56, 200, 80};
 
 DamagedExtent damaged(const Extent& extent) {
-  return {core::StreamId{1}, "a", 50, core::Epoch{2}, extent};
+  return {core::StreamId{1}, "a", 50, {{core::Epoch{2}, 0}}, extent};
 }
 
 View backup_view() {
@@ -48,10 +48,17 @@ TEST(RepairPlanTest, AMergedExtentIsRebuiltOnlyFromExactlyItsRecords) {
   others[0].extent.end += 1;
   others[1].extent.bytes -= 100;  // Key compaction has erased records.
   others[2].extent.newest_ms += 1;
-  others[3].epoch = core::Epoch{3};
+  others[3].epochs[0].epoch = core::Epoch{3};
   others[4].name = "b";
   for (const DamagedExtent& other : others)
     EXPECT_TRUE(find_same_records(backup_view(), other).empty());
+}
+
+TEST(RepairPlanTest, TheFirstRecordsOfAnExtentServeUnlessKeyCompactionHasRunSince) {
+  DamagedExtent longer = damaged({core::ObjectId{9}, 0, 8, 56, 800, 90});
+  EXPECT_EQ(find_same_records(backup_view(), longer), (std::vector{kFirst, kSecond}));
+  longer.revision = 1;
+  EXPECT_TRUE(find_same_records(backup_view(), longer).empty());
 }
 
 }  // namespace repair_plan_test

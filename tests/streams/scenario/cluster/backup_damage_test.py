@@ -122,6 +122,34 @@ def test_repair_puts_objects_back_and_names_the_others(filled, tmp_path):
     assert not back_up(filled, repository)["partial"]
 
 
+@pytest.mark.parametrize("damage", ["old", "new", "old and new", "missing"])
+def test_repair_restores_the_backed_up_records_of_a_later_merge(new_node, tmp_path, damage):
+    node = new_node(upload_interval_sec=0.05, sweep_interval_sec=0.1, compact_count=2).start()
+    repair = "repair", *at(node), "--from", tmp_path / "repository"
+    assert create(node, "s", data="old record;") == 201
+    back_up(node, tmp_path / "repository")
+    assert append(node, "s", "new record;") == 204
+    wait_for("a merge", lambda: node.metric("clouduler_compactions_total") and len(objects_of(node)) == 1)
+    node.terminate()
+    if damage == "missing":
+        objects_of(node)[0].unlink()
+    else:
+        for age in damage.split(" and "):
+            flip_byte_of(node.dir / "data/objects/data", f"{age} record".encode())
+    node.start()
+    if damage == "old":
+        assert admin(*repair)["abandoned"] == []
+        assert text_of(node, "s") == "old record;new record;"
+    else:
+        report = admin(*repair, status=1)
+        assert report["abandoned"] == [] and report["unrepaired"][0]["restorable"] == [{"stream": "s", "start": 0, "end": 1}]
+        assert admin(*repair, "--i-accept-loss")["abandoned"] == [{"stream": "s", "start": 1, "end": 2}]
+        assert requests.get(node.stream("s"), timeout=60).text == "old record;"
+    assert append(node, "s", "more") == 204
+    assert_fsck_is_clean("--online", *at(node))
+    assert not back_up(node, tmp_path / "repository")["partial"]
+
+
 def test_a_restored_cluster_on_s3_is_repaired_only_from_its_source(cluster, new_node, tmp_path):
     back_up(start_with_texts(new_node), tmp_path / "repository")
     back_up(start_with_texts(new_node, "unrelated"), tmp_path / "unrelated-repository")

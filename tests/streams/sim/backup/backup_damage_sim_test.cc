@@ -50,6 +50,7 @@ class DamageRun {
     }
     world_.run_for(seconds(2));
     overlap_backups();
+    backed_up_ = acknowledged_;
     check_backup(main_);
     world_.run_for(draw_time(world_.random(), milliseconds(1), seconds(2)));
     for (std::uint64_t left = 1 + world_.random().below(2); left > 0; --left) damage_object();
@@ -145,7 +146,7 @@ class DamageRun {
     for (const auto& [name, count] : counts) {
       for (core::Offset offset = 0; offset < count; ++offset) {
         SCOPED_TRACE(value_at(name, offset));
-        if (covers(reported, name, offset)) {
+        if (covers(reported, name, offset) || covers(abandoned_, name, offset)) {
           ASSERT_TRUE(covers(hit_, name, offset)) << "an intact record is reported as lost";
           continue;
         }
@@ -184,7 +185,7 @@ class DamageRun {
     for (const stream::MissingRecords& lost : backup.missing) {
       const stream::ReadReply reply = read(copy.process(), lost.stream, lost.base).value();
       EXPECT_EQ(reply.status, stream::ReadStatus::lost);
-      EXPECT_EQ(reply.next, lost.end);
+      EXPECT_TRUE(reply.next == lost.end || covers(abandoned_, lost.stream, reply.next - 1));
     }
     StreamClient writer(world_, timers_, copy.process());
     for (const auto& one : before) {
@@ -204,6 +205,7 @@ class DamageRun {
 
   void repair() {
     const Missing not_backed_up = check_backup(main_);
+    main_.accepts_loss = world_.random().chance(50);
     world_.spawn(kKilledCommand, main_.run_repair());
     world_.run_for(draw_time(world_.random(), milliseconds(1), milliseconds(80)));
     world_.kill(kKilledCommand);
@@ -212,9 +214,17 @@ class DamageRun {
     ASSERT_TRUE(report) << report.error().context;
     if (!report->repaired.empty()) cluster.note("repaired");
     Missing reported;
+    for (const stream::LostRange& range : report->abandoned) {
+      cluster.note("split");
+      EXPECT_TRUE(main_.accepts_loss && range.base >= backed_up_[range.stream]) << describe(range);
+      reported.push_back({range.stream, range.base, range.end});
+    }
+    abandoned_ = reported;
     for (const stream::RepairTarget& target : report->unrepaired) {
       cluster.note("unrepaired");
       for (const stream::LostRange& range : target.ranges) {
+        EXPECT_TRUE(!main_.accepts_loss || range.base >= backed_up_[range.stream])
+            << describe(range);
         EXPECT_TRUE(covers(not_backed_up, range.stream, range.base)) << describe(range);
         reported.push_back({range.stream, range.base, range.end});
       }
@@ -236,6 +246,8 @@ class DamageRun {
   std::deque<RestoredNode> copies_;
   std::array<BackupSite::Outcome, 2> overlapping_;
   Counts acknowledged_;
+  Counts backed_up_;  // In a complete backup from before the damage.
+  Missing abandoned_;
   std::set<std::string> writing_;
   Missing hit_;  // All records of the damaged objects.
   std::set<std::string> hit_streams_;

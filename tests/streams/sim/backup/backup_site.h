@@ -39,10 +39,11 @@ class BackupSite {
   drivers::BackupRepository repository{store};
   core::Time timeout = seconds(20);
   drivers::ObjectTransferOptions transfer;
+  bool accepts_loss = false;  // In repairs.
 
  private:
   ports::Task<core::Result<drivers::RepairReport>> repairing() {
-    return drivers::repair_objects(setup(0), "");
+    return drivers::repair_objects(setup(0), "", accepts_loss);
   }
 
   drivers::BackupClientSetup setup(std::size_t first) {
