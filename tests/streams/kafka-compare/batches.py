@@ -33,14 +33,15 @@ def record(number, key, value):
 
 def encode(told):
     """`told`: how it differs from a plain batch of the records `values`, which may be the length of one. Of a list, one batch after
-    the other."""
+    the other. `values` may also map keys to values, with None for a tombstone."""
     if isinstance(told, list):
         return b"".join(map(encode, told))
     told = dict(told)
     values, key, time = told.pop("values"), told.pop("key", None), told.pop("time", TIME)
     if isinstance(values, int):
         values = ["x" * values]
-    records = b"".join(record(number, key and key.encode(), value.encode()) for number, value in enumerate(values))
+    pairs = values.items() if isinstance(values, dict) else [(key, value) for value in values]
+    records = b"".join(record(number, *(None if text is None else text.encode() for text in pair)) for number, pair in enumerate(pairs))
     attributes = told.pop("attributes", 0) | (TRANSACTIONAL if told.pop("transactional", False) else 0)
     if attributes & CODEC == GZIP:
         records = gzip.compress(records, mtime=0)
@@ -114,5 +115,5 @@ def values_of(records, count, is_marker):
 
 
 def short(value):
-    text = value.decode("latin-1")
+    text = "TOMBSTONE" if value is None else value.decode("latin-1")
     return text if len(text) < 30 else f"{len(text)} bytes"

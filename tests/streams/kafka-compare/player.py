@@ -58,11 +58,18 @@ def until(condition, patience_sec):
     return True
 
 
+def move_to_first_broker(connection, topics):
+    moves = [{"Name": name, "PartitionIndex": 0, "Replicas": [1]} for name in topics]
+    moved = connection.call("AlterPartitionReassignments", 0, TimeoutMs=60000, Topics=moves)
+    assert errors(moved) <= {None, 0}, moved
+
+
 class Round:
     """A story once. `number` says how far from the newest versions."""
 
-    def __init__(self, address, story, number, versions):
-        self.address, self.story, self.number, self.versions = address, story, number, versions_in(story, versions)
+    def __init__(self, addresses, story, number, versions):
+        self.addresses = addresses
+        self.address, self.story, self.number, self.versions = addresses[0], story, number, versions_in(story, versions)
         self.words = Words(f"-{SCRIPT['stories'].index(story)}-{number}")
         self.connections = {}
 
@@ -82,14 +89,20 @@ class Round:
             is_new = "version" in told or api in self.versions and version == self.versions[api][1] - self.number
             if answer is not None and is_new:
                 assert fact not in answers, f"two steps say: {fact}"
-                answers[fact] = api, version, dict(fields_of(answer, self.words))
+                answers[fact] = api, version, self.compared_fields(told, answer)
         for connection in self.connections.values():
             connection.socket.close()
         return answers
 
+    def compared_fields(self, told, answer):
+        self.words.base_epoch = self.words.filled(told.get("since"))
+        return {path: value for path, value in fields_of(answer, self.words)
+                if "fields" not in told or set(path.split(".")) & set(told["fields"])}
+
     def step(self, told):
         """Returns (API, its version, what was answered); None: nothing was asked, or nothing is said yet."""
-        name = told.get("by", "main")
+        broker = told.get("at", 1)
+        name = told.get("by", f"broker {broker}")
         if "answer" in told:
             name = told["answer"]
             return *self.connections[name].open, self.read(name)
@@ -108,7 +121,7 @@ class Round:
         def ask():
             nonlocal answer
             if name not in self.connections:
-                self.connections[name] = Connection(self.address)
+                self.connections[name] = Connection(self.addresses[broker - 1])
             try:
                 self.connections[name].ask(api, version, values, self.topic_id)
             except Closed:
@@ -120,8 +133,10 @@ class Round:
             answer = self.read(name)
             if "lists" in told and repr(self.words.filled(told["lists"])) not in repr(answer):
                 return False
+            if "lacks" in told and repr(told["lacks"]) in repr(answer):
+                return False
             return not errors(answer) & COMES_BY_ITSELF and all(find(answer, key) == value for key, value in wanted.items())
-        until(ask, DIFFERENT_AFTER_SEC)
+        until(ask, PATIENCE_SEC if "setup" in self.story else DIFFERENT_AFTER_SEC)
         return api, version, answer
 
     def read(self, name):
@@ -156,27 +171,33 @@ class Round:
         with Connection(self.address) as helper:
             made = helper.call("CreateTopics", 7, Topics=topics, timeoutMs=60000)
             assert errors(made) <= {None, 0}, made
+            if len(self.addresses) > 1:
+                move_to_first_broker(helper, [one["Name"] for one in topics])
             assert until(lambda: errors(helper.call("ListOffsets", 7, ReplicaId=-1, Topics=ends)) <= {None, 0}, PATIENCE_SEC)
         for one in topics:
             self.topic_id(one["Name"])
 
 
-def play(address, versions):
-    """{(story, fact): {(API, version): {field: value}}}"""
+def stories_of(setup):
+    return [story for story in SCRIPT["stories"] if story.get("setup", "single") == setup]
+
+
+def play(addresses, versions, setup="single"):
+    """Plays the stories of one setup against its brokers. Returns {(story, fact): {(API, version): {field: value}}}."""
     answers = {}
 
     def rounds(story):
         some = versions_in(story, versions)
         apis = {api for step in story["steps"] for told in step.values() for api in told if api in some}
         count = max((some[api][1] - some[api][0] + 1 for api in apis), default=0)
-        return [Round(address, story, number, versions) for number in range(count)]
+        return [Round(addresses, story, number, versions) for number in range(count)]
 
     def add(story, played):
         for fact, (api, version, answer) in played.items():
             answers.setdefault((story["story"], fact), {})[api, version] = answer
     with concurrent.futures.ThreadPoolExecutor(12) as pool:
         pending = []
-        for story in SCRIPT["stories"]:
+        for story in stories_of(setup):
             if story.get("alone"):
                 for one in rounds(story):
                     add(story, one.play())

@@ -7,8 +7,13 @@
 #   later: yes            its answer is read by a step of its own: {answer: word}
 #   until: {Field: 1}     it is asked again until the answer says so
 #   lists: $word          the request is repeated until the response contains that name
+#   lacks: text           the request is repeated while the response contains that value
 #   version: 99           in this one alone
 #   versions: 4+          only in these
+#   at: 2                 the request goes to this broker
+#   since: $word          leader epochs are recorded as older than, the same as, or newer than this one
+#   fields: [Field]       only these fields of the response are compared
+# A story's `setup` selects its servers from setups.py. In a pair, its topics start on broker 1.
 # Another $word is a name that only this story has, each time it is played. Requests are flat: a field goes to the structure that has one of its name.
 # `Records` are as batches.py says.
 
@@ -31,4 +36,4 @@ unless told:
   DescribeAcls: {ResourceTypeFilter: 1, ResourceNameFilter: null, PatternTypeFilter: 1, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
 
 # The files in stories/, in the order in which they are played.
-subjects: [cluster, topics, records, configs, topic_configs, group_configs, groups, transactions, admin]
+subjects: [cluster, topics, records, configs, topic_configs, group_configs, groups, transactions, admin, compaction, transfers]

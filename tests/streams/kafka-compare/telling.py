@@ -25,6 +25,7 @@ class Words:
         self.tag = tag
         self.values = {}
         self.fields = {}  # Of answers, that values were kept from.
+        self.base_epoch = None  # If set, leader epochs are reported relative to it.
 
     def keep(self, word, field, value):
         self.values[word], self.fields[word] = value, field
@@ -60,6 +61,8 @@ class Words:
                 if isinstance(kept, str) and len(kept) > 3:
                     value = re.sub(rf"(?<!\w){re.escape(kept)}(?!\w)", "$" + word, value, flags=re.ASCII)
             value = value if len(value) < 200 else f"{len(value)} letters"
+        if field in LEADER_EPOCHS and value >= 0 and self.base_epoch is not None:
+            return "same" if value == self.base_epoch else "newer" if value > self.base_epoch else "older"
         if field in RANDOM and value not in NOTHING and "$" not in str(value) or field in LEADER_EPOCHS and value >= 0:
             return "some"
         if field == "ErrorCode" and value == ABORTABLE:

@@ -191,6 +191,8 @@ def test_a_token_sees_and_changes_only_what_it_is_granted(new_kafka_node, tmp_pa
         with pytest.raises(kafka.errors.ClusterAuthorizationFailedError):
             call()
     assert ops.alter_partition_reassignments({mine: [1]}) == {mine: None}
+    for client, error in ((watcher, kafka.errors.ClusterAuthorizationFailedError), (ops, kafka.errors.NoError)):
+        assert list(client.alter_replica_log_dirs({("mine", 0, 1): "storage"}).values()) == [error]
 
     def librdkafka(name):
         return AdminClient({"bootstrap.servers": node.kafka, "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "SCRAM-SHA-512",

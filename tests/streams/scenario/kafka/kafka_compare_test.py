@@ -5,20 +5,17 @@ import sys
 
 import pytest
 
-from java_program import java_programs, start_broker
 from kafka_test import new_kafka_node  # noqa: F401
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kafka-compare"))
 
 import answers  # noqa: E402
 import connection  # noqa: E402
-import player  # noqa: E402
+import setups  # noqa: E402
 
 
-def test_answers_are_those_of_kafka_but_for_what_is_explained(new_kafka_node):  # noqa: F811
-    node = new_kafka_node().start()
-    versions = connection.versions_of(node.kafka)
-    ours = player.play(node.kafka, versions)
+def test_answers_are_those_of_kafka_but_for_what_is_explained(new_node, tmp_path):
+    versions, ours = setups.play_clouduler(new_node, tmp_path)
     assert {api for step in ours.values() for api, _ in step} == versions.keys(), "script.yaml asks of every API"
     theirs = {step: told for step, told in answers.read().items() if next(iter(told))[0] in versions}
     if found := answers.report(answers.differences(theirs, ours)):
@@ -30,9 +27,7 @@ def test_kafka_answers_as_it_was_recorded(new_kafka_node, tmp_path):  # noqa: F8
     versions = connection.versions_of(new_kafka_node().start().kafka)
 
     def play(name):
-        (tmp_path / name).mkdir()
-        with java_programs(tmp_path / name) as start_java:
-            told = player.play(start_broker(start_java, tmp_path / name), versions)
+        told = setups.play_kafka(tmp_path / name, versions)
         return {row for row in answers.differences(answers.read(), told) if not row[3].endswith("ErrorMessage")}
     found = play("first")
     if found:  # A busy broker says something else once in a while, and not the same thing twice.

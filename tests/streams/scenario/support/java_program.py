@@ -123,19 +123,19 @@ class Tools:
         return self.run(f"org.apache.kafka.tools.{tool}", "--bootstrap-server", self.servers, *words, **options)
 
 
-def start_broker(start_java, dir):
-    """A real Kafka; returns its address."""
-    port, controller = free_port(), free_port()
-    settings = dir / "server.properties"
+def start_broker(start_java, dir, id=1, controller=None, extra_settings=""):
+    """A real Kafka; returns its address. Broker 1 is also the controller, which listens on the port `controller`."""
+    port, controller = free_port(), controller or free_port()
+    settings = dir / f"server{id}.properties"
     settings.write_text(f"""
-process.roles=broker,controller
-node.id=1
+process.roles={"broker,controller" if id == 1 else "broker"}
+node.id={id}
 controller.quorum.voters=1@127.0.0.1:{controller}
-listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller}
+listeners=PLAINTEXT://127.0.0.1:{port}{f",CONTROLLER://127.0.0.1:{controller}" if id == 1 else ""}
 advertised.listeners=PLAINTEXT://127.0.0.1:{port}
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
-log.dirs={dir}/kafka
+log.dirs={dir}/kafka{id}
 offsets.topic.replication.factor=1
 offsets.topic.num.partitions=4
 transaction.state.log.replication.factor=1
@@ -145,9 +145,10 @@ group.initial.rebalance.delay.ms=0
 # tests/streams/kafka-compare has records of 2023: nothing may be tidied up before the end, nor a new file begin with each marker.
 log.initial.task.delay.ms=3600000
 log.roll.ms=9000000000000
+{extra_settings}
 """)
     tools = Tools(start_java, None)
-    tools.run("kafka.tools.StorageTool", "format", "-t", tools.run("kafka.tools.StorageTool", "random-uuid")[-1], "-c", settings)
+    tools.run("kafka.tools.StorageTool", "format", "-t", f"cluster-of-port-{controller}A", "-c", settings)
     broker = start_java("kafka.Kafka", settings, heap="512m")
     broker.wait("Kafka to listen", lambda: not is_free(port))
     return f"127.0.0.1:{port}"
