@@ -1,6 +1,7 @@
 #include <set>
 
 #include "base/core/encoding/codec.h"
+#include "base/core/random.h"
 #include "streams/model/recover/recovered_view.h"
 #include "streams/model/repository/restored_view.h"
 #include "streams/model/rewind/group_replay.h"

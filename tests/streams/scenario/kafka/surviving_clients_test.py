@@ -179,7 +179,8 @@ def follow_with_kafka_python(servers, group, seen, stop):
                                    reconnect_backoff_max_ms=200)
     with contextlib.closing(consumer):
         while not stop.is_set():
-            seen.update(record.value for records in consumer.poll(200).values() for record in records)
+            with contextlib.suppress(kafka.errors.KafkaConnectionError):  # poll() can raise it while the node is down.
+                seen.update(record.value for records in consumer.poll(200).values() for record in records)
 
 
 @pytest.mark.parametrize(("rewind", "new_records", "keeps_groups"), [
@@ -217,4 +218,3 @@ def test_running_consumers_receive_all_new_records(source, rewind, new_records, 
             wait_until_received(new)
         finally:
             stop.set()
-            print({group: sum(value.startswith(b"new") for value in some) for group, some in seen.items()})
