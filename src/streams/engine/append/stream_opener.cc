@@ -82,6 +82,10 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
   const ActiveStream* known = context_.active.find(id);
   if (known == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
   if (take_opened(id)) co_return core::Result<void>{};
+  // A shutdown releases all streams. Reopening one would raise its epoch just before it moves.
+  if (context_.is_stopping) {
+    co_return core::fail(core::Errc::unavailable, "this node is shutting down");
+  }
   const stream::Command command = stream::OpenStream{context_.life, id, known->durable};
   auto proposed = co_await context_.ports.proposer.propose(command);
   if (!proposed && !stream::opens_ahead(*context_.view())) {

@@ -108,6 +108,21 @@ TEST_F(IdleStreamsTest, AppendsNeedTheCommandLogUntilTheUpgradeIsFinalized) {
   expect_appends_in_outage(kFirst);
 }
 
+// Seed 17 of CleanerSimTest.
+TEST_F(IdleStreamsTest, AStoppingNodeDoesNotReopenAStreamThatItHasReleased) {
+  prepare();
+  drivers::Engine& engine = *node(kFirst).engine();
+  std::vector<core::Result<void>> stopped;
+  begin(kFirst, engine.stop(), stopped);
+  ASSERT_TRUE(world.run_until([this] { return !view(kFirst).find("empty")->open; }));
+  world.run_for(std::chrono::microseconds(1));  // The release returns to the engine.
+  const auto producers = world.run(kFirst, engine.producers_of("empty"));
+  ASSERT_TRUE(world.run_until([&stopped] { return !stopped.empty(); }));
+  ASSERT_FALSE(producers);
+  EXPECT_EQ(producers.error().code, core::Errc::unavailable);
+  EXPECT_EQ(raw(view(kFirst).find("empty")->epoch), 1u);
+}
+
 TEST_F(IdleStreamsTest, ARestartOpensManyStreamsWithFewEntriesAndLoadsNone) {
   constexpr std::size_t kStreams = 5'000;
   start(kFirst);
