@@ -73,7 +73,9 @@ TEST_F(ClusterDeathsTest, ATakeoverOutlivesThreeDeathsOfThoseWhoTakeOver) {
     node(dying).crash();
     start(dying);
   }
-  ASSERT_TRUE(world.run_until([&] { return owner(kSecond, "/a") != kFirst; }, seconds(60)));
+  for (const core::NodeId id : {kSecond, kThird}) {
+    ASSERT_TRUE(world.run_until([&] { return owner(id, "/a") != kFirst; }, seconds(60)));
+  }
   EXPECT_EQ(recovered.size(), 4u);
   StreamClient anywhere(world, timers, cluster);
   EXPECT_EQ(anywhere.text("/a"), "1 2 3 4");

@@ -117,12 +117,14 @@ TEST_F(ClusterRacesTest, DuringATakeoverAllNodesNameTheSameLiveNodeAsTheLeader) 
   }
   const auto during = partition();
   EXPECT_EQ(during.error, ErrorCode::none);
+  EXPECT_EQ(during.leader_epoch, 2);
   EXPECT_EQ(offset_error(), ErrorCode::not_leader_or_follower);
 
   store.faults().is_read_only = false;
   ASSERT_TRUE(world.run_until([&] { return owner(kSecond, "t") != kThird; }, seconds(60)));
   EXPECT_EQ(partition().leader, static_cast<std::int32_t>(raw(owner(kSecond, "t"))));
-  EXPECT_GT(partition().leader_epoch, during.leader_epoch);
+  const int leader_changes = partition().leader == during.leader ? 0 : 1;
+  EXPECT_EQ(partition().leader_epoch, during.leader_epoch + leader_changes);
 }
 
 TEST_F(ClusterRacesTest, MetadataDoesNotCreateKafkasInternalTopics) {

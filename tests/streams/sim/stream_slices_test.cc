@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +21,10 @@ class StreamSlicesTest : public StreamNodeWorld {
   StreamSlicesTest() {
     node.options().engine.sweep_interval = std::chrono::hours(1);  // Nothing but what is asked for.
     node.options().proposer.snapshot_entries = 10 * kMany;
+    // With random latencies the proposer sometimes reads its own entries back, which adds steps.
+    LogFaults steady;
+    steady.least_latency = steady.most_latency;
+    node.set_log_faults(steady);
     crash_and_restart();
   }
 
@@ -50,7 +55,8 @@ class StreamSlicesTest : public StreamNodeWorld {
       const core::ObjectId object{first_object + i};
       const stream::Extent all{
           .object = object, .base = 0, .end = 1, .position = 56, .bytes = kBytes - 200};
-      const stream::StreamCommit part{.stream = core::StreamId{first + i}, .extent = all};
+      const stream::StreamCommit part{
+          .stream = core::StreamId{first + i}, .epoch = core::Epoch{1}, .extent = all};
       commands.emplace_back(stream::CommitObject{node.life(), object, kBytes, {part}});
     }
     propose(std::move(commands));
@@ -142,7 +148,7 @@ TEST_F(StreamSlicesTest, AsDoesAStartThatReplaysALongLog) {
     wait_until_up();
     return world.steps() - before;
   };
-  const std::uint64_t one = steps_of_a_start();
+  const std::uint64_t one = std::min({steps_of_a_start(), steps_of_a_start(), steps_of_a_start()});
   for (std::size_t i = 0; i < kRecords; ++i) ASSERT_TRUE(append("/a", text));
   EXPECT_GE(steps_of_a_start(), one + kSteps * kRecords / drivers::Slice::kSteps);
 }
@@ -151,21 +157,23 @@ TEST_F(StreamSlicesTest, AsDoesAnUploadOfManyRecords) {
   constexpr std::size_t kRecords = 10 * drivers::Slice::kSteps;
   node.options().engine.upload_interval = std::chrono::hours(1);
   node.options().engine.upload_records = 2 * kRecords;
-  // With random latencies the proposer sometimes reads its own entries back, which adds steps.
-  LogFaults steady;
-  steady.least_latency = steady.most_latency;
-  node.set_log_faults(steady);
   crash_and_restart();
   const auto store_all = [](StreamNode& on, core::Offset end) -> ports::Task<bool> {
     const auto trimmed = co_await on.trim("/a", end);  // It has to be in data objects first.
     co_return trimmed&&* trimmed == drivers::TrimStatus::done;
   };
   ASSERT_TRUE(create("/a"));
-  ASSERT_TRUE(append("/a", "x"));
-  const std::uint64_t one = steps_of(store_all(node, 1));
+  // The first upload can overlap with work that the start and the creation left.
+  constexpr core::Offset kSmallUploads = 3;
+  std::uint64_t one = kRecords;
+  for (core::Offset end = 1; end <= kSmallUploads; ++end) {
+    ASSERT_TRUE(append("/a", "x"));
+    one = std::min(one, steps_of(store_all(node, end)));
+    world.run_for(seconds(1));
+  }
   for (std::size_t i = 0; i < kRecords; ++i) ASSERT_TRUE(append("/a", "x"));
   // They are packed, and let go of.
-  EXPECT_GE(steps_of(store_all(node, 1 + kRecords)), one + 2 * 9);
+  EXPECT_GE(steps_of(store_all(node, kSmallUploads + kRecords)), one + 2 * 9);
 }
 
 }  // namespace

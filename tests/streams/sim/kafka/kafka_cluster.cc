@@ -75,6 +75,7 @@ void KafkaCluster::add_disasters() {
 void KafkaCluster::switch_to(SimLogStore& log) {
   for (std::size_t i = 0; i < kNodes; ++i) cluster_.node(i).process().crash();
   fronts_.clear();
+  std::exchange(leaders_, {}).check_epoch_changes();  // The new log belongs to another cluster.
   newest_ = std::make_shared<stream::View>();
   for (std::size_t i = 0; i < kNodes; ++i) {
     cluster_.node(i).process().use_database(log, lease_);

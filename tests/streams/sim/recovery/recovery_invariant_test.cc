@@ -39,7 +39,7 @@ TEST_F(RecoveryInvariantTest, AWalAloneRestoresAStreamThatTheArchiveLacks) {  //
   ASSERT_TRUE(client.create("/a"));
   ASSERT_TRUE(client.append("/a", "one"));
   ASSERT_EQ(lose_and_recover(), "");
-  EXPECT_EQ(client.text("/a"), "one");
+  EXPECT_EQ(StreamClient(world, timers, node(0)).text("/a"), "one");
 }
 
 TEST_F(RecoveryInvariantTest, AWalIsNotTrimmedWhileItsEntriesAreUnarchived) {  // P28
