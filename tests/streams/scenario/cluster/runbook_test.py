@@ -63,7 +63,7 @@ class Site:
 
 
 @pytest.fixture
-def site(cluster, tmp_path):  # noqa: F811
+def site(cluster, tmp_path):
     s3 = S3Server(tmp_path / "s3")
     yield Site(cluster, s3)
     s3.stop()
@@ -177,7 +177,7 @@ def test_a_lost_wal_is_abandoned(site, book):
 
 
 @follows("Rebuild the command log")
-def test_a_dropped_database_is_rebuilt(site, book, supervise):  # noqa: F811
+def test_a_dropped_database_is_rebuilt(site, book, supervise):
     first, second = map(supervise, site.start(2))
     assert create(first.node, "orders", data="acknowledged,") == 201
     site.cluster.server.query("DROP DATABASE clouduler WITH (FORCE)")
