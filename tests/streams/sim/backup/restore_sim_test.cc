@@ -195,7 +195,7 @@ class RestoreRun {
       }
       if (std::ranges::includes(readable, expected) && std::ranges::includes(consumed_, expected))
         return;
-      world_.run_for(milliseconds(50));
+      if (fetched.records.empty()) world_.run_for(milliseconds(50));
     }
     for (const std::string& value : expected) {
       ASSERT_TRUE(readable.contains(value)) << value << " was acknowledged and is not readable";
