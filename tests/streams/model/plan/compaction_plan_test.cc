@@ -16,7 +16,7 @@ void add_object(View& view, std::uint64_t id, std::uint64_t bytes, std::uint32_t
   row.state = state;
   row.bytes = bytes;
   row.extents = extents;
-  row.live = 10 * std::uint64_t{extents};
+  row.live = extents > 0 ? 10 : 0;
   view.objects.put(ObjectId{id}, row);
 }
 
@@ -116,6 +116,7 @@ TEST(CompactionPlanTest, AStreamWithNothingThereHasNothingToMove) {
 TEST(CompactionPlanTest, ObjectsThatKeepAnExtentAreNotEmptied) {
   View view;
   add_object(view, 1, 10, 2);  // One of its two extents moves.
+  view.objects.mutate(ObjectId{1}).live = 20;
   add_object(view, 2, 10);
   add_object(view, 3, 10);
   StreamRewrite rewrite;
