@@ -154,7 +154,9 @@ TEST_F(StreamSlicesTest, AsDoesAStartThatReplaysALongLog) {
 }
 
 TEST_F(StreamSlicesTest, AsDoesAnUploadOfManyRecords) {
-  constexpr std::size_t kRecords = 10 * drivers::Slice::kSteps;
+  // Enough pauses to outweigh the few steps by which two uploads differ anyway.
+  constexpr std::size_t kRecords = 60 * drivers::Slice::kSteps;
+  node.options().engine.upload_bytes = 1 << 30;
   node.options().engine.upload_interval = std::chrono::hours(1);
   node.options().engine.upload_records = 2 * kRecords;
   crash_and_restart();
@@ -163,17 +165,11 @@ TEST_F(StreamSlicesTest, AsDoesAnUploadOfManyRecords) {
     co_return trimmed&&* trimmed == drivers::TrimStatus::done;
   };
   ASSERT_TRUE(create("/a"));
-  // The first upload can overlap with work that the start and the creation left.
-  constexpr core::Offset kSmallUploads = 3;
-  std::uint64_t one = kRecords;
-  for (core::Offset end = 1; end <= kSmallUploads; ++end) {
-    ASSERT_TRUE(append("/a", "x"));
-    one = std::min(one, steps_of(store_all(node, end)));
-    world.run_for(seconds(1));
-  }
+  ASSERT_TRUE(append("/a", "x"));
+  const std::uint64_t one = steps_of(store_all(node, 1));
   for (std::size_t i = 0; i < kRecords; ++i) ASSERT_TRUE(append("/a", "x"));
   // They are packed, and let go of.
-  EXPECT_GE(steps_of(store_all(node, kSmallUploads + kRecords)), one + 2 * 9);
+  EXPECT_GE(steps_of(store_all(node, 1 + kRecords)), one + 2 * 54);
 }
 
 }  // namespace
