@@ -380,7 +380,7 @@ def test_a_backup_continues_after_its_node_is_killed(filled, new_node, start_slo
 
 
 @pytest.mark.long
-def test_an_open_transaction_is_restored_as_open_and_never_becomes_visible(new_kafka_node, tmp_path):
+def test_an_open_transaction_is_aborted_by_a_restore_and_never_becomes_visible(new_kafka_node, tmp_path):
     source = new_kafka_node("source").start()
     fill_for_a_move(source)
     producer = Producer({"bootstrap.servers": source.kafka, "transactional.id": "open"})
