@@ -231,7 +231,7 @@ core::Result<std::optional<ports::WalOrigin>> FileWalStore::origin_now(core::Lif
   TRY(const bool is_there, exists(path_of(life)));
   if (!is_there) return std::optional<ports::WalOrigin>();
   TRY(const auto reader, WalLifeReader::open(path_of(life), owner_of(life), options_.report,
-                                             options_.is_only_looking));
+                                             options_.is_only_looking, options_.defers_damage));
   return std::optional(reader->origin());
 }
 
@@ -321,8 +321,8 @@ core::Result<std::shared_ptr<WalLifeReader>> FileWalStore::reader_of(core::Life 
         Errc::invalid,
         fmt::format("WAL {} must be taken over (sealed) before it can be read or removed", path));
   }
-  TRY(auto opened,
-      WalLifeReader::open(path, owner_of(ended), options_.report, options_.is_only_looking));
+  TRY(auto opened, WalLifeReader::open(path, owner_of(ended), options_.report,
+                                       options_.is_only_looking, options_.defers_damage));
   reader = std::move(opened);
   return reader;
 }

@@ -29,6 +29,7 @@ struct FileWalOptions {
   bool is_only_looking = false;
   /// With that: the process that has the directory lets this one look.
   bool is_beside_its_owner = false;
+  bool defers_damage = false;  // See WalLifeReader::open.
 };
 
 /// Write-ahead logs in segment files below `{root}/{node}/{epoch}/`, for one process: the root is

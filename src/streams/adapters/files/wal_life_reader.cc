@@ -42,7 +42,7 @@ tl::unexpected<core::Error> missing(const std::string& directory, std::uint64_t 
                   directory, segment_name(number), because));
 }
 
-/// The segments that anybody needs, none of them missing in front or between.
+/// The segments that anybody needs, of which the first must exist.
 core::Result<std::vector<std::uint64_t>> needed_segments(const std::string& directory,
                                                          std::uint64_t first) {
   TRY(auto numbers, list_segments(directory));
@@ -53,11 +53,6 @@ core::Result<std::vector<std::uint64_t>> needed_segments(const std::string& dire
         directory, first,
         fmt::format("although the later segment {} exists", segment_name(numbers.front())));
   }
-  for (std::size_t i = 1; i < numbers.size(); ++i) {
-    if (numbers[i] == numbers[i - 1] + 1) continue;
-    return missing(directory, numbers[i - 1] + 1,
-                   fmt::format("although the later segment {} exists", segment_name(numbers[i])));
-  }
   return numbers;
 }
 
@@ -66,14 +61,15 @@ core::Result<std::vector<std::uint64_t>> needed_segments(const std::string& dire
 core::Result<std::unique_ptr<WalLifeReader>> WalLifeReader::open(const std::string& directory,
                                                                  const WalOwner& owner,
                                                                  Report report,
-                                                                 bool is_only_looking) {
+                                                                 bool is_only_looking,
+                                                                 bool defers_damage) {
   TRY(const WalFront front, read_front(directory, owner));
   TRY(auto numbers, needed_segments(directory, front.segment));
   std::optional<SegmentHeader> any;
   core::Error error;
   for (std::size_t i = 0; i < numbers.size() && !any; ++i) {
     const auto segment = WalSegmentReader::open(directory + "/" + segment_name(numbers[i]), owner,
-                                                numbers[i], std::nullopt);
+                                                numbers[i], std::nullopt, defers_damage);
     if (segment) any = segment->header();
     if (!segment && i == 0) error = segment.error();
   }
@@ -81,19 +77,40 @@ core::Result<std::unique_ptr<WalLifeReader>> WalLifeReader::open(const std::stri
   std::unique_ptr<WalLifeReader> reader(new WalLifeReader(directory, owner, std::move(numbers),
                                                           *any, front.sequence, std::move(report),
                                                           is_only_looking));
-  for (std::size_t i = 0; i < reader->numbers_.size(); ++i) {
-    TRY(const auto segment, reader->open_segment(i));
-    if (!segment.footer() || segment.footer()->next_number <= reader->numbers_.back()) continue;
-    return missing(directory, reader->numbers_.back() + 1,
-                   fmt::format("although {} records that the WAL continues in {}", segment.path(),
-                               segment_name(segment.footer()->next_number)));
-  }
+  TRY_VOID(reader->find_damage());
+  if (reader->damage_ && !defers_damage) return tl::unexpected(*reader->damage_);
   return reader;
+}
+
+/// Sets `damage_` at the first missing or truncated segment, and drops the unreadable segments.
+core::Result<void> WalLifeReader::find_damage() {
+  for (std::size_t i = 0; i < numbers_.size() && !damage_; ++i) {
+    const auto segment = open_segment(i);
+    std::size_t readable = i + 1;
+    if (!segment) {
+      damage_ = segment.error();
+      if (!open_segment(i)) readable = i;  // This attempt accepts a short file.
+      if (readable == 0 || damage_->code != Errc::corrupt) return tl::unexpected(*damage_);
+    } else if (readable < numbers_.size() && numbers_[readable] != numbers_[i] + 1) {
+      damage_ = missing(directory_, numbers_[i] + 1,
+                        fmt::format("although the later segment {} exists",
+                                    segment_name(numbers_[readable])))
+                    .value();
+    } else if (segment->footer() && segment->footer()->next_number > numbers_.back()) {
+      damage_ = missing(directory_, numbers_.back() + 1,
+                        fmt::format("although {} records that the WAL continues in {}",
+                                    segment->path(), segment_name(segment->footer()->next_number)))
+                    .value();
+    }
+    if (damage_) numbers_.resize(readable);
+  }
+  return {};
 }
 
 core::Result<WalSegmentReader> WalLifeReader::open_segment(std::size_t index) const {
   const std::uint64_t number = numbers_[index];
-  return WalSegmentReader::open(directory_ + "/" + segment_name(number), owner_, number, salt_);
+  return WalSegmentReader::open(directory_ + "/" + segment_name(number), owner_, number, salt_,
+                                damage_.has_value());
 }
 
 core::Result<void> WalLifeReader::rewind() {
@@ -130,6 +147,7 @@ core::Result<std::vector<ports::WalRecord>> WalLifeReader::read(std::uint64_t fr
     if (stop != Stop::more) TRY_VOID(leave_segment(stop, found));
     std::erase_if(found, [from](const auto& record) { return record.sequence < from; });
   }
+  if (found.empty() && damage_) return tl::unexpected(*damage_);
   next_ = found.empty() ? from : found.back().sequence + 1;
   return found;
 }
@@ -141,7 +159,7 @@ std::optional<std::uint64_t> WalLifeReader::next_first() const {
 }
 
 core::Result<void> WalLifeReader::leave_last(Stop stop, std::vector<ports::WalRecord>& found) {
-  if (stop == Stop::torn && !std::exchange(has_reported_, true)) {
+  if (stop == Stop::torn && !damage_ && !std::exchange(has_reported_, true)) {
     report_(
         fmt::format("WAL segment {} ends with an incomplete write at position {}; the write was "
                     "never acknowledged and is ignored",
@@ -161,7 +179,7 @@ core::Result<void> WalLifeReader::leave_last(Stop stop, std::vector<ports::WalRe
   // Space that was set aside and never used: given back, so that a node which dies again and again
   // neither fills its disk nor looks through ever more zeros when it starts. The file keeps its
   // size, by which a shorter one is known.
-  if (stop == Stop::end && !is_only_looking_) give_back(*segment_);
+  if (stop == Stop::end && !is_only_looking_ && !damage_) give_back(*segment_);
   segment_.reset();
   return {};
 }

@@ -19,10 +19,12 @@ class WalLifeReader {
 
   /// corrupt: a segment is missing, at the front, in the middle or at the end, or is not what it
   /// should be; named. invalid: a build with another format wrote it. `is_only_looking`: space that
-  /// was never used is not given back.
+  /// was never used is not given back. `defers_damage`: `read` returns the records before a missing
+  /// or truncated segment's first lost record, and only then fails.
   static core::Result<std::unique_ptr<WalLifeReader>> open(const std::string& directory,
                                                            const WalOwner& owner, Report report,
-                                                           bool is_only_looking = false);
+                                                           bool is_only_looking = false,
+                                                           bool defers_damage = false);
 
   /// How the log began, as its first segment says.
   const ports::WalOrigin& origin() const { return origin_; }
@@ -44,6 +46,7 @@ class WalLifeReader {
         is_only_looking_(is_only_looking) {}
 
   core::Result<WalSegmentReader> open_segment(std::size_t index) const;
+  core::Result<void> find_damage();
   core::Result<void> rewind();
   core::Result<void> find_follower();
   core::Result<void> leave_segment(WalSegmentReader::Stop stop,
@@ -53,7 +56,8 @@ class WalLifeReader {
 
   const std::string directory_;
   const WalOwner owner_;
-  const std::vector<std::uint64_t> numbers_;
+  std::vector<std::uint64_t> numbers_;
+  std::optional<core::Error> damage_;  // Why the WAL cannot be read beyond `numbers_`.
   const ports::WalOrigin origin_;
   const std::uint64_t salt_;
   const std::uint64_t first_sequence_;  // Of the first record that anybody needs.

@@ -25,7 +25,8 @@ constexpr std::size_t kScan = 256 << 10;
 
 core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
                                                       const WalOwner& owner, std::uint64_t number,
-                                                      std::optional<std::uint64_t> salt) {
+                                                      std::optional<std::uint64_t> salt,
+                                                      bool allows_truncation) {
   File file = File::open(path, O_RDONLY);
   if (!file) return tl::unexpected(disk_error("cannot open WAL segment", path, errno));
   struct stat status {};
@@ -47,7 +48,13 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
   }
   reader.header_ = block.header.value_or(
       SegmentHeader{ports::WalOrigin{owner.cluster, owner.life}, number, size, salt.value_or(0)});
+  const bool is_short = allows_truncation && size >= kWalBlock && size < reader.header_.size;
+  if (is_short) reader.size_ = reader.header_.size;
   TRY_VOID(reader.check_header(owner, number));
+  if (is_short) {
+    reader.size_ = size / kWalBlock * kWalBlock;
+    return reader;
+  }
   reader.size_ = reader.header_.size - kWalBlock;
   TRY(const core::Bytes last, reader.load_at(reader.size_, kWalBlock));
   reader.footer_ = decode_footer_block(last.view(), reader.header_);

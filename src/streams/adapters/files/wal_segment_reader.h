@@ -29,9 +29,11 @@ class WalSegmentReader {
   /// `salt` is that of the life's other segments, for the case that only this header is damaged.
   /// invalid: a build with another format wrote it. corrupt: it is not the segment that it should
   /// be, it is shorter than it was made, or its header is damaged and `salt` is not known.
+  /// With `allows_truncation`, a short file is read as far as it goes.
   static core::Result<WalSegmentReader> open(const std::string& path, const WalOwner& owner,
                                              std::uint64_t number,
-                                             std::optional<std::uint64_t> salt);
+                                             std::optional<std::uint64_t> salt,
+                                             bool allows_truncation = false);
 
   const std::string& path() const { return path_; }
   const SegmentHeader& header() const { return header_; }

@@ -8,10 +8,12 @@
 
 #include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/directory_lock.h"
+#include "base/adapters/files/file.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
 #include "base/core/encoding/number.h"
+#include "base/core/marker.h"
 #include "streams/adapters/postgres/log/postgres_log.h"
 #include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/admin/abandoned_place.h"
@@ -61,6 +63,17 @@ ports::Task<core::Result<stream::AbandonmentPlan>> preview_loss(
   co_return co_await drivers::preview_abandonment(*inspected.log, what.life);
 }
 
+/// The command log still has the former path of a data directory that was moved or copied.
+std::string current_wal_url(const MetaUrl& meta, const core::WalPlace& recorded) {
+  if (meta.postgres || !recorded.url.starts_with("file://")) return recorded.url;
+  const std::string path = log_directory(meta) + "/wal";
+  const auto bytes = adapters::read_file(path + "/marker");
+  if (!bytes && ports::is_access_refusal(bytes.error())) return "file://" + path;
+  if (!bytes || !*bytes) return recorded.url;
+  const auto marker = core::decode_marker(**bytes);
+  return marker && marker->store == recorded.store ? "file://" + path : recorded.url;
+}
+
 ports::Task<core::Result<std::uint64_t>> accept_loss(ports::asio::any_io_executor executor,
                                                      Abandonment what,
                                                      stream::AbandonmentPlan plan) {
@@ -73,8 +86,11 @@ ports::Task<core::Result<std::uint64_t>> accept_loss(ports::asio::any_io_executo
     CO_TRY(log, adapters::SqliteLog::open(executor, what.meta.path));
   }
   adapters::AsioTimers timers;
-  drivers::AbandonWalRequest request{std::move(plan), look_where_it_was, what.node_timeout,
-                                     what.is_unreachable};
+  const auto look = [&what](stream::ViewPtr view, cluster::LifeRow row) {
+    row.wal.url = current_wal_url(what.meta, row.wal);
+    return look_where_it_was(std::move(view), std::move(row));
+  };
+  drivers::AbandonWalRequest request{std::move(plan), look, what.node_timeout, what.is_unreachable};
   co_return co_await drivers::abandon_wal(*log, timers, std::move(request));
 }
 

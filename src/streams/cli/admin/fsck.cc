@@ -137,7 +137,7 @@ CommandSpec fsck_command() {
           .flags = fsck_flags(),
           .examples =
               "  # Check the data directory of a stopped node\n"
-              "  clouduler fsck --data-dir /var/lib/clouduler\n"
+              "  clouduler fsck --data-dir /var/lib/clouduler/data\n"
               "  # Check a running node\n"
               "  clouduler fsck --online\n",
           .run = run_fsck,

@@ -102,6 +102,7 @@ core::Result<void> RecoveryStores::open_wals(bool is_survey) {
     adapters::FileWalOptions options;
     options.is_only_looking = is_survey;
     options.report = [](const std::string&) {};  // The recovery's report names any corruption.
+    options.defers_damage = true;
     TRY(wals_, adapters::FileWalStore::open(path, recovery_random(), std::move(options)));
     return {};
   }

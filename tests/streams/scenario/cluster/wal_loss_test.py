@@ -42,7 +42,7 @@ def assert_fails(result, phrase):
     assert result[0] == 1 and phrase in result[1], result
 
 
-def write_and_crash(node, name="a"):
+def write_and_crash(node, name="a", heartbeats=2):
     """Kills the node after a heartbeat that follows three appends."""
     def beats():
         rows = requests.get(f"{node.admin_url}/admin/nodes", timeout=30).json()["nodes"]
@@ -51,7 +51,7 @@ def write_and_crash(node, name="a"):
     for record in ("one ", "two ", "three"):
         assert append(node, name, record) == 204
     before = beats()
-    wait_for("two heartbeats", lambda: beats() >= before + 2)
+    wait_for("the heartbeats", lambda: beats() >= before + heartbeats)
     node.kill9()
 
 
@@ -94,6 +94,44 @@ def test_a_single_node_reports_a_truncated_wal(new_node, tmp_path, wal, remedy, 
     loss = requests.get(f"{node.admin_url}/admin/streams/a", timeout=30).json()["loss"]
     assert bool(loss) == (remedy != "restore")
     assert_intact(node)
+
+
+def test_recover_reports_a_truncated_wal_without_the_database(new_node):
+    node = new_node(wal_segment_bytes="1MiB", **NO_UPLOADS | {"heartbeat_interval_sec": 1}).start()
+    write_and_crash(node, heartbeats=5)
+    lose_last_append(node.dir / "data/wal")
+    for path in node.dir.glob("data/meta.db*"):
+        path.unlink()
+    refused = attempt(node, "--yes")
+    assert refused.returncode == 2 and TRUNCATED.encode() in refused.stdout, refused
+
+
+@pytest.mark.parametrize("damage", ["first is short", "second is short", "second is missing"])
+def test_recover_keeps_the_records_before_a_lost_part_of_a_segment(new_node, damage):
+    node = new_node(wal_segment_bytes="1MiB", **NO_UPLOADS).start()
+    assert create(node, "a") == 201
+    assert {append(node, "a", record) for record in LARGE} == {204}
+    node.kill9()
+    first, second = sorted(node.dir.glob("data/wal/1/1/*.wal"))[:2]
+    if damage == "second is missing":
+        kept = sum(record.encode() in first.read_bytes() for record in LARGE)
+        second.unlink()
+    else:
+        path, kept = (first, 3) if damage == "first is short" else (second, len(LARGE) - 1)
+        os.truncate(path, path.read_bytes().index(LARGE[kept].encode()) + 10_000)
+    assert attempt(node, "--force", "--yes").returncode == 2
+    recover(node, "--force", "--i-accept-loss")
+    assert count_kept(node.start()) == kept and text_of(node, "a") == "".join(LARGE[:kept])
+
+
+def test_abandon_wal_checks_the_wal_of_a_moved_or_copied_directory(new_node):
+    node = new_node(wal_segment_bytes="1MiB", **NO_UPLOADS).start()
+    write_and_crash(node)
+    shutil.copytree(node.dir / "data", node.dir / "copy")
+    shutil.rmtree(node.dir / "copy/wal/1")
+    node.cli(*ABANDON, "--data-dir", "copy")
+    (node.dir / "data").rename(node.dir / "moved")
+    assert_fails(run(node, *ABANDON, "--data-dir", "moved"), "is intact")
 
 
 def test_a_takeover_waits_until_a_truncated_wal_is_restored(cluster, s3):
