@@ -263,7 +263,8 @@ ports::Task<void> KafkaService::tell_aborted(OutcomeReader::Run run, Fetched& to
   const auto aborted = co_await outcomes_.aborted_in(std::move(run));
   if (!aborted) {
     told.records.clear();
-    told.error = kafka_error(aborted.error());
+    const bool is_damage = aborted.error().code == core::Errc::corrupt;
+    told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(aborted.error());
     co_return;
   }
   told.aborted.emplace();

@@ -33,7 +33,7 @@ core::Result<std::string> parse_repository_location(const std::string& text) {
   }
   constexpr std::string_view kScheme = "file://";
   const std::string path = text.starts_with(kScheme) ? text.substr(kScheme.size()) : text;
-  if (path.empty() || path.find("://") != std::string::npos) {
+  if (path.empty() || text.starts_with("s3:") || path.find("://") != std::string::npos) {
     return core::fail(core::Errc::invalid, "must be a directory, file://DIR or s3://BUCKET/PREFIX");
   }
   if (std::ranges::any_of(path, [](unsigned char letter) { return std::iscntrl(letter) != 0; })) {

@@ -200,11 +200,11 @@ int run_admin_restore(const Invocation& invocation) {
 }
 
 std::vector<FlagSpec> admin_restore_flags() {
-  std::vector<FlagSpec> flags =
-      repository_flags({{"backup", "ID", "", "Backup to restore (default: the newest one)"},
-                        {"i-accept-loss", "", "",
-                         "Restore a partial backup, and mark the records that it lacks as lost"},
-                        rate_limit_flag("0")});
+  std::vector<FlagSpec> flags = repository_flags(
+      {{"backup", "ID", "", "Backup to restore (default: the newest one)"},
+       {"i-accept-loss", "", "",
+        "Restore a partial or damaged backup, and mark the records that it lacks as lost"},
+       rate_limit_flag("0")});
   std::vector<FlagSpec> destination;
   for (FlagSpec flag : serve_flags()) {
     if (!is_destination_flag(flag)) continue;

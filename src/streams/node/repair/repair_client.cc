@@ -124,6 +124,13 @@ class RepairClient {
       if (!damage) {
         report_.repaired.push_back({target, id});
       } else {
+        for (const stream::LostRange& range : target.ranges) {
+          if (std::ranges::count(damage->ranges, range.stream, &stream::LostRange::stream) > 0)
+            continue;
+          setup_.on_notice(fmt::format(
+              "repaired stream {} from backup {}, in an object that still has other damage",
+              range.stream, id));
+        }
         report_.unrepaired.push_back(std::move(*damage));
       }
     }

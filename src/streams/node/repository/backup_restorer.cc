@@ -13,6 +13,7 @@
 #include "streams/node/archive/archive_store.h"
 #include "streams/node/founding/database_recorder.h"
 #include "streams/node/recover/generation_markers.h"
+#include "streams/node/repository/copy_salvage.h"
 #include "streams/node/repository/restore_claim.h"
 #include "streams/ports/store_claim.h"
 
@@ -31,6 +32,13 @@ tl::unexpected<core::Error> unrestorable(const stream::BackupManifest& manifest,
                     fmt::format("cannot restore backup {}: {}. Find an intact backup with "
                                 "`clouduler admin verify-backup`, and choose it with --backup",
                                 manifest.summary.id, reason));
+}
+
+tl::unexpected<core::Error> refuse_damaged_copy(const stream::BackupManifest& manifest,
+                                                std::string_view reason) {
+  auto failure = unrestorable(manifest, reason);
+  failure.value().context += ", or restore the readable records with --i-accept-loss";
+  return failure;
 }
 
 tl::unexpected<core::Error> refuse_partial(const RestorableBackup& backup) {
@@ -69,9 +77,12 @@ Task<core::Result<void>> restore_object(RestorePorts with, const RestorableBacku
                                         core::ClusterIdentity cluster,
                                         stream::ManifestObject object) {
   co_await with.transfer.pace(object.size);
-  auto read = co_await with.repository.read_object(backup.manifest.summary, object, backup.copies);
+  auto reading = backup.damaged_copies.contains(object.id)
+                     ? read_damaged_copy(with.repository, backup, object)
+                     : with.repository.read_object(backup.manifest.summary, object, backup.copies);
+  auto read = co_await std::move(reading);
   if (!read && read.error().code == Errc::corrupt) {
-    co_return unrestorable(backup.manifest, read.error().context);
+    co_return refuse_damaged_copy(backup.manifest, read.error().context);
   }
   CO_TRY(const core::Bytes bytes, std::move(read));
   const stream::DataObject renamed{cluster, object.life, object.id};
@@ -90,7 +101,7 @@ Task<core::Result<RestoreResult>> restore_objects(RestorePorts with, const Resto
   std::vector<std::uint64_t> sizes;
   for (const stream::ManifestObject& object : backup.manifest.objects) {
     const stream::DataObject renamed{cluster, object.life, object.id};
-    if (object.state == stream::CopyState::missing ||
+    if (!backup.view.objects.find(object.id)->is_needed() ||
         std::ranges::binary_search(present, name_of(renamed), {}, &ports::ObjectInfo::name)) {
       continue;
     }
@@ -173,14 +184,16 @@ Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, s
   const core::ClusterIdentity source = backup.manifest.summary.cluster;
   CO_TRY(backup.copies, co_await repository.list_copies(stream::copy_prefix(source)));
   for (const stream::ManifestObject& object : backup.manifest.objects) {
-    if (object.state != stream::CopyState::intact) continue;
+    if (object.state != stream::CopyState::intact || accepts_loss) continue;
     const std::string key = stream::copy_key(source, object);
-    if (!backup.copies.contains(key)) co_return unrestorable(backup.manifest, key + " is missing");
+    if (!backup.copies.contains(key))
+      co_return refuse_damaged_copy(backup.manifest, key + " is missing");
   }
   backup.missing = stream::missing_records(backup.view, backup.manifest);
   if (backup.manifest.summary.is_partial && !accepts_loss) co_return refuse_partial(backup);
   const auto marked = stream::mark_backup_losses(backup.view, backup.manifest);
   if (!marked) co_return unrestorable(backup.manifest, marked.error().context);
+  if (accepts_loss) CO_TRY_VOID(co_await mark_damaged_copies(repository, backup));
   co_return backup;
 }
 

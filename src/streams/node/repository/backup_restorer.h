@@ -32,6 +32,7 @@ struct RestorableBackup {
   stream::View view;  // With the loss marks of a partial backup.
   BackupRepository::Copies copies;
   std::vector<stream::MissingRecords> missing;
+  std::map<core::ObjectId, std::uint32_t> damaged_copies;  // With the CRC-32C of their bytes.
 };
 
 struct RestoreResult {

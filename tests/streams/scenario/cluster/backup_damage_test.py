@@ -76,6 +76,26 @@ def test_a_partial_backup_saves_the_rest_and_replaces_no_complete_one(new_node, 
     assert not back_up(copy, repository)["partial"]
 
 
+def test_a_damaged_repository_restores_its_readable_records(new_node, tmp_path):
+    repository = tmp_path / "repository"
+    node = start_with_texts(new_node)
+    back_up(node, repository)
+    assert create(node, "three", data="in a missing copy") == 201
+    back_up(node, repository)
+    flip_byte_of(repository / "objects", TEXTS["one"].encode())
+    next(path for path in copies(repository) if b"in a missing copy" in path.read_bytes()).unlink()
+    restore = "restore", "--from", repository, "--data-dir", tmp_path / "data"
+    assert "--i-accept-loss" in run("admin", *restore, status=1).stderr
+    assert [lost["stream"] for lost in admin(*restore, "--i-accept-loss")["missing"]] == ["one", "three"]
+    copy = assert_restores(new_node, repository, {"two": TEXTS["two"]}, "--i-accept-loss")
+    assert [requests.get(copy.stream(name), timeout=60).status_code for name in ("one", "three")] == [410, 410]
+
+
+def test_a_mistyped_bucket_url_is_not_a_directory(node):
+    refused = node.cli("admin", "backup", *at(node), "--to", "s3:/backups", check=False)
+    assert refused.returncode == 2 and b"s3://BUCKET" in refused.stderr
+
+
 def test_a_flipped_byte_of_a_deleted_stream_is_no_loss(new_node, tmp_path):
     node = start_with_texts(new_node)
     node.terminate()
