@@ -3,7 +3,7 @@ import json
 
 import pytest
 import requests
-from confluent_kafka import Consumer, KafkaError, TopicPartition
+from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 import golden_directories
 from cluster import TYPE, append, create, text_of
@@ -191,6 +191,24 @@ def test_a_kafka_consumer_stops_at_the_gap_until_it_is_moved(new_kafka_node, new
     assert consumer.poll(60).value() == b"last"
     assert_fsck_is_clean("--online", "--admin-endpoint", node.admin_url)
     back_up(node, tmp_path / "repository")
+
+
+def test_a_committed_reader_is_told_of_a_missing_transaction_marker(new_kafka_node, new_consumer):
+    node = new_kafka_node(upload_interval_sec=3600).start()
+    make_topic(node.kafka, "t")
+    producer = Producer({"bootstrap.servers": node.kafka, "transactional.id": "p", "transaction.timeout.ms": 600_000})
+    producer.init_transactions(60)
+    producer.begin_transaction()
+    producer.produce("t", b"first")
+    assert producer.flush(60) == 0
+    node.restart()
+    producer.produce("t", b"lost record")
+    producer.commit_transaction(60)
+    produce(node.restart().kafka, "t", [b"last"])
+    lose_object_with(node, b"lost record")
+    consumer = new_consumer(node.start())
+    consumer.assign([TopicPartition("t", 0, 0)])
+    assert consumer.poll(60).error().code() == KafkaError.INVALID_MSG
 
 
 def test_a_group_whose_offsets_are_lost_skips_no_record(new_kafka_node, new_consumer):
