@@ -143,7 +143,14 @@ ports::Task<std::vector<drivers::NodeFacts>> NodeAdmin::nodes() {
 }
 
 std::vector<std::string> NodeAdmin::warnings() {
-  return stream::node_warnings(*context().view());
+  std::vector<std::string> found = stream::node_warnings(*context().view());
+  if (node_.failover() == nullptr) return found;
+  for (const drivers::FailoverReport& report : node_.failover()->reports()) {
+    if (report.failure.empty() || context().view()->nodes.find(report.of) == nullptr) continue;
+    found.push_back(fmt::format("node {} at epoch {} is not recovered yet: {}", raw(report.of.node),
+                                raw(report.of.epoch), report.failure));
+  }
+  return found;
 }
 
 std::optional<drivers::StreamPlace> NodeAdmin::stream(const std::string& name) {

@@ -80,6 +80,12 @@ ports::Task<core::Result<void>> StreamFinder::wait_for(stream::Route route, core
   }
   const core::Time now = context_.ports.timers.now();
   if (!patience) patience = now + context_.options.transfer_patience;
+  if (route.kind == stream::RouteKind::nobody && !context_.options.is_log_shared) {
+    co_return core::fail(
+        core::Errc::unavailable,
+        "the stream's owner is down; a single node serves only the streams of its own ID, so set "
+        "--node-id to the owner that `clouduler admin stream NAME` shows");
+  }
   if (route.kind == stream::RouteKind::nobody || now >= *patience || context_.is_stopping) {
     co_return core::fail(core::Errc::unavailable,
                          "the stream's owner is down or is transferring the stream; retry shortly");

@@ -91,6 +91,11 @@ def test_a_damaged_repository_restores_its_readable_records(new_node, tmp_path):
     assert [requests.get(copy.stream(name), timeout=60).status_code for name in ("one", "three")] == [410, 410]
 
 
+def test_a_single_node_with_another_id_names_the_flag(new_node):
+    node = start_with_texts(new_node).restart(node_id=2)
+    assert "--node-id" in requests.get(node.stream("one"), timeout=60).text
+
+
 def test_a_mistyped_bucket_url_is_not_a_directory(node):
     refused = node.cli("admin", "backup", *at(node), "--to", "s3:/backups", check=False)
     assert refused.returncode == 2 and b"s3://BUCKET" in refused.stderr

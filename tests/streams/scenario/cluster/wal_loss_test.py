@@ -108,20 +108,21 @@ def test_recover_reports_a_truncated_wal_without_the_database(new_node):
 
 @pytest.mark.parametrize("damage", ["first is short", "second is short", "second is missing"])
 def test_recover_keeps_the_records_before_a_lost_part_of_a_segment(new_node, damage):
+    records = [f"<{number}>".ljust(2000, "x") for number in range(280)]  # Too small for a segment object.
     node = new_node(wal_segment_bytes="1MiB", **NO_UPLOADS).start()
     assert create(node, "a") == 201
-    assert {append(node, "a", record) for record in LARGE} == {204}
+    assert {append(node, "a", record) for record in records} == {204}
     node.kill9()
     first, second = sorted(node.dir.glob("data/wal/1/1/*.wal"))[:2]
     if damage == "second is missing":
-        kept = sum(record.encode() in first.read_bytes() for record in LARGE)
+        kept = sum(record.encode() in first.read_bytes() for record in records)
         second.unlink()
     else:
-        path, kept = (first, 3) if damage == "first is short" else (second, len(LARGE) - 1)
-        os.truncate(path, path.read_bytes().index(LARGE[kept].encode()) + 10_000)
+        path, kept = (first, 3) if damage == "first is short" else (second, len(records) - 1)
+        os.truncate(path, path.read_bytes().index(records[kept].encode()) + 500)
     assert attempt(node, "--force", "--yes").returncode == 2
     recover(node, "--force", "--i-accept-loss")
-    assert count_kept(node.start()) == kept and text_of(node, "a") == "".join(LARGE[:kept])
+    assert kept > 0 and text_of(node.start(), "a") == "".join(records[:kept])
 
 
 def test_abandon_wal_checks_the_wal_of_a_moved_or_copied_directory(new_node):
@@ -142,6 +143,7 @@ def test_a_takeover_waits_until_a_truncated_wal_is_restored(cluster, s3):
     restore = lose_last_append(next((s3.dir / "buckets/wals/wal").glob("*/2")))
     wait_for("the takeover to report the WAL", lambda: TRUNCATED in first.output())
     assert append(first, other, "x") == 204
+    assert TRUNCATED in run(first, "admin", "cluster", "--admin-endpoint", first.admin_url)[1]
     assert_fails(run(first, "fsck", "--online", "--admin-endpoint", first.admin_url), TRUNCATED)
     restore()
     append_patiently(first, name, "!")
