@@ -8,7 +8,7 @@
 
 #include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/directory_lock.h"
-#include "base/adapters/files/file.h"
+#include "base/adapters/files/whole_file.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
