@@ -102,7 +102,7 @@ TEST(RequestsTest, AnUnknownVersionOfApiVersionsIsAnsweredAsItsFirst) {
   EXPECT_EQ(to_hex(answer).substr(0, 20),
             "00000007"
             "0023"
-            "0000002f"
+            "00000030"
             "");
   EXPECT_EQ(answer.size(), 4u + 2 + 4 + 6 * apis().size());
 }
