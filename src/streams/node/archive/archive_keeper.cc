@@ -1,7 +1,6 @@
 #include "streams/node/archive/archive_keeper.h"
 
 #include <algorithm>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,35 +15,15 @@ namespace {
 
 constexpr core::Time kReserveCheckInterval = std::chrono::minutes(1);
 
-using WalLengths = std::map<core::Life, std::uint64_t>;
-
-/// Archives the heartbeats that have reported a longer WAL. A recovery without the database needs
-/// them to notice that a WAL lacks its newest records.
-Task<core::Result<void>> archive_wal_lengths(LogArchive& archive, const Proposer& proposer,
-                                             WalLengths& archived) {
-  WalLengths current;
-  for (const cluster::LifeRow& row : proposer.view()->nodes.lives) {
-    if (row.wal_length > 0) current[row.life] = row.wal_length;
-  }
-  if (!std::ranges::includes(archived, current)) {
-    CO_TRY_VOID(co_await archive.archive_through(archive.tail().last_stored()));
-  }
-  archived = std::move(current);
-  co_return core::Result<void>();
-}
-
 }  // namespace
 
 Task<void> ArchiveKeeper::run() {
-  WalLengths archived_lengths;
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + options_.interval);
     if (!ports_.archive.is_enabled()) continue;
     core::Result<void> done;
     const bool is_holder = ports_.is_holder();
-    if (is_holder)
-      done = co_await archive_wal_lengths(ports_.archive, ports_.proposer, archived_lengths);
-    if (is_holder && done) done = co_await archive_pending();
+    if (is_holder) done = co_await archive_pending();
     if (is_holder && done) done = co_await renew_snapshot();
     co_await report();
     if (is_holder && done) done = co_await prune();
