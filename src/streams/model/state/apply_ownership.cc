@@ -86,7 +86,9 @@ Outcome apply_one(View& state, const OpenStream& command) {
     return {.verdict = Verdict::invalid};
   }
 
-  const core::Epoch epoch = next(row->epoch);
+  // A stream that has ended is not opened ahead of time, and keeps the epoch that clients know.
+  const core::Epoch epoch =
+      opens_ahead(state) && row->ended ? first_unused_epoch(*row) : next(row->epoch);
   open_stream(state, {command.stream, epoch, command.start});
   return {.verdict = Verdict::applied, .value = core::raw(epoch)};
 }
