@@ -5,7 +5,7 @@ import subprocess
 from cluster import cluster  # noqa: F401
 from conftest import wait_for
 
-NEXT = 11
+NEXT = 12
 
 
 def finalize(node):
