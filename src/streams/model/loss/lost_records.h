@@ -46,7 +46,7 @@ std::size_t abandon_extents(View& view, const std::vector<ExtentLoss>& losses);
 /// Whether the loss has the form that ExtentLoss describes.
 bool is_well_formed(const ExtentLoss& loss);
 
-/// What the losses cost the readers of each stream, forks included, by stream ID and offset.
+/// Returns the ranges that `losses` make unreadable, also in forks, by stream ID and offset.
 /// Adjacent ranges are joined. Trimmed records and deleted streams are left out.
 std::vector<LostRange> affected_ranges(const View& view, const std::vector<ExtentLoss>& losses);
 
