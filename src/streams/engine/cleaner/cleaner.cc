@@ -23,11 +23,12 @@ core::Time pause_for_lag(const stream::CleanerRules& rules) {
   return std::chrono::milliseconds(std::clamp<core::WallMs>(slack / 4, 0, kMaxLagPauseMs));
 }
 
-tl::unexpected<core::Error> unreadable_before(core::Offset end) {
+tl::unexpected<core::Error> partly_compacted(const CleanerIo::Unreadable& unreadable) {
   return core::fail(core::Errc::corrupt,
-                    "only the records from offset " + std::to_string(end) +
+                    "only the records from offset " + std::to_string(unreadable.end) +
                         " on are compacted, and no tombstone expires, because earlier records are "
-                        "in a missing or corrupt data object; repair or abandon that object");
+                        "in the missing or corrupt data object " +
+                        unreadable.object + "; repair or abandon that object");
 }
 
 }  // namespace
@@ -97,7 +98,7 @@ ports::Task<void> Cleaner::look_at(core::StreamId id, Watched& watched) {
   if (!is_new_request && timers.now() < watched.next_look) co_return;
   watched.request = request;
   measure(id, watched);
-  const core::Offset unreadable_end = CleanerIo(context_, id).unreadable_end();
+  const core::Offset unreadable_end = CleanerIo(context_, id).last_unreadable().end;
   const auto plan = stream::plan_cleaning(*view, id, context_.now_ms(), unreadable_end);
   view.reset();
   core::Time pause = context_.options.cleaner.interval;
@@ -139,19 +140,19 @@ ports::Task<core::Result<bool>> Cleaner::clean(core::StreamId id) {
   CleanerIo io(context_, id);
   const core::WallMs started_ms = context_.now_ms();
   for (bool is_first = true;; is_first = false) {
-    const core::Offset unreadable_end = io.unreadable_end();
+    const CleanerIo::Unreadable unreadable = io.last_unreadable();
     std::optional<stream::CleanerPlan> plan =
-        stream::plan_cleaning(*context_.view(), id, started_ms, unreadable_end);
+        stream::plan_cleaning(*context_.view(), id, started_ms, unreadable.end);
     if (!plan) co_return false;
     plan->seen.request = request;  // A newer request needs newer records.
-    if (unreadable_end > 0) plan->seen.request = core::Index{};  // The request stays unfinished.
+    if (unreadable.end > 0) plan->seen.request = core::Index{};  // The request stays unfinished.
     plan->is_forced = plan->is_forced || !is_first;
     CleanerPass pass(context_, io, std::move(*plan), until);
     const core::Result<CleanerPass::End> result = co_await pass.run();
-    if (!result && io.unreadable_end() > unreadable_end) continue;
+    if (!result && io.last_unreadable().end > unreadable.end) continue;
     CO_TRY(const CleanerPass::End end, result);
     if (end == CleanerPass::End::partial) continue;
-    if (unreadable_end > 0) co_return unreadable_before(unreadable_end);
+    if (unreadable.end > 0) co_return partly_compacted(unreadable);
     co_return end == CleanerPass::End::complete || !is_first;
   }
 }

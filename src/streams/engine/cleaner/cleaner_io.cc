@@ -130,20 +130,21 @@ ports::Task<void> CleanerIo::locate_damage(core::Offset from, core::Offset until
   }
 }
 
-core::Offset CleanerIo::unreadable_end() const {
+CleanerIo::Unreadable CleanerIo::last_unreadable() const {
   const DamagedObjects& damaged = context_.blocks.damaged();
   const stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id_);
-  if (row == nullptr || damaged.all().empty()) return 0;
+  if (row == nullptr || damaged.all().empty()) return {};
   // The newest extent stays after a trim, and a pass reads it.
   const core::Offset from =
       row->extents.empty() ? row->kept : std::min(row->kept, row->extents.front().base);
-  core::Offset end = 0;
+  Unreadable last;
   for (auto run = stream::stored_run_at(*view, id_, from); run;
        run = stream::stored_run_at(*view, id_, run->end)) {
-    if (damaged.affects(run->holder, run->extent)) end = run->end;
+    if (!damaged.affects(run->holder, run->extent)) continue;
+    last = {run->end, name_of(*context_.data_object(run->extent.object))};
   }
-  return end;
+  return last;
 }
 
 ports::Task<core::Result<void>> CleanerIo::pace(std::uint64_t bytes) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -43,8 +44,12 @@ class CleanerIo {
   ports::Task<core::Result<core::Offset>> process(core::Offset from, core::Offset until,
                                                   BatchUse use);
 
-  /// The end of the last records that are known to be in a damaged object; 0 if there are none.
-  core::Offset unreadable_end() const;
+  /// The stream's last records that are known to be in a damaged object.
+  struct Unreadable {
+    core::Offset end = 0;  // 0 if there are none.
+    std::string object{};
+  };
+  Unreadable last_unreadable() const;
 
   /// Waits until the rate limit allows `bytes` more.
   ports::Task<core::Result<void>> pace(std::uint64_t bytes);
