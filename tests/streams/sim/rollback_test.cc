@@ -61,6 +61,7 @@ TEST_F(RollbackTest, AnUncommittedObjectIsHarmlessWhileTheWalHasItsRecords) {
 
 TEST_F(RollbackTest, AMergedObjectWhoseSourcesAreGoneRefusesTheStart) {
   node(kFirst).options().engine.compact_count = 2;
+  node(kFirst).options().newest_format = stream::kArchiveFormat - 1;
   start(kFirst);
   ASSERT_TRUE(client(kFirst).create("/a"));
   upload_and_trim(kFirst);
@@ -70,6 +71,35 @@ TEST_F(RollbackTest, AMergedObjectWhoseSourcesAreGoneRefusesTheStart) {
   EXPECT_THAT(refusal_of(kFirst),
               HasSubstr(data_objects().at(0) + " (its commit is missing, and it replaced object"));
   expect_nothing_deleted();
+}
+
+TEST_F(RollbackTest, TheArchiveShowsALostMergeWhoseSourcesAreGone) {
+  node(kFirst).options().engine.compact_count = 2;
+  node(kFirst).options().archive.interval = seconds(900);
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("/a"));
+  upload_and_trim(kFirst);
+  wait_for_entry<stream::ForgetObjects>();
+  crash_all_and_roll_back_to(before_last<stream::CompactObjects>());
+  ASSERT_EQ(data_objects().size(), 1u);
+  EXPECT_THAT(refusal_of(kFirst), HasSubstr("log archive object"));
+  expect_nothing_deleted();
+}
+
+TEST_F(RollbackTest, AnInterruptedMergeOfALostObjectIsNoRollbackAndItsCopyStays) {
+  node(kFirst).options().engine.compact_count = 2;
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("/a"));
+  upload_and_trim(kFirst);
+  wait_for_entry<stream::CompactObjects>();
+  crash_all_and_roll_back_to(before_last<stream::CompactObjects>());
+  const std::vector<std::string> objects = data_objects();
+  ASSERT_EQ(objects.size(), 3u);
+  store.erase(objects.front());
+  ASSERT_EQ(refusal_of(kFirst), "");
+  EXPECT_TRUE(client(kFirst).append("/a", "three"));
+  world.run_for(seconds(60));
+  EXPECT_TRUE(store.find(objects.back()));
 }
 
 TEST_F(RollbackTest, TheOldOwnerIsRefusedWhenATransferWasLost) {

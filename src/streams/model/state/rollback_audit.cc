@@ -220,7 +220,11 @@ std::string RollbackAudit::why_ahead(const View& view, const Uncommitted& uncomm
         "its commit is missing, and no write-ahead log has its records {} to {} of stream {}",
         run.base, run.end, view.find(run.stream)->name);
   }
-  if (row == nullptr) return {};
+  // A merge is archived before its sources are deleted, so the archive shows such a rollback.
+  // Without that evidence, the merge was interrupted and the store has lost a source.
+  const bool has_archive =
+      view.nodes.cluster.format_level >= kArchiveFormat && view.archive.has_base();
+  if (row == nullptr || has_archive) return {};
   for (const core::ObjectId copy : committed_copies(view, uncommitted.runs)) {
     if (!uncommitted.missing.contains(copy) || !view.objects.find(copy)->is_needed()) continue;
     const DataObject gone{uncommitted.object.cluster, view.objects.find(copy)->life, copy};

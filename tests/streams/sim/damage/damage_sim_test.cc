@@ -114,17 +114,7 @@ class DamageRun {
     ASSERT_TRUE(world_.run(kClient, cluster_.trim(name, expected.start)));
   }
 
-  /// An uncommitted merge of a missing object looks like a rollback, which refuses the start.
   void crash() {
-    const auto has_no_upload = [this] {
-      for (std::size_t i = 0; i < cluster_.size(); ++i) {
-        for (const auto& [id, row] : node(i).proposer()->view()->objects) {
-          if (row.state == stream::ObjectState::reserved) return false;
-        }
-      }
-      return true;
-    };
-    ASSERT_TRUE(world_.run_until(has_no_upload, seconds(30)));
     StreamNode& process = cluster_.any().process();
     process.crash();
     start(process);
