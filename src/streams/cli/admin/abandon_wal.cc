@@ -2,20 +2,15 @@
 
 #include <chrono>
 #include <limits>
-#include <memory>
-#include <optional>
 #include <string>
 
 #include "base/adapters/clock/asio_timers.h"
-#include "base/adapters/files/directory_lock.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
 #include "base/core/encoding/number.h"
 #include "base/core/marker.h"
-#include "streams/adapters/postgres/log/postgres_log.h"
-#include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/admin/abandoned_place.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/server/log_location.h"
@@ -77,21 +72,14 @@ std::string current_wal_url(const MetaUrl& meta, const core::WalPlace& recorded)
 ports::Task<core::Result<std::uint64_t>> accept_loss(ports::asio::any_io_executor executor,
                                                      Abandonment what,
                                                      stream::AbandonmentPlan plan) {
-  std::optional<adapters::DirectoryLock> lock;
-  std::unique_ptr<ports::CommandLog> log;
-  if (what.meta.postgres) {
-    CO_TRY(log, adapters::PostgresLog::open(executor, *what.meta.postgres));
-  } else {
-    CO_TRY(lock, adapters::DirectoryLock::take(log_directory(what.meta)));
-    CO_TRY(log, adapters::SqliteLog::open(executor, what.meta.path));
-  }
+  CO_TRY(const WritableLog opened, open_writable_log(executor, what.meta));
   adapters::AsioTimers timers;
   const auto look = [&what](stream::ViewPtr view, cluster::LifeRow row) {
     row.wal.url = current_wal_url(what.meta, row.wal);
     return look_where_it_was(std::move(view), std::move(row));
   };
   drivers::AbandonWalRequest request{std::move(plan), look, what.node_timeout, what.is_unreachable};
-  co_return co_await drivers::abandon_wal(*log, timers, std::move(request));
+  co_return co_await drivers::abandon_wal(*opened.log, timers, std::move(request));
 }
 
 ports::Task<int> abandon(ports::asio::any_io_executor executor, Abandonment what) {

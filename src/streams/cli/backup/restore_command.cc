@@ -8,9 +8,6 @@
 #include <sstream>
 #include <utility>
 
-#include "base/adapters/files/directory_lock.h"
-#include "streams/adapters/postgres/log/postgres_log.h"
-#include "streams/adapters/sqlite/sqlite_log.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
@@ -113,23 +110,6 @@ ports::Task<core::Result<void>> check_restore_destination(const RepositoryCall& 
   co_return co_await drivers::check_not_a_repository(*store);
 }
 
-struct DestinationLog {
-  std::optional<adapters::DirectoryLock> lock;
-  std::unique_ptr<ports::CommandLog> log;
-};
-
-core::Result<DestinationLog> open_destination_log(const ports::asio::any_io_executor& executor,
-                                                  const MetaUrl& meta) {
-  DestinationLog opened;
-  if (meta.postgres) {
-    TRY(opened.log, adapters::PostgresLog::open(executor, *meta.postgres));
-    return opened;
-  }
-  TRY(opened.lock, adapters::DirectoryLock::take(log_directory(meta)));
-  TRY(opened.log, adapters::SqliteLog::open(executor, meta.path));
-  return opened;
-}
-
 int print_restore_result(const RepositoryCall& call, const RestoreOptions& options,
                          const stream::BackupSummary& backup,
                          const std::vector<stream::MissingRecords>& missing,
@@ -171,14 +151,14 @@ ports::Task<core::Result<int>> restore_from_repository(const RepositoryCall& cal
                                                        RestoreOptions options) {
   const ServeOptions& destination = options.destination;
   ports::Timers& timers = call.timers;
+  CO_TRY_VOID(co_await check_restore_destination(call, destination));
   CO_TRY(auto backup,
          co_await drivers::load_backup(call.repository, options.backup, options.accepts_loss));
   const std::vector<stream::MissingRecords> missing = backup.missing;
   const stream::BackupSummary summary = backup.manifest.summary;
 
-  CO_TRY_VOID(co_await check_restore_destination(call, destination));
   CO_TRY_VOID(co_await prove_objects(destination.storage_path, timers));
-  CO_TRY(const DestinationLog opened, open_destination_log(call.executor, destination.meta));
+  CO_TRY(const WritableLog opened, open_writable_log(call.executor, destination.meta));
   CO_TRY(auto objects, open_objects(destination.storage_path, timers));
   const auto store = call.watchdog.watch(std::move(objects));
 

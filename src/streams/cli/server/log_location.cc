@@ -75,4 +75,16 @@ core::Result<InspectedLog> inspect_log(const ports::asio::any_io_executor& execu
   return opened;
 }
 
+core::Result<WritableLog> open_writable_log(const ports::asio::any_io_executor& executor,
+                                            const MetaUrl& meta) {
+  WritableLog opened;
+  if (meta.postgres) {
+    TRY(opened.log, adapters::PostgresLog::open(executor, *meta.postgres));
+    return opened;
+  }
+  TRY(opened.lock, adapters::DirectoryLock::take(log_directory(meta)));
+  TRY(opened.log, adapters::SqliteLog::open(executor, meta.path));
+  return opened;
+}
+
 }  // namespace app

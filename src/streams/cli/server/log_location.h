@@ -34,4 +34,15 @@ struct InspectedLog {
 core::Result<InspectedLog> inspect_log(const ports::asio::any_io_executor& executor,
                                        const MetaUrl& meta);
 
+struct WritableLog {
+  std::optional<adapters::DirectoryLock> lock;
+  std::unique_ptr<ports::CommandLog> log;
+};
+
+/// Opens the command log for a command that changes it, and creates the log if it does not exist.
+///
+/// conflict: a node has the SQLite file open.
+core::Result<WritableLog> open_writable_log(const ports::asio::any_io_executor& executor,
+                                            const MetaUrl& meta);
+
 }  // namespace app
