@@ -9,6 +9,7 @@
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/node/founding/database_recorder.h"
+#include "streams/node/repository/restore_claim.h"
 #include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
 #include "streams/ports/shared_wal.h"
@@ -240,6 +241,12 @@ Task<core::Result<void>> Admission::found() {
                     core::text_of(founding.identity)));
   }
   if (founding.label == options_.label) co_return core::Result<void>();
+  if (founding.label.starts_with(kRestoreLabel)) {
+    co_return fail(
+        Errc::invalid,
+        fmt::format("the command log is the destination {}; wait for that command, or run it again",
+                    founding.label));
+  }
   co_return fail(Errc::invalid,
                  fmt::format("--cluster-id {}: the command log belongs to cluster {} ({})",
                              options_.label, founding.label, core::text_of(founding.identity)));

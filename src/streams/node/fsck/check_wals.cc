@@ -178,9 +178,9 @@ Task<core::Result<void>> Checker::note_other_lives(ports::WalStore& wals) {
       // check_rollback reports a WAL that the command log does not know yet.
       if (view().nodes.find(life) != nullptr || life.epoch > row.opened) continue;
       note("write-ahead log", text_of(life),
-           view().nodes.is_abandoned(life)
-               ? "it was abandoned with `clouduler admin abandon-wal` and has not been deleted"
-               : "the command log does not need it any more");
+           view().nodes.is_abandoned(life) ? "it was abandoned with `clouduler admin abandon-wal` "
+                                             "or `admin recover`, and has not been deleted"
+                                           : "the command log does not need it any more");
     }
   }
   co_return core::Result<void>();

@@ -13,7 +13,6 @@ using ports::Task;
 
 namespace {
 
-constexpr std::string_view kRestoreLabel = "of an unfinished `clouduler admin restore` of backup ";
 constexpr std::size_t kRestoreClaimsPerRead = 256;
 
 tl::unexpected<core::Error> log_is_in_use() {

@@ -1,12 +1,17 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/core/identity.h"
 #include "base/ports/command_log.h"
 
 namespace drivers {
+
+/// With the backup's ID, this is the cluster's label until a restore ends.
+inline constexpr std::string_view kRestoreLabel =
+    "of an unfinished `clouduler admin restore` of backup ";
 
 // Each run of a restore first appends a claim to the destination's command log. A claim is a
 // FoundCluster command whose label is not a valid --cluster-id, so no node starts on an unfinished

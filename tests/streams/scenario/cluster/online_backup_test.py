@@ -246,6 +246,7 @@ def test_a_killed_backup_and_a_killed_restore_resume(filled, new_node, start_slo
     killed.wait()
     unfinished = new_node("unfinished", data_dir=data).start(wait=False)
     assert unfinished.wait_exit() == 2 and "unfinished `clouduler admin restore`" in unfinished.output()
+    assert "run it again" in unfinished.output()
     assert_restores(new_node, repository, filled.texts)
     assert len(files_of(data / "objects/data")) == 8
 
