@@ -27,6 +27,8 @@ Task<void> ArchiveKeeper::run() {
     if (is_holder && done) done = co_await renew_snapshot();
     co_await report();
     if (is_holder && done) done = co_await prune();
+    if (is_holder && done) (void)co_await lengths_.update(ports_.proposer.view()->nodes);
+    if (!is_holder) lengths_.forget();
     if (is_holder && done) co_await keep_reserve();
     if (is_holder && done) co_await find_damage();
     co_await watch_generation();

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "streams/node/archive/archive_watch.h"
+#include "streams/node/archive/length_recorder.h"
 #include "streams/node/archive/log_archive.h"
 
 namespace drivers {
@@ -28,7 +29,7 @@ struct ArchiveOptions {
 
 /// The background work for the log archive. Every node reports in the log what it has archived. The
 /// lease holder archives pending changes and snapshots, and deletes obsolete archive objects.
-/// It repairs a damaged archive with a new snapshot.
+/// It repairs a damaged archive with a new snapshot, and stores the lengths of the WALs.
 class ArchiveKeeper {
  public:
   struct Ports {
@@ -43,7 +44,8 @@ class ArchiveKeeper {
       : ports_(std::move(with)),
         life_(life),
         options_(options),
-        watch_(ports_.store, options.watch_interval) {}
+        watch_(ports_.store, options.watch_interval),
+        lengths_(ports_.store) {}
 
   /// Runs until it is cancelled.
   ports::Task<void> run();
@@ -61,6 +63,7 @@ class ArchiveKeeper {
   const core::Life life_;
   const ArchiveOptions options_;
   ArchiveWatch watch_;
+  LengthRecorder lengths_;
   core::Index pruned_for_{};  // The snapshot whose predecessors were deleted.
   core::Time next_reserve_check_{0};
   std::optional<core::Time> generation_checked_at_;

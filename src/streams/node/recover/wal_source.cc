@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "streams/node/archive/length_recorder.h"
 #include "streams/node/fsck/findings.h"
 #include "streams/node/recover/generation_markers.h"
 #include "streams/ports/access_refusal.h"
@@ -57,6 +58,7 @@ bool seems_truncated(const stream::WalSummary& wal, const cluster::LifeRow& row)
 
 ports::Task<core::Result<void>> WalSource::read_own() {
   nodes_.insert(options_.node);
+  CO_TRY(lengths_, co_await list_length_markers(ports_.store, cluster_));
   CO_TRY_VOID(co_await mark(ports_.wals));
   const core::StoreId none;
   const auto place = co_await ports_.wals.claim(cluster_, none, false);
@@ -106,6 +108,7 @@ ports::Task<core::Result<bool>> WalSource::read_named(cluster::Nodes nodes) {
 /// Sets `summary.damage` if the WAL is shorter than its heartbeats recorded.
 ports::Task<core::Result<void>> WalSource::check_length(cluster::LifeRow row,
                                                         stream::WalSummary& summary) {
+  row.wal_length = std::max(row.wal_length, stream::marked_length(lengths_, row.life));
   if (!seems_truncated(summary, row)) co_return core::Result<void>();
   // A node that still runs may have sent the heartbeat after the first read.
   CO_TRY(const stream::WalSummary again, co_await read_wal(row.wal.store, row.life));

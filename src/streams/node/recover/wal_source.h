@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "streams/model/recover/length_marker.h"
 #include "streams/model/recover/wal_summary.h"
 #include "streams/node/recover/recovery_ports.h"
 #include "streams/ports/shared_wal.h"
@@ -66,6 +67,7 @@ class WalSource {
   std::set<core::NodeId> nodes_;  // A store that is not shared is listed node by node.
   std::vector<stream::WalSummary> summaries_;
   std::set<std::pair<core::StoreId, core::Life>> known_;
+  stream::LengthMarkers lengths_;
   std::vector<std::string> warnings_;
   std::uint64_t newest_marker_ = 0;
 };

@@ -42,7 +42,7 @@ def assert_fails(result, phrase):
     assert result[0] == 1 and phrase in result[1], result
 
 
-def write_and_crash(node, name="a"):
+def write_and_crash(node, name="a", heartbeats=2):
     """Kills the node after a heartbeat that follows three appends."""
     def beats():
         rows = requests.get(f"{node.admin_url}/admin/nodes", timeout=30).json()["nodes"]
@@ -51,7 +51,7 @@ def write_and_crash(node, name="a"):
     for record in ("one ", "two ", "three"):
         assert append(node, name, record) == 204
     before = beats()
-    wait_for("two heartbeats", lambda: beats() >= before + 2)
+    wait_for("the heartbeats", lambda: beats() >= before + heartbeats)
     node.kill9()
 
 
@@ -94,6 +94,19 @@ def test_a_single_node_reports_a_truncated_wal(new_node, tmp_path, wal, remedy, 
     loss = requests.get(f"{node.admin_url}/admin/streams/a", timeout=30).json()["loss"]
     assert bool(loss) == (remedy != "restore")
     assert_intact(node)
+
+
+@pytest.mark.parametrize("wal", ["file", "chain+file"])
+def test_recover_reports_a_truncated_wal_without_the_database(new_node, tmp_path, wal):
+    node = new_node(wal=f"{wal}://{tmp_path}/wal", wal_segment_bytes="1MiB", **NO_UPLOADS | {"heartbeat_interval_sec": 1}).start()
+    write_and_crash(node, heartbeats=5)
+    lose_last_append(tmp_path / "wal")
+    for path in node.dir.glob("data/meta.db*"):
+        path.unlink()
+    refused = attempt(node, "--yes")
+    assert refused.returncode == 2 and TRUNCATED.encode() in refused.stdout, refused
+    recover(node, "--i-accept-loss")
+    assert text_of(node.start(), "a") == "one two "
 
 
 @pytest.mark.parametrize("damage", ["first is short", "second is short", "second is missing"])

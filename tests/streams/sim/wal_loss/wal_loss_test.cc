@@ -3,6 +3,7 @@
 #include <string>
 
 #include "sim/streams/recovery/abandon_process.h"
+#include "streams/node/archive/length_recorder.h"
 #include "tests/streams/sim/stream_node_world.h"
 
 namespace sim {
@@ -83,6 +84,26 @@ TEST_F(WalLossTest, AnIntactWalMayBeAbandonedOnlyOnceTheRecordsThatItContinuesAr
   wait_until_up();
   ASSERT_TRUE(append("a", "three"));
   EXPECT_EQ(text("a"), "three");
+}
+
+TEST_F(WalLossTest, TheStoreHasOneCurrentLengthForEachUnrecoveredWal) {
+  for (int i = 0; i < 6; ++i) {
+    if (i == 2) crash_and_restart();
+    if (i == 4) {
+      ASSERT_TRUE(stop());
+      node.start();
+      wait_until_up();
+    }
+    ASSERT_TRUE(append("a", "x"));
+    world.run_for(node.options().heartbeat_interval + seconds(2));
+    stream::LengthMarkers expected;
+    for (const cluster::LifeRow& row : view().nodes.lives)
+      expected.insert({row.life, row.wal_length});
+    const auto stored =
+        world.run(kClient, drivers::list_length_markers(store, view().nodes.cluster.identity));
+    EXPECT_EQ(stored.value(), expected) << i;
+    EXPECT_EQ(marked_length(*stored, node.life()), node.engine()->wal_length()) << i;
+  }
 }
 
 }  // namespace wal_loss_test
