@@ -27,6 +27,7 @@ NOTICED_BY = {
     "cluster": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 1000),
     "cluster_rare": ("streams_sim_test", "ClusterSimTest.AnyCluster*", 5000),
     "recovery": ("streams_sim_test", "RecoveryInvariantTest.*:RecoveryTransactionTest.*:RecoverySimTest.No*:KafkaRecoverySimTest.*", 100),
+    "loss": ("streams_sim_test", "FoundingSimTest.*:RestoreSimTest.*:WalLossSimTest.*:DamageSimTest.*:BackupDamageSimTest.*", 40),
     "containers": ("containers_sim_test", "ContainerFoundingTest.*:ContainerNetworkTest.*:ContainerNodeTest.*:ContainerEngineTest.*:ContainerGuardTest.*:ContainerSimTest.AnyContainers*", 300),
     "drives": ("containers_sim_test", "DriveHandoverTest.*", 1),
     "raft": ("containers_sim_test", "RaftSimTest.*", 100),
