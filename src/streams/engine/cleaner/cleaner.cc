@@ -28,7 +28,7 @@ tl::unexpected<core::Error> partly_compacted(const CleanerIo::Unreadable& unread
                     "only the records from offset " + std::to_string(unreadable.end) +
                         " on are compacted, and no tombstone expires, because earlier records are "
                         "in the missing or corrupt data object " +
-                        unreadable.object + "; repair or abandon that object");
+                        name_of(unreadable.object) + "; repair or abandon that object");
 }
 
 }  // namespace
@@ -138,6 +138,8 @@ ports::Task<core::Result<bool>> Cleaner::clean(core::StreamId id) {
     CO_TRY_VOID(co_await engine_.store_up_to(id, facts.tail));
   }
   CleanerIo io(context_, id);
+  // An operator may have repaired an object just before the request.
+  if (request != core::Index{}) co_await io.notice_repairs();
   const core::WallMs started_ms = context_.now_ms();
   for (bool is_first = true;; is_first = false) {
     const CleanerIo::Unreadable unreadable = io.last_unreadable();

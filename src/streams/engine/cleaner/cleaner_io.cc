@@ -142,9 +142,18 @@ CleanerIo::Unreadable CleanerIo::last_unreadable() const {
   for (auto run = stream::stored_run_at(*view, id_, from); run;
        run = stream::stored_run_at(*view, id_, run->end)) {
     if (!damaged.affects(run->holder, run->extent)) continue;
-    last = {run->end, name_of(*context_.data_object(run->extent.object))};
+    last = {run->end, *context_.data_object(run->extent.object)};
   }
   return last;
+}
+
+ports::Task<void> CleanerIo::notice_repairs() {
+  for (Unreadable last = last_unreadable(); last.end > 0;) {
+    co_await context_.blocks.recheck(last.object.id);
+    const core::Offset checked = last.end;
+    last = last_unreadable();
+    if (last.end >= checked) break;
+  }
 }
 
 ports::Task<core::Result<void>> CleanerIo::pace(std::uint64_t bytes) {

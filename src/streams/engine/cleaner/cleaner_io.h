@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -47,9 +46,12 @@ class CleanerIo {
   /// The stream's last records that are known to be in a damaged object.
   struct Unreadable {
     core::Offset end = 0;  // 0 if there are none.
-    std::string object{};
+    stream::DataObject object{};
   };
   Unreadable last_unreadable() const;
+
+  /// Rereads the stream's damaged objects from the last one back, until one is still damaged.
+  ports::Task<void> notice_repairs();
 
   /// Waits until the rate limit allows `bytes` more.
   ports::Task<core::Result<void>> pace(std::uint64_t bytes);
