@@ -91,6 +91,7 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
   }
   const Found found = co_await look_up(request.group, joins);
   note_if_lost(found, request.group);
+  track_eviction(found, request);
   answer.error = found.error;
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;

@@ -20,6 +20,7 @@
 #include "streams/model/groups/group_ledger.h"
 #include "streams/model/groups/group_record.h"
 #include "streams/model/loss/lost_commits.h"
+#include "streams/model/rewind/evicted_members.h"
 #include "streams/model/rewind/group_replay.h"
 #include "streams/model/topic.h"
 #include "streams/node/topics/marker_keeper.h"
@@ -161,7 +162,8 @@ class GroupCoordinator {
     stream::GroupLedger ledger;
     stream::LostCommits lost;
     std::set<std::string> lost_groups;  // See note_if_lost().
-    AppendLine line;                    // Keeps the records that wait for a rewrite in order.
+    stream::EvictedMembers evicted;
+    AppendLine line;  // Keeps the records that wait for a rewrite in order.
     ports::Signal changed;
   };
   using ShardPtr = std::shared_ptr<Shard>;
@@ -206,6 +208,7 @@ class GroupCoordinator {
                                              const core::Result<stream::ReadReply>& read);
   bool needs_reload(const Shard& shard) const;
   static void note_if_lost(const Found& found, const std::string& group);
+  static void track_eviction(const Found& found, const kafka::ConsumerHeartbeatRequest& request);
   void prevent_reset(const Shard& shard, const std::string& group, const std::string& topic,
                      kafka::OffsetFetchAnswer::Partition& fetched) const;
 

@@ -53,6 +53,21 @@ void GroupCoordinator::note_if_lost(const Found& found, const std::string& group
   if (found.shard->lost_groups.size() < kMaxLostGroups) found.shard->lost_groups.insert(group);
 }
 
+/// Call before the group processes the heartbeat.
+void GroupCoordinator::track_eviction(const Found& found,
+                                      const kafka::ConsumerHeartbeatRequest& request) {
+  if (!found.shard || found.shard->rewinds == 0 || request.epoch == stream::ConsumerBeat::kJoins)
+    return;
+  const bool leaves = request.epoch < stream::ConsumerBeat::kJoins;
+  const bool is_known = found.entry && found.entry->consumers &&
+                        found.entry->consumers->members().contains(request.member);
+  if (!leaves && !is_known) {
+    found.shard->evicted.add(request.member);
+  } else if (leaves || (request.owned && !request.owned->empty())) {
+    found.shard->evicted.remove(request.member);
+  }
+}
+
 /// A consumer that gets no offset, or a trimmed one, may reset to the end and skip records.
 void GroupCoordinator::prevent_reset(const Shard& shard, const std::string& group,
                                      const std::string& topic,

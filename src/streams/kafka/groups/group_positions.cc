@@ -41,6 +41,9 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
   note_if_lost(found, request.group);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && !found.entry) error = ErrorCode::illegal_generation;
+  if (error == ErrorCode::none && found.shard->evicted.contains(request.member)) {
+    error = ErrorCode::unknown_member_id;
+  }
   if (error == ErrorCode::none) error = may_commit(*found.entry, request);
   stream::StoredCommit record{request.group, {}, wall_now()};
   kafka::OffsetCommitAnswer answer = answer_to(request, error, record.offsets);

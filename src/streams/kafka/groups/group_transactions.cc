@@ -57,6 +57,9 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   // and so is a generation that gives the partition to another member. Older clients do not say
   // which member of the group they are.
   const bool says_who = commit.generation >= 0 || !commit.member.empty() || commit.instance;
+  if (error == ErrorCode::none && found.shard->evicted.contains(commit.member)) {
+    error = ErrorCode::unknown_member_id;
+  }
   if (error == ErrorCode::none && says_who) {
     error =
         found.entry->consumers

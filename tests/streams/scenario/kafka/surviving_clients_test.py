@@ -20,6 +20,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kafka-compare
 
 from connection import Connection
 
+UNKNOWN_MEMBER_ID = 25
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
 QUICK = {"reconnect.backoff.max.ms": 200, "log_level": 0}
 
@@ -157,6 +158,33 @@ def test_old_commits_and_etags_do_not_cover_records_at_reassigned_offsets(source
     commit(source, "g", 900)
     assert committed(source.restart(), "g") == 900
     assert requests.get(source.stream("page"), headers={"If-None-Match": page.headers["ETag"]}, timeout=60).status_code == 304
+
+
+@pytest.mark.parametrize("rewind", REWINDS)
+def test_a_member_that_rejoins_in_the_background_cannot_commit_before_it_takes_its_assignment(source, rewind):
+    def call(api, version, **fields):
+        with Connection(source.kafka) as connection:
+            return connection.call(api, version, GroupId="g", MemberId="member", **fields)
+
+    def heartbeat(epoch, owned):
+        return call("ConsumerGroupHeartbeat", 1, MemberEpoch=epoch, RebalanceTimeoutMs=60000, SubscribedTopicNames=["t"], TopicPartitions=owned)
+
+    def commit_error(epoch):
+        response = call("OffsetCommit", 9, GenerationIdOrMemberEpoch=epoch, Name="t", PartitionIndex=0, CommittedOffset=50)
+        return response["Topics"][0]["Partitions"][0]["ErrorCode"]
+
+    commit(source, "g", 30)
+    old = heartbeat(0, [])
+    save(source)
+    rewind(source)
+    produce(source.start().kafka, "t", values("new", 40))
+    assert committed(source, "g") == 30
+    assert heartbeat(old["MemberEpoch"], old["Assignment"]["TopicPartitions"])["ErrorCode"] == UNKNOWN_MEMBER_ID
+    assert commit_error(-1) == UNKNOWN_MEMBER_ID
+    new = heartbeat(0, [])
+    assert commit_error(new["MemberEpoch"]) == UNKNOWN_MEMBER_ID and committed(source, "g") == 30
+    assert heartbeat(new["MemberEpoch"], new["Assignment"]["TopicPartitions"])["ErrorCode"] == 0
+    assert commit_error(new["MemberEpoch"]) == 0 and committed(source, "g") == 50
 
 
 LIBRDKAFKA_GROUPS = {"eager": {}, "cooperative": {"partition.assignment.strategy": "cooperative-sticky"},
