@@ -24,6 +24,17 @@ core::Offset open_from(const ActiveStream& stream, const std::string& producer) 
   return stream.producers.open_from(producer);
 }
 
+/// Whether a transaction that can still commit may have begun in records whose producer state is
+/// lost. Abandoning the object that had the state aborts those transactions.
+bool may_hide_transactions(const stream::View& view, const ActiveStream& stream) {
+  constexpr core::WallMs kEver = std::numeric_limits<core::WallMs>::min();
+  const stream::ProducerLoss* loss = stream.producers.find_loss(kEver);
+  if (loss == nullptr) return false;
+  return std::ranges::none_of(view.find(stream.id)->extents, [&](const stream::Extent& extent) {
+    return extent.is_lost() && view.objects.find(extent.object)->reserved_ms == loss->at_ms;
+  });
+}
+
 core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream,
                             core::Offset start) {
   core::Offset end = stream.durable;
@@ -32,7 +43,7 @@ core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream
     const stream::Participation one = (*at).key;
     if (one.stream != stream.id) break;
     // What is known of producers may be lost with a data object: then all may be of a transaction.
-    if (stream.producers.has_loss()) return std::min(start, end);
+    if (may_hide_transactions(view, stream)) return std::min(start, end);
     const auto producer = stream::kafka_producer(static_cast<std::int64_t>(one.producer));
     end = std::min(end, open_from(stream, producer));
   }

@@ -103,7 +103,7 @@ std::string object_loss_text(const ObjectLossReport& report, bool is_abandoned) 
   text += is_abandoned ? "These records were abandoned:\n" : "These records would be abandoned:\n";
   return text + admin_table(report.ranges) +
          "A Kafka transaction that is open at the start of a range counts as aborted up to "
-         "there.\n";
+         "there.\nTransactions that are in progress in these streams are aborted entirely.\n";
 }
 
 int admin_abandon_objects(const Invocation& invocation) {

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "streams/model/plan/time_plan.h"
+#include "streams/model/state/participation.h"
 
 namespace stream {
 namespace {
@@ -58,6 +59,8 @@ bool abandon_extent(View& view, const ExtentLoss& loss) {
   object.extents += static_cast<std::uint32_t>(loss.to.end() - kept) - 1;
   object.live -= loss.from.bytes;
   for (auto part = kept; part != loss.to.end(); ++part) object.live += part->bytes;
+  // Their records in and before the gap would be missing from a commit.
+  abort_transactions_in(view, loss.stream);
   return true;
 }
 

@@ -19,18 +19,6 @@ void keep_earlier_marks(StreamRow& row, core::Offset new_offset) {
   if (!marks.empty()) row.earlier_losses = std::move(marks);
 }
 
-void abort_transactions_in(View& view, core::StreamId id) {
-  auto at = view.participations.from(Participation{.stream = id});
-  for (; at != std::default_sentinel && (*at).key.stream == id; ++at) {
-    const std::uint64_t producer = (*at).key.producer;
-    if (view.transactions.find(producer)->state != TransactionState::ongoing) continue;
-    TransactionRow& row = view.transactions.mutate(producer);
-    row.epoch += 1;
-    row.before.reset();
-    decide_transaction(view, producer, false);
-  }
-}
-
 }  // namespace
 
 std::size_t count_abandoned_wals(const View& view) {

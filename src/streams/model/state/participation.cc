@@ -45,6 +45,18 @@ void decide_transaction(View& state, std::uint64_t producer, bool commits) {
   end_if_over(state, producer);
 }
 
+void abort_transactions_in(View& view, core::StreamId id) {
+  auto at = view.participations.from(Participation{.stream = id});
+  for (; at != std::default_sentinel && (*at).key.stream == id; ++at) {
+    const std::uint64_t producer = (*at).key.producer;
+    if (view.transactions.find(producer)->state != TransactionState::ongoing) continue;
+    TransactionRow& row = view.transactions.mutate(producer);
+    row.epoch += 1;
+    row.before.reset();
+    decide_transaction(view, producer, false);
+  }
+}
+
 bool is_in_transaction(const View& view, core::StreamId stream) {
   const auto first = view.participations.from(Participation{.stream = stream});
   return first != std::default_sentinel && (*first).key.stream == stream;

@@ -20,6 +20,9 @@ void leave_transactions(View& state, core::StreamId stream);
 /// The producer's transaction ends so. Over at once if no stream has a part in it.
 void decide_transaction(View& state, std::uint64_t producer, bool commits);
 
+/// Aborts the undecided transactions in which the stream takes part, and fences their producers.
+void abort_transactions_in(View& view, core::StreamId id);
+
 /// Whether records of the stream may be of a transaction that is not over.
 bool is_in_transaction(const View& view, core::StreamId stream);
 

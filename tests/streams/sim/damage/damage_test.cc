@@ -248,6 +248,36 @@ TEST_F(DamageTest, ATransactionWhoseMarkerWasAbandonedIsHiddenAndKept) {
   EXPECT_EQ(consume(false), "valid aborted ! committed");
 }
 
+TEST_F(DamageTest, ATransactionThatIsOpenAcrossAnAbandonmentCannotCommit) {
+  const TransactionalProducer who = begin("p");
+  run(front->transactions.join({who, {{"c", {0}}}}));
+  put("a", "debit", {who.id, who.epoch, 0, true});
+  put("b", "lost");
+  put("c", "credit", {who.id, who.epoch, 1, true});
+  put("d", "plain");
+  lose("c/0", 1);
+  abandon();
+  EXPECT_NE(run(front->transactions.end({who, true})), ErrorCode::none);
+  wait_for_markers();
+  settle();
+  EXPECT_EQ(consume(), "! plain");
+}
+
+TEST_F(DamageTest, AbandonedProducerStateDoesNotHoldBackTheLastStableOffset) {
+  for (const char* key : {"a", "b"}) put(key, key);
+  lose("c/0", 1);
+  run(front->transactions.join({begin("before"), {{"c", {0}}}}));
+  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), 0U);
+  abandon();
+  const core::Offset first = view().find("c/0")->end;
+  const TransactionalProducer who = begin("after");
+  run(front->transactions.join({who, {{"c", {0}}}}));
+  put("c", "open", {who.id, who.epoch, 0, true});
+  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), first);
+  restart();
+  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), first);
+}
+
 TEST_F(DamageTest, ASearchByTimeEndsAtAbandonedRecordsOnlyIfTheyMatched) {
   for (const char* key : {"a", "b", "c"}) put(key, key);
   const core::WallMs lost_ms = extent_at("c/0", 1).newest_ms;
