@@ -55,6 +55,17 @@ class Engine final : public StreamService {
   ports::Task<core::Result<std::vector<ListedStream>>> list(ListRequest request) override;
   void follow(std::string name, std::weak_ptr<TailListener> listener) override;
 
+  /// Succeeds if no other node had taken over at the time of the call. During an outage of the
+  /// command log this takes up to a second, and read() and facts() each wait that long.
+  using Confirmation = core::Result<void>;
+  ports::Task<Confirmation> confirm_ownership();
+  /// For a client request that needs several reads. `confirmed` must have been obtained after that
+  /// request arrived, and its error is returned. Without one, these equal read() and facts().
+  ports::Task<core::Result<stream::ReadReply>> read_with(std::optional<Confirmation> confirmed,
+                                                         stream::ReadRequest request);
+  ports::Task<core::Result<stream::StreamFacts>> facts_with(std::optional<Confirmation> confirmed,
+                                                            std::string name);
+
   // What Kafka's administration asks for, engine_topics.cc.
   /// A stream of bytes of that name becomes that of the least loaded node. conflict: it is there.
   ports::Task<core::Result<void>> create_anywhere(

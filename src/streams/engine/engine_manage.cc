@@ -45,7 +45,13 @@ stream::StreamFacts Engine::facts_of(const FoundStream& found) {
 }
 
 ports::Task<core::Result<stream::StreamFacts>> Engine::facts(std::string name) {
-  if (!queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
+  return facts_with(std::nullopt, std::move(name));
+}
+
+ports::Task<core::Result<stream::StreamFacts>> Engine::facts_with(
+    std::optional<Confirmation> confirmed, std::string name) {
+  if (confirmed) CO_TRY_VOID(*confirmed);
+  if (!confirmed && !queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
   CO_TRY(const std::optional<FoundStream> found, co_await finder_.look_up(name));
   if (!found) co_return core::fail(core::Errc::not_found, "no stream named " + name);
   const stream::StreamFacts facts = facts_of(*found);

@@ -119,13 +119,24 @@ void place_loss(const stream::View& view, stream::ReadReply& reply) {
 
 }  // namespace
 
+ports::Task<Engine::Confirmation> Engine::confirm_ownership() {
+  if (queue_.is_fresh()) co_return Confirmation();
+  co_return co_await prove_wal();
+}
+
 ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest request) {
+  return read_with(std::nullopt, std::move(request));
+}
+
+ports::Task<core::Result<stream::ReadReply>> Engine::read_with(
+    std::optional<Confirmation> confirmed, stream::ReadRequest request) {
+  if (confirmed) CO_TRY_VOID(*confirmed);
   context_.stats.reads += 1;
   for (;;) {
     // The uses of streams with a TTL may have been saved already: no more of them.
     if (context_.is_stopping)
       co_return core::fail(core::Errc::unavailable, "this node is shutting down");
-    if (!queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
+    if (!confirmed && !queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
     stream::ReadReply reply;
     std::optional<FoundStream> found = finder_.at_hand(request.name);
     if (!found) {

@@ -167,7 +167,7 @@ bool is_final(ErrorCode error) {
 
 }  // namespace
 
-ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
+ports::Task<Fetched> KafkaService::fetch_one(Engine::Confirmation confirmed, std::string topic,
                                              kafka::FetchRequest::Partition wanted,
                                              std::size_t room, bool is_first, bool is_committed) {
   Fetched told;
@@ -202,7 +202,7 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
     }
     decided = *end;
   }
-  auto read = co_await engine_.read(std::move(request));
+  auto read = co_await engine_.read_with(confirmed, std::move(request));
   if (!read) {
     fail(read.error());
     co_return told;
@@ -210,7 +210,7 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
   // Key compaction may have removed records before `decided` because of records after it.
   if (is_committed && read->status == stream::ReadStatus::ok && decided < read->facts.tail &&
       read->facts.revision != stream::cleaner_row(*partition.row).revision) {
-    co_return co_await fetch_one(std::move(topic), wanted, room, is_first, is_committed);
+    co_return co_await fetch_one(confirmed, std::move(topic), wanted, room, is_first, is_committed);
   }
   told.high_watermark = static_cast<std::int64_t>(read->facts.tail);
   told.log_start = static_cast<std::int64_t>(read->facts.start);
@@ -247,7 +247,7 @@ ports::Task<Fetched> KafkaService::fetch_one(std::string topic,
   if (stream::starts_with_gap(told.records) && end > wanted.offset &&
       end < (is_committed ? told.decided_end : told.high_watermark)) {
     wanted.offset = end;
-    co_return co_await fetch_one(std::move(topic), wanted, room, is_first, is_committed);
+    co_return co_await fetch_one(confirmed, std::move(topic), wanted, room, is_first, is_committed);
   }
   const core::Offset next = fit(told.records, most, is_first).value_or(*taken);
   if (!is_committed) co_return told;
@@ -289,6 +289,7 @@ ports::Task<std::size_t> KafkaService::fetch_all(const kafka::FetchRequest& requ
   const std::size_t most = std::min(
       options_.max_fetch, static_cast<std::size_t>(std::max<std::int32_t>(request.max_bytes, 1)));
   std::size_t bytes = 0;
+  const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
   answer.topics.clear();
   for (const auto& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
@@ -306,8 +307,8 @@ ports::Task<std::size_t> KafkaService::fetch_all(const kafka::FetchRequest& requ
       } else {
         // What does not fit any more says at least where its end is; the first one always fits.
         const std::size_t room = most > bytes ? most - bytes : 0;
-        one = co_await fetch_one(told.name, wanted, std::max<std::size_t>(room, 1), bytes == 0,
-                                 request.is_committed);
+        one = co_await fetch_one(confirmed, told.name, wanted, std::max<std::size_t>(room, 1),
+                                 bytes == 0, request.is_committed);
         fence_if_stale(*view(), told.name, wanted.current_epoch, one);
       }
       bytes += size_of(one.records);

@@ -22,10 +22,11 @@ std::int32_t leader_epoch_at(const stream::StreamRow& row, core::Offset offset, 
 
 }  // namespace
 
-ports::Task<core::Result<Found>> KafkaService::offset_at(std::string name, std::int64_t timestamp,
+ports::Task<core::Result<Found>> KafkaService::offset_at(Engine::Confirmation confirmed,
+                                                         std::string name, std::int64_t timestamp,
                                                          bool is_committed) {
   Found found;
-  CO_TRY(const stream::StreamFacts facts, co_await engine_.facts(name));
+  CO_TRY(const stream::StreamFacts facts, co_await engine_.facts_with(confirmed, name));
   const stream::ViewPtr now = view();
   const stream::StreamRow* row = now->find(facts.id);
   if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
@@ -56,6 +57,7 @@ ports::Task<core::Result<Found>> KafkaService::offset_at(std::string name, std::
 ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
     kafka::ListOffsetsRequest request) {
   kafka::ListOffsetsAnswer answer;
+  const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
   for (const auto& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
     told.name = topic.name;
@@ -69,8 +71,8 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
         one.error = ErrorCode::unsupported_version;
       } else {
         co_await await_transfer(partition.id);
-        auto found =
-            co_await offset_at(partition.row->name, wanted.timestamp, request.is_committed);
+        auto found = co_await offset_at(confirmed, partition.row->name, wanted.timestamp,
+                                        request.is_committed);
         if (found) {
           one = *found;
         } else {
@@ -87,6 +89,7 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
 ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
     kafka::LeaderEpochRequest request) {
   kafka::LeaderEpochAnswer answer;
+  const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
   for (const auto& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
     told.name = topic.name;
@@ -101,7 +104,7 @@ ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
       }
       co_await await_transfer(partition.id);
       const std::string name = partition.row->name;
-      const auto facts = co_await engine_.facts(name);
+      const auto facts = co_await engine_.facts_with(confirmed, name);
       if (!facts) {
         one.error = kafka_error(facts.error());
         continue;

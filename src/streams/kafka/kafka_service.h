@@ -133,16 +133,16 @@ class KafkaService {
   // Fetching.
   ports::Task<std::size_t> fetch_all(const kafka::FetchRequest& request, kafka::FetchAnswer& answer,
                                      bool& must_answer);
-  ports::Task<kafka::FetchAnswer::Partition> fetch_one(std::string topic,
+  ports::Task<kafka::FetchAnswer::Partition> fetch_one(Engine::Confirmation confirmed,
+                                                       std::string topic,
                                                        kafka::FetchRequest::Partition wanted,
                                                        std::size_t room, bool is_first,
                                                        bool is_committed);
   ports::Task<void> tell_aborted(OutcomeReader::Run run, kafka::FetchAnswer::Partition& told);
   void add_leaders(kafka::FetchAnswer& answer) const;
   void note_damage(const std::string& stream, std::int64_t offset, const core::Error& error);
-  ports::Task<core::Result<kafka::ListOffsetsAnswer::Partition>> offset_at(std::string name,
-                                                                           std::int64_t timestamp,
-                                                                           bool is_committed);
+  ports::Task<core::Result<kafka::ListOffsetsAnswer::Partition>> offset_at(
+      Engine::Confirmation confirmed, std::string name, std::int64_t timestamp, bool is_committed);
 
   Engine& engine_;
   OutcomeReader outcomes_;

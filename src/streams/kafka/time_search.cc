@@ -106,7 +106,8 @@ ports::Task<TimeSearch::Result> TimeSearch::scan(std::string name, stream::Strea
   while (!state.is_done()) {
     CO_TRY(request.offset, co_await skip_older(facts.id, request.offset, state.time));
     if (request.offset >= facts.tail) break;
-    CO_TRY(const stream::ReadReply read, co_await engine_.read(request));
+    const Engine::Confirmation by_caller;  // The search stays within the caller's StreamFacts.
+    CO_TRY(const stream::ReadReply read, co_await engine_.read_with(by_caller, request));
     if (read.status == stream::ReadStatus::trimmed) {
       request.offset = read.facts.start;
       continue;

@@ -48,7 +48,8 @@ ports::Task<core::Result<void>> OutcomeReader::look_on(std::shared_ptr<Window> w
   request.from = stream::ReadStart::offset;
   request.offset = window->until();
   request.max_bytes = kLookBytes;
-  CO_TRY(const stream::ReadReply read, co_await service_.read(std::move(request)));
+  const Engine::Confirmation by_caller;  // Its read of the run has determined Run::tail.
+  CO_TRY(const stream::ReadReply read, co_await engine_.read_with(by_caller, std::move(request)));
   if (read.status == stream::ReadStatus::lost) {
     if (window->until() == read.start) window->ends_at_loss = true;
     co_return core::Result<void>{};

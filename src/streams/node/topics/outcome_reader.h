@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "streams/engine/stream_service.h"
+#include "streams/engine/engine.h"
 #include "streams/model/record/aborted_scan.h"
 
 namespace drivers {
@@ -16,7 +16,7 @@ namespace drivers {
 /// Lives on the logic thread.
 class OutcomeReader {
  public:
-  explicit OutcomeReader(StreamService& service) : service_(service) {}
+  explicit OutcomeReader(Engine& engine) : engine_(engine) {}
 
   struct Run {
     core::StreamId stream{};
@@ -40,7 +40,7 @@ class OutcomeReader {
 
   ports::Task<core::Result<void>> look_on(std::shared_ptr<Window> window, std::string name);
 
-  StreamService& service_;
+  Engine& engine_;
   std::map<core::StreamId, std::shared_ptr<Window>> markers_;
 };
 
