@@ -31,7 +31,8 @@ ports::Task<core::Result<Json>> ask_admin(StreamClient& client, AdminQuestion qu
                                                  std::move(headers), std::move(text)));
   Json body = core::json_or_null<Json>(answer.body);
   if (answer.status != 200) {
-    const std::string why = body.is_object() ? body.value("message", std::string()) : "";
+    std::string why = body.is_object() ? body.value("message", std::string()) : "";
+    if (why.empty() && answer.status == 405) why = "check that the node's release has this command";
     const std::string status =
         fmt::format("{} {}", answer.status, core::http_reason(answer.status));
     co_return core::fail(core::Errc::unavailable, why.empty() ? status : status + ": " + why);
