@@ -10,6 +10,7 @@
 #include "streams/model/state/retention.h"
 #include "streams/model/wal/batch.h"
 #include "streams/node/rollback/store_scan.h"
+#include "streams/ports/shared_wal.h"
 #include "streams/ports/wal_length.h"
 
 namespace drivers {
@@ -265,8 +266,10 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   batch.place.location = record.location;
   batch.place.location.position += one.position;
   batch.place.location.length = entry.batch.size();
-  // What is taken over is uploaded next; a node that starts serves first.
-  if (context_.is_takeover()) batch.bytes = core::Bytes(std::string(entry.batch.view()));
+  // A takeover uploads the batch next. A shared WAL costs a request for each batch that is reread.
+  if (context_.is_takeover() || ports::as_shared(context_.ports.wals) != nullptr) {
+    batch.bytes = core::Bytes(std::string(entry.batch.view()));
+  }
   const stream::TransactionStep step = stream::step_of(entry.batch.view());
   batch.set_undo(stream.producers.replay(entry.identity, entry.at_ms, step));
   if (entry.kind != stream::WalEntryKind::append) {

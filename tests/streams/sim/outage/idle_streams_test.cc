@@ -61,6 +61,16 @@ TEST_F(IdleStreamsTest, AppendsNeedNoCommandLogAfterACrashWithRecordsOnlyInTheWa
   expect_appends_in_outage(kFirst);
 }
 
+TEST_F(IdleStreamsTest, ReadsOfReplayedRecordsNeedNoStore) {
+  node(kFirst).options().engine.upload_interval = seconds(900);
+  prepare();
+  node(kFirst).crash();
+  start(kFirst);
+  ASSERT_EQ(view(kFirst).find("written")->end, 0U);
+  store.faults().is_down = true;
+  EXPECT_EQ(client(kFirst).text("written"), "before");
+}
+
 TEST_F(IdleStreamsTest, AppendsNeedNoCommandLogAfterATransfer) {
   prepare();
   start(kSecond);
