@@ -167,7 +167,8 @@ def test_a_member_that_rejoins_in_the_background_cannot_commit_before_it_takes_i
             return connection.call(api, version, GroupId="g", MemberId="member", **fields)
 
     def heartbeat(epoch, owned):
-        return call("ConsumerGroupHeartbeat", 1, MemberEpoch=epoch, RebalanceTimeoutMs=60000, SubscribedTopicNames=["t"], TopicPartitions=owned)
+        return call("ConsumerGroupHeartbeat", 1, MemberEpoch=epoch, RebalanceTimeoutMs=60000, SubscribedTopicNames=["t"],
+                    TopicPartitions=owned)
 
     def commit_error(epoch):
         response = call("OffsetCommit", 9, GenerationIdOrMemberEpoch=epoch, Name="t", PartitionIndex=0, CommittedOffset=50)
