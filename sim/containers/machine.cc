@@ -279,6 +279,7 @@ std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
     const auto held = container.seen.labels.find(label);
     if (held != container.seen.labels.end() && (value.empty() || held->second == value)) {
       found.push_back(container.seen);
+      if (hides_exits && container.seen.state == State::exited) found.back().state = State::running;
       if (container.span) found.back().ran_for = world_.now() - spans_[*container.span].began;
     }
   }

@@ -52,6 +52,7 @@ class SimMachine {
 
   bool ignores_parents = false;  // Its containers do not lie where a guard looks.
   bool is_stuck = false;         // No container ends, as one that waits for its storage does not.
+  bool hides_exits = false;      // Exited containers are listed as running.
   std::uint64_t generation = 1;  // Of the cluster that the machine's daemon belongs to.
 
   /// Whether the container of that span is in a call that hangs. If it is killed, its span ends,

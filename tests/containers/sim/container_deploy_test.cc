@@ -55,6 +55,16 @@ TEST_F(ContainerDeployTest, AContainerIsNotStableWhileItsEngineHangs) {
   EXPECT_FALSE(world_.run_until([&] { return is_stable(seen()); }, seconds(20)));
 }
 
+TEST_F(ContainerDeployTest, AContainerWithoutAProcessIsNotStableUntilDockerHasListedItForAMinute) {
+  start_all();
+  host(2).machine().hides_exits = true;
+  deploy(on_second("good"));
+  ASSERT_TRUE(wait([&] { return seen().state == RunState::running; }));
+  host(2).machine().end(seen().container, 3);
+  EXPECT_FALSE(world_.run_until([&] { return is_stable(seen()); }, seconds(55)));
+  EXPECT_TRUE(world_.run_until([&] { return is_stable(seen()); }, seconds(15)));
+}
+
 TEST_F(ContainerDeployTest, AnyNodeReturnsTheLogOfAContainerThatARestartHasRemoved) {
   start_all();
   deploy(on_second("good"));

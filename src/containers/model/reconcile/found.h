@@ -38,6 +38,9 @@ struct Found {
   bool is_uncertain = false;
   bool has_instance_volume = false;
   std::string network_owner = {};  // RunLabels::network_owner.
+  /// Its cgroup had a process and now has none. Docker lists an exited container as running until
+  /// it has cleaned up, which takes seconds on a busy machine.
+  bool has_no_process = false;
   bool operator==(const Found&) const = default;
 
   bool may_run() const { return state == State::running && !is_dead; }

@@ -17,6 +17,8 @@ using std::chrono::seconds;
 constexpr core::Time kFirstDelay = milliseconds(200);
 constexpr core::Time kLongestDelay = seconds(60);
 constexpr core::Time kWindow = seconds(10);
+// A privileged container can leave its cgroup, so Docker's list decides from this age on.
+constexpr core::Time kMaxExitDelay = seconds(60);
 
 core::Time back_off(std::uint32_t tries) {
   return std::min(kFirstDelay * (1 << std::min(tries, 16u)), kLongestDelay);
@@ -65,6 +67,7 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.has_started = true;
     row.failures = 0;
     if (!row.up_since) row.up_since = now - found.ran_for;
+    if (found.has_no_process && now - *row.up_since < kMaxExitDelay) return;
     if (now - *row.up_since >= restart_window(policy)) row.restarts = 0;
     row.is_stable = now - *row.up_since >= kStablePeriod;
     if (!row.is_stable) row.check_at = *row.up_since + kStablePeriod;

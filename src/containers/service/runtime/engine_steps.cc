@@ -292,6 +292,7 @@ void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watc
   for (const ports::FenceGuard::Watched& one : watched) {
     Guarded& known = guarded_.try_emplace(one.run).first->second;
     if (one.is_populated && !known.was_populated) has_stray_run_ = false;
+    known.is_populated = one.is_populated;
     known.was_populated = known.was_populated || one.is_populated;
     known.is_doomed = known.is_doomed || one.is_killed;
     if (one.is_killed && !one.is_populated && !known.is_stray) killed_.insert(one.run);
@@ -407,6 +408,9 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
            volume.second.starts_with(text_of(found.run.instance) + "_");
   });
   found.is_dead = killed_.contains(found.start);
+  if (const auto known = guarded_.find(found.start); known != guarded_.end()) {
+    found.has_no_process = known->second.was_populated && !known->second.is_populated;
+  }
   switch (seen.state) {
     case State::created:
       found.state = Found::State::created;

@@ -123,6 +123,7 @@ class EngineSteps {
     std::optional<core::Time> astray_since{};  // It runs, and was never seen there,
     bool is_stray = false;   // for so long that no kill of the guard's will end it.
     bool is_doomed = false;  // The guard kills whatever is in it.
+    bool is_populated = false;
   };
 
   const ContainerNodePorts& ports_;

@@ -1,4 +1,5 @@
 """Updates, restarts, drains and rollbacks on real Docker hosts, under constant load."""
+import datetime
 import json
 import subprocess
 import time
@@ -83,6 +84,37 @@ def test_no_request_fails_during_an_update_a_bad_update_a_restart_and_a_drain(cl
         _, after = without_failed_requests(cluster, drain)
         assert node not in {one["node"] for one in after["instances"]}
         cluster.first.put(f"/v1/nodes/{node}", {"availability": "active"})
+
+
+def exit_unnoticed(container):
+    """Pauses the container's shim, which reports exits to Docker, and makes the container exit.
+
+    Returns the shim's PID, or None if a loaded machine took so long that the container may be stable.
+    """
+    host, state = container.node.host, container.inspect()["State"]
+    shim = host.run("cut", "-d", " ", "-f", "4", f"/proc/{state['Pid']}/stat").strip()
+    host.run("sh", "-c", f"kill -STOP {shim} && touch /proc/{state['Pid']}/root/exit")
+    if time.time() - datetime.datetime.fromisoformat(state["StartedAt"]).timestamp() < 3:
+        return shim
+    host.run("sh", "-c", f"kill -CONT {shim}")
+    return None
+
+
+def test_a_container_whose_exit_docker_reports_late_does_not_become_stable(cluster):  # Q60
+    node = cluster.first
+
+    def exit_early():
+        script = "until test -e /exit; do sleep 0.05; done; exit 3"
+        cluster.up("late", {"web": web(on=node.name, command=["sh", "-c", script], environment={"AT": str(time.time())})})
+        return exit_unnoticed(cluster.container("late.web.1"))
+    shim = wait_for("a container to exit in its first seconds", exit_early, 120)
+    try:
+        time.sleep(8)  # A container that runs is stable after 5 seconds.
+        exited = node.instance("late.web.1")
+        assert (exited["state"], exited["stable"]) == ("running", False)
+    finally:
+        node.host.run("sh", "-c", f"kill -CONT {shim}")
+    wait_for("a new container", lambda: node.instance("late.web.1")["container"] not in (None, exited["container"]))
 
 
 def test_an_update_continues_across_a_leader_change(cluster):  # Q62
