@@ -25,6 +25,7 @@ SEED = seed_of("CLOUDULER_POWER_SEED")
 COVERED = "the next sync of the same folder comes before anything is promised"
 SPACE = "what comes back takes space until it is removed again"
 UNRECORDED = "the next start writes the database marker again, and until then the cluster matches any database"
+UNMARKED = "only a recovery reads length markers, to report a WAL that has lost synced records"
 NOT_NEEDED = {
     "/data synced: +lock +meta.db +meta.db-journal": COVERED,
     "/data synced: +meta.db-wal": COVERED,
@@ -34,6 +35,9 @@ NOT_NEEDED = {
     "/data/objects synced: +~tmp": COVERED,
     "/data/objects/clusters/ID synced: +database": COVERED,
     "/data/objects/clusters/ID/database synced: +NUMBER": UNRECORDED,
+    "/data/objects/clusters/ID synced: +wal-length": UNMARKED,
+    "/data/objects/clusters/ID/wal-length synced: +N-N-LENGTH": UNMARKED,
+    "/data/objects/clusters/ID/wal-length synced: -N-N-LENGTH": SPACE,
     "/data/objects/data/ID/N/N synced: -NUMBER": SPACE,
     "/data/objects/log/ID synced: +deletion-reserve": "the lease holder creates the reserve again",
     "/data/objects/log/ID synced: +reserve": "the lease holder creates the reserve again",

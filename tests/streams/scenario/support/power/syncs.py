@@ -14,6 +14,7 @@ def general(path):
     """The path without what differs from life to life and from object to object."""
     path = re.sub(r"[0-9a-f~-]{25,}", "ID", path)
     path = re.sub(r"\b[0-9a-f]{16}\b", "NUMBER", path)
+    path = re.sub(r"^\d+-\d+-\d+$", "N-N-LENGTH", path)
     return re.sub(r"(^|/)\d+(?=/|$|\.)", r"\1N", path)
 
 
