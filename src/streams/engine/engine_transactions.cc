@@ -24,12 +24,17 @@ core::Offset open_from(const ActiveStream& stream, const std::string& producer) 
   return stream.producers.open_from(producer);
 }
 
-/// Whether a transaction that can still commit may have begun in records whose producer state is
-/// lost. Abandoning the object that had the state aborts those transactions.
-bool may_hide_transactions(const stream::View& view, const ActiveStream& stream) {
+// Covers the difference between the clocks of a stream's owner and a transaction's coordinator.
+constexpr core::WallMs kLossMarginMs = 3'600'000;
+
+/// Whether the producer's transaction can still commit and may have begun in records whose producer
+/// state is lost. Abandoning the object that had the state aborts those transactions.
+bool may_hide_transaction(const stream::View& view, const ActiveStream& stream,
+                          std::uint64_t producer) {
   constexpr core::WallMs kEver = std::numeric_limits<core::WallMs>::min();
   const stream::ProducerLoss* loss = stream.producers.find_loss(kEver);
   if (loss == nullptr) return false;
+  if (view.transactions.find(producer)->began_ms - kLossMarginMs > loss->at_ms) return false;
   return std::ranges::none_of(view.find(stream.id)->extents, [&](const stream::Extent& extent) {
     return extent.is_lost() && view.objects.find(extent.object)->reserved_ms == loss->at_ms;
   });
@@ -43,7 +48,7 @@ core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream
     const stream::Participation one = (*at).key;
     if (one.stream != stream.id) break;
     // What is known of producers may be lost with a data object: then all may be of a transaction.
-    if (may_hide_transactions(view, stream)) return std::min(start, end);
+    if (may_hide_transaction(view, stream, one.producer)) return std::min(start, end);
     const auto producer = stream::kafka_producer(static_cast<std::int64_t>(one.producer));
     end = std::min(end, open_from(stream, producer));
   }

@@ -278,6 +278,16 @@ TEST_F(DamageTest, AbandonedProducerStateDoesNotHoldBackTheLastStableOffset) {
   EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), first);
 }
 
+TEST_F(DamageTest, LostProducerStateDoesNotHoldBackATransactionThatBeginsAnHourLater) {
+  for (const char* key : {"a", "b"}) put(key, key);
+  lose("c/0", 1);
+  world.run_for(seconds(3'601));
+  const TransactionalProducer who = begin("late");
+  run(front->transactions.join({who, {{"c", {0}}}}));
+  put("c", "open", {who.id, who.epoch, 0, true});
+  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), 2U);
+}
+
 TEST_F(DamageTest, ASearchByTimeEndsAtAbandonedRecordsOnlyIfTheyMatched) {
   for (const char* key : {"a", "b", "c"}) put(key, key);
   const core::WallMs lost_ms = extent_at("c/0", 1).newest_ms;
