@@ -112,7 +112,7 @@ bool Engine::awaits_its_first(const FoundStream& found) {
 ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::CreateRequest request) {
   for (;;) {
     // That it is there already may rest on what somebody else has deleted since.
-    if (!queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
+    CO_TRY_VOID(co_await confirm_ownership());
     CO_TRY(const std::optional<FoundStream> found, co_await finder_.look_up(request.name));
     if (found) {
       if (found->row->deleted) co_return create_refusal(stream::CreateStatus::conflict);

@@ -127,7 +127,7 @@ ports::Task<core::Result<TrimStatus>> Engine::trim(std::string name, core::Offse
   for (;;) {
     if (context_.is_stopping)
       co_return core::fail(core::Errc::unavailable, "this node is shutting down");
-    if (!queue_.is_fresh()) CO_TRY_VOID(co_await prove_wal());
+    CO_TRY_VOID(co_await confirm_ownership());
     CO_TRY(const std::optional<FoundStream> found, co_await finder_.look_up(name));
     if (!found) co_return TrimStatus::not_found;
     if (found->row->deleted) co_return TrimStatus::deleted;

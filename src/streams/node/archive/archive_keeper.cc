@@ -27,10 +27,10 @@ Task<void> ArchiveKeeper::run() {
     if (is_holder && done) done = co_await renew_snapshot();
     co_await report();
     if (is_holder && done) done = co_await prune();
-    if (is_holder && done) (void)co_await lengths_.update(ports_.proposer.view()->nodes);
-    if (!is_holder) lengths_.forget();
     if (is_holder && done) co_await keep_reserve();
     if (is_holder && done) co_await find_damage();
+    if (is_holder && done) done = co_await lengths_.update(ports_.proposer.view()->nodes);
+    if (!is_holder) lengths_.forget();
     co_await watch_generation();
     if (!done && !is_failing_) {
       ports_.archive.log_line("updating the log archive failed and will be retried: " +
