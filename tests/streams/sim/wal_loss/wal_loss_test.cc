@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "sim/streams/recovery/abandon_process.h"
@@ -104,6 +105,23 @@ TEST_F(WalLossTest, TheStoreHasOneCurrentLengthForEachUnrecoveredWal) {
     EXPECT_EQ(stored.value(), expected) << i;
     EXPECT_EQ(marked_length(*stored, node.life()), node.engine()->wal_length()) << i;
   }
+}
+
+TEST_F(WalLossTest, ALastingFailureToStoreALengthIsLoggedOnce) {
+  const auto logged = std::make_shared<int>(0);
+  node.log_line = [logged](const std::string& line) {
+    if (line.find("updating the log archive failed") != std::string::npos) *logged += 1;
+  };
+  crash_and_restart();
+  ASSERT_TRUE(append("a", "x"));
+  const core::Time recorded = node.options().heartbeat_interval + seconds(5);
+  world.run_for(recorded);
+  store.faults().is_read_only = true;
+  world.run_for(recorded);
+  ASSERT_EQ(*logged, 0);
+  ASSERT_TRUE(append("a", "y"));
+  world.run_for(recorded);
+  EXPECT_EQ(*logged, 1);
 }
 
 }  // namespace wal_loss_test
