@@ -47,8 +47,10 @@ class StreamClient {
     return append(request(name, text));
   }
 
-  core::Result<stream::ReadReply> read(const std::string& name) {
+  core::Result<stream::ReadReply> read(const std::string& name, core::Offset from = 0) {
     stream::ReadRequest request;
+    if (from > 0) request.from = stream::ReadStart::offset;
+    request.offset = from;
     request.name = name;
     request.max_bytes = 1u << 20;
     request.at_ms = timers_.wall_now();
@@ -57,13 +59,23 @@ class StreamClient {
 
   /// All there is, records separated by spaces; or the status.
   std::string text(const std::string& name) {
-    const auto reply = read(name);
+    auto reply = read(name);
     if (!reply) return "error: " + reply.error().context;
     if (reply->status != stream::ReadStatus::ok) {
       return "status " + std::to_string(static_cast<int>(reply->status));
     }
     std::string all;
-    for (const stream::BatchSlice& slice : reply->slices) {
+    // A read ends early if a merge deletes one of its objects.
+    for (; reply && !reply->slices.empty(); reply = read(name, reply->next)) {
+      append_text(*reply, all);
+      if (reply->next == reply->facts.tail) break;
+    }
+    return all;
+  }
+
+ private:
+  static void append_text(const stream::ReadReply& reply, std::string& all) {
+    for (const stream::BatchSlice& slice : reply.slices) {
       for (std::string_view rest = slice.batches.view(); !rest.empty();) {
         const auto header = stream::peek_batch(rest);
         auto reader = stream::RecordReader::open(rest);
@@ -74,10 +86,8 @@ class StreamClient {
         rest.remove_prefix(header->size);
       }
     }
-    return all;
   }
 
- private:
   SimWorld& world_;
   const SimTimers& timers_;
   StreamAccess& asked_;
