@@ -6,7 +6,7 @@
 namespace drivers {
 namespace {
 
-// It reads on so much at once...
+// It reads at most this much at once...
 constexpr std::size_t kLookBytes = 4u << 20;
 // ...and remembers so many markers of a stream, of so many streams.
 constexpr std::size_t kMostMarkers = 100'000;
@@ -25,12 +25,18 @@ ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::ab
   }
   const std::shared_ptr<Window> window = slot;
   const std::map<std::int64_t, core::Offset> open = scan.open();
+  // Readers at different offsets replace each other's window, so a large first read would be
+  // repeated for every fetch.
+  std::size_t bytes = 0;
+  for (const core::Bytes& batches : run.records) bytes += batches.size();
   for (const auto& [producer, first] : open) {
     for (;;) {
       const auto commits = window->outcome(producer, run.next, run.tail);
       if (commits) scan.end(producer, *commits);
       if (commits || window->until() >= run.tail || window->ends_at_loss) break;
-      CO_TRY_VOID(co_await look_on(window, run.name));
+      bytes = std::min(bytes, kLookBytes);
+      CO_TRY_VOID(co_await look_on(window, run.name, bytes));
+      bytes *= 2;
     }
   }
   // Without its own marker, a transaction would get the outcome of its producer's next one.
@@ -42,12 +48,12 @@ ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::ab
 }
 
 ports::Task<core::Result<void>> OutcomeReader::look_on(std::shared_ptr<Window> window,
-                                                       std::string name) {
+                                                       std::string name, std::size_t max_bytes) {
   stream::ReadRequest request;
   request.name = std::move(name);
   request.from = stream::ReadStart::offset;
   request.offset = window->until();
-  request.max_bytes = kLookBytes;
+  request.max_bytes = max_bytes;
   const Engine::Confirmation by_caller;  // Its read of the run has determined Run::tail.
   CO_TRY(const stream::ReadReply read, co_await engine_.read_with(by_caller, std::move(request)));
   if (read.status == stream::ReadStatus::lost) {

@@ -38,7 +38,8 @@ class OutcomeReader {
     bool ends_at_loss = false;
   };
 
-  ports::Task<core::Result<void>> look_on(std::shared_ptr<Window> window, std::string name);
+  ports::Task<core::Result<void>> look_on(std::shared_ptr<Window> window, std::string name,
+                                          std::size_t max_bytes);
 
   Engine& engine_;
   std::map<core::StreamId, std::shared_ptr<Window>> markers_;
