@@ -12,6 +12,7 @@ class OutcomeReaderTest : public ReloadWorld {
   OutcomeReaderTest() {
     node.options().engine.compact_count = 1'000;
     node.options().engine.readahead_blocks = 0;
+    node.options().engine.upload_interval = milliseconds(100);
     restart();
   }
 
