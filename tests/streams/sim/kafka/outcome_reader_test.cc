@@ -12,7 +12,6 @@ class OutcomeReaderTest : public ReloadWorld {
   OutcomeReaderTest() {
     node.options().engine.compact_count = 1'000;
     node.options().engine.readahead_blocks = 0;
-    node.options().engine.upload_interval = milliseconds(100);
     restart();
   }
 
@@ -41,10 +40,10 @@ class OutcomeReaderTest : public ReloadWorld {
 
 TEST_F(OutcomeReaderTest, AFetchReadsAheadInProportionToTheDistanceOfTheMarker) {
   transact("short", 1);
-  transact("long", 40);
+  transact("long", 20);
   restart();
-  EXPECT_LT(reads_for(0, "short"), 15U);
-  EXPECT_GT(reads_for(2, "long"), 30U);
+  EXPECT_LT(reads_for(0, "short"), 8U);
+  EXPECT_GT(reads_for(2, "long"), 15U);
 }
 
 }  // namespace outcome_reader_test
