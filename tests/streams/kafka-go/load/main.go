@@ -152,12 +152,15 @@ func read(servers, topic, group string, ended <-chan struct{}) {
 		var unreachable *kgo.ErrGroupSession
 		if errors.As(fetches.Err(), &unreachable) { // For longer than it asks the coordinator: it joins anew by itself.
 			say("rejoined")
-			continue
+		} else {
+			must(fetches.Err())
 		}
-		must(fetches.Err())
 		fetches.EachRecord(func(record *kgo.Record) {
 			say("seen %d %d %s", record.Partition, record.Offset, record.Value)
 		})
+		if unreachable != nil { // The same poll can have records of the next session; a later commit covers them.
+			continue
+		}
 		must(commit(client))
 		// This is a look only, which is not tried again while the coordinator is down.
 		offsets, err := kadm.NewClient(client).FetchOffsetsForTopics(context.Background(), group, topic)
