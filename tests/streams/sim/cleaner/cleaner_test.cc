@@ -58,9 +58,15 @@ class Topic {
 
   /// Reads with both protocols, which checks the records.
   tests::CommittedRead read(PartitionClient& from) {
-    tests::CommittedRead fetched = cluster.run(from.read(from.start(), false));
-    EXPECT_EQ(cluster.run(from.read(from.start(), true)).records, fetched.records);
-    return fetched;
+    const auto revision = [&] { return stream::cleaner_row(cluster.row(from.name())).revision; };
+    for (;;) {
+      const auto before = revision();
+      tests::CommittedRead fetched = cluster.run(from.read(from.start(), false));
+      const tests::CommittedRead by_http = cluster.run(from.read(from.start(), true));
+      if (revision() != before) continue;  // A new owner compacts while the old one's job waits.
+      EXPECT_EQ(by_http.records, fetched.records);
+      return fetched;
+    }
   }
   std::vector<core::Offset> offsets(PartitionClient& from) {
     std::vector<core::Offset> all;
