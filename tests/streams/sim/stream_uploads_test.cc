@@ -75,6 +75,7 @@ TEST_F(StreamUploadsTest, AFailedDeletionOfAnObjectIsLoggedOnceAndRetried) {
   ASSERT_TRUE(create("/a"));
   ASSERT_TRUE(append("/a", "one"));
   ASSERT_TRUE(world.run_until([this] { return is_all_stored(); }, seconds(5)));
+  world.run_for(node.options().heartbeat_interval + seconds(2));  // The WAL length is stored too.
   ASSERT_TRUE(world.run(kClient, node.remove("/a")));
   ASSERT_TRUE(world.run(kNode, node.node()->archive().before_deleting()));
   store.faults().is_read_only = true;
