@@ -75,13 +75,14 @@ TEST_F(StreamUploadsTest, AFailedDeletionOfAnObjectIsLoggedOnceAndRetried) {
   ASSERT_TRUE(create("/a"));
   ASSERT_TRUE(append("/a", "one"));
   ASSERT_TRUE(world.run_until([this] { return is_all_stored(); }, seconds(5)));
-  world.run_for(node.options().heartbeat_interval + seconds(2));  // The WAL length is stored too.
   ASSERT_TRUE(world.run(kClient, node.remove("/a")));
   ASSERT_TRUE(world.run(kNode, node.node()->archive().before_deleting()));
   store.faults().is_read_only = true;
   world.run_for(seconds(10));
-  ASSERT_EQ(lines.size(), 1u);
+  ASSERT_EQ(lines.size(), 2u);
   EXPECT_TRUE(lines.front().starts_with("deleting a data object failed")) << lines.front();
+  // The deletion made the WAL longer, and that length cannot be stored either.
+  EXPECT_TRUE(lines.back().starts_with("updating the log archive failed")) << lines.back();
   store.faults().is_read_only = false;
   EXPECT_TRUE(world.run_until([this] { return view().objects.empty(); }, seconds(5)));
 }
