@@ -2,6 +2,7 @@
 
 namespace app {
 
-constexpr const char* kVersion = "0.1.0";
+/// Must equal the last row of tools/releases.py.
+constexpr const char* kVersion = "0.4.0";
 
 }  // namespace app
