@@ -3,10 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <memory>
 #include <optional>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace sim {
 
@@ -48,8 +49,7 @@ core::Time SimEngine::draw_latency() {
 }
 
 Task<void> SimEngine::changed_or(core::Time when) {
-  using namespace asio::experimental::awaitable_operators;
-  co_await (changed_.wait() || world_.sleep_until(when));
+  co_await ports::first_of(changed_.wait(), world_.sleep_until(when));
 }
 
 template <class T>

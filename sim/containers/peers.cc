@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <deque>
 #include <optional>
 
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace sim {
@@ -185,7 +185,6 @@ ports::Task<void> PeerNet::answer(std::weak_ptr<Mailbox> at, Letter question) {
 ports::Task<core::Result<std::string>> PeerNet::ask(std::weak_ptr<Mailbox> from,
                                                     ports::Timers& timers, Letter question,
                                                     core::Time timeout) {
-  using namespace asio::experimental::awaitable_operators;
   const core::Time begin = timers.now();
   const NodeId to = question.to;
   while (true) {
@@ -216,7 +215,7 @@ ports::Task<core::Result<std::string>> PeerNet::ask(std::weak_ptr<Mailbox> from,
     mailbox->net.send(std::move(question));
   }
   CHECK(arrived != nullptr);  // Nothing was awaited since it was found.
-  co_await (arrived->wait() || timers.sleep_until(begin + timeout));
+  co_await ports::first_of(arrived->wait(), timers.sleep_until(begin + timeout));
   if (const MailboxPtr mailbox = from.lock()) {
     std::optional<core::Result<std::string>>& answer = mailbox->waiting.at(place.number).answer;
     if (answer) co_return std::move(*answer);

@@ -1,8 +1,8 @@
 #include "sim/streams/stream_node.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
+
+#include "base/ports/concurrency.h"
 
 namespace sim {
 namespace {
@@ -158,8 +158,7 @@ StreamNode::Answer<T> StreamNode::call(Request<T> request, core::Time waits) {
   auto mine = std::make_shared<TypedCall<T>>(client);
   const std::uint64_t number = next_call_++;
   calls_.emplace(number, mine);
-  asio::co_spawn(ports_.world.executor(id_), carry_out<T>(*node_, std::move(request), mine),
-                 asio::detached);
+  ports::spawn(ports_.world.executor(id_), carry_out<T>(*node_, std::move(request), mine));
   if (waits > core::Time(0)) {
     ports_.world.at(ports_.world.now() + waits, [mine] { mine->finish(); });
   }

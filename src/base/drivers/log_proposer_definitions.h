@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/check.h"
@@ -48,12 +47,11 @@ Task<core::Result<void>> LogProposer<M>::start() {
 
 template <cmdlog::Machine M>
 Task<core::Result<void>> LogProposer<M>::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   const OnExit leave(alive_, [this] {
     is_stopped_ = true;
     fail_queue(core::Error{Errc::unavailable, "this node has stopped writing to the command log"});
   });
-  const auto ended = co_await (run_appends() || run_tail() || run_snapshots());
+  const auto ended = co_await ports::first_of(run_appends(), run_tail(), run_snapshots());
   co_return std::visit([](const auto& result) { return result; }, ended);
 }
 
@@ -426,3 +424,4 @@ Task<void> LogProposer<M>::back_off(int tries) {
 }  // namespace drivers
 
 #include "base/drivers/log_proposer_snapshots.h"
+#include "base/ports/concurrency.h"

@@ -20,7 +20,7 @@ class Signal {
   Signal(const Signal&) = delete;
   Signal& operator=(const Signal&) = delete;
 
-  /// Suspends until the next `notify_all`, or until it is cancelled (`a || signal.wait()`).
+  /// Suspends until the next `notify_all`, or until it is cancelled (see `first_of`).
   Task<void> wait();
 
   /// Wakes everybody who waits now; they run later, in the order in which they began to wait.

@@ -17,7 +17,7 @@ class Timers {
   /// What the machine's wall clock says. May jump either way; see core::WallMs for its uses.
   virtual core::WallMs wall_now() const = 0;
 
-  /// Returns at once if `wake_at` has passed. Honours cancellation (`a || sleep_until(t)`).
+  /// Returns at once if `wake_at` has passed. Honours cancellation (see `first_of`).
   virtual Task<void> sleep_until(core::Time wake_at) = 0;
 };
 

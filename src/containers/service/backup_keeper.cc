@@ -1,7 +1,8 @@
 #include "containers/service/backup_keeper.h"
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -40,7 +41,6 @@ bool BackupKeeper::leads(const container::State& view) const {
 }
 
 Task<void> BackupKeeper::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (ports_.backups == nullptr) co_return;
   for (;;) {
     const StatePtr view = proposer_.view();
@@ -53,7 +53,7 @@ Task<void> BackupKeeper::run() {
     if (due <= ports_.timers.now()) {
       co_await look(view);
     } else {
-      co_await (proposer_.changed(view->applied) || ports_.timers.sleep_until(due));
+      co_await ports::first_of(proposer_.changed(view->applied), ports_.timers.sleep_until(due));
     }
   }
 }

@@ -3,14 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/handover/handover.h"
 #include "containers/model/network/floating_ip.h"
 #include "containers/model/network/node_health.h"
@@ -50,7 +48,6 @@ bool Leader::is_leader(std::uint64_t term) const {
 }
 
 Task<void> Leader::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const ports::Standing standing = ports_.consensus.standing();
     if (standing.is_leader && was_removed(*proposer_.view(), options_.node)) {
@@ -61,17 +58,16 @@ Task<void> Leader::run() {
       lead_.reset();
       handovers_.clear();
     }
-    co_await (woken_.wait() ||
-              ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
+    co_await ports::first_of(
+        woken_.wait(), ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
   }
 }
 
 Task<void> Leader::lead(std::uint64_t term) {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (!co_await take_lead(term)) co_return;
   log_line(fmt::format("this node became the leader in term {}", term));
   lead_ = std::make_shared<Lead>(term, ports_);
-  co_await (listen(lead_) || rule(lead_));
+  co_await ports::first_of(listen(lead_), rule(lead_));
   log_line(fmt::format("this node is no longer the leader of term {}", term));
 }
 
@@ -87,13 +83,12 @@ Task<void> Leader::listen(LeadPtr lead) {
 
 /// Until another one leads.
 Task<void> Leader::rule(LeadPtr lead) {
-  using namespace ports::asio::experimental::awaitable_operators;
   while (is_leader(lead->term) && proposer_.view()->lead.term == lead->term) {
     // The wake-up that its own commands bring comes before it waits.
     const bool has_changed = co_await decide(lead);
     if (has_changed) continue;
-    co_await (woken_.wait() ||
-              ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
+    co_await ports::first_of(
+        woken_.wait(), ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
   }
 }
 
@@ -120,7 +115,7 @@ void Leader::probe_all(const LeadPtr& lead) {
   // An answer that comes later than this could not clear anybody any more.
   const core::Time patience = milliseconds(view->settings.node_timeout_ms);
   for (const auto& [node, row] : view->nodes) {
-    ports::asio::co_spawn(ports_.executor, probe(lead, node, patience), ports::asio::detached);
+    ports::spawn(ports_.executor, probe(lead, node, patience));
   }
 }
 
@@ -185,8 +180,7 @@ Task<bool> Leader::decide(LeadPtr lead) {
   // The rest follows from the view that has these.
   if (commands.size() > kMostCommands) commands.resize(kMostCommands);
   if (auto change = next_change(); change && !std::exchange(lead->is_changing_group, true)) {
-    ports::asio::co_spawn(ports_.executor, change_group(std::move(*change), lead),
-                          ports::asio::detached);
+    ports::spawn(ports_.executor, change_group(std::move(*change), lead));
   }
   const auto outcomes = co_await proposer_.propose_all(std::move(commands));
   if (!outcomes) lead->scheduled = {};

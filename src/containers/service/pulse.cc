@@ -1,12 +1,12 @@
 #include "containers/service/pulse.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <set>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/quorum/timing.h"
 
 namespace drivers {
@@ -52,12 +52,11 @@ Pulse::~Pulse() {
 }
 
 ports::Task<void> Pulse::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     beat();
     knock();
-    co_await (woken_.wait() ||
-              ports_.timers.sleep_until(ports_.timers.now() + container::kBeatInterval));
+    co_await ports::first_of(
+        woken_.wait(), ports_.timers.sleep_until(ports_.timers.now() + container::kBeatInterval));
   }
 }
 

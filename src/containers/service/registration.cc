@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/state/format.h"
 
 namespace drivers {
@@ -43,14 +43,13 @@ Registration::Registration(const ContainerNodePorts& ports, ContainerProposer& p
     : ports_(ports), proposer_(proposer), options_(std::move(options)) {}
 
 Task<core::Error> Registration::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   auto done = co_await begin_life();
   while (done) {
     const core::Index seen = proposer_.view()->applied;
     done = co_await keep_up_to_date();
     if (!done) break;
-    co_await (proposer_.changed(seen) ||
-              ports_.timers.sleep_until(ports_.timers.now() + kLookAgain));
+    co_await ports::first_of(proposer_.changed(seen),
+                             ports_.timers.sleep_until(ports_.timers.now() + kLookAgain));
   }
   co_return done.error();
 }

@@ -1,11 +1,9 @@
 #include "streams/engine/engine.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/engine/append/idle_opener.h"
 #include "streams/engine/lifecycle/caretaker.h"
 #include "streams/engine/lifecycle/forget_stream.h"
@@ -101,12 +99,12 @@ ports::Task<core::Result<void>> Engine::start(bool has_left) {
     is_opening_wal_ = true;
     context_.log_line("appends are refused until the write-ahead log can be opened: " +
                       wal.error().context);
-    asio::co_spawn(context_.ports.executor, open_wal_later(), asio::detached);
+    ports::spawn(context_.ports.executor, open_wal_later());
   }
-  asio::co_spawn(context_.ports.executor, uploader_->run(), asio::detached);
-  asio::co_spawn(context_.ports.executor, caretaker_->run(), asio::detached);
+  ports::spawn(context_.ports.executor, uploader_->run());
+  ports::spawn(context_.ports.executor, caretaker_->run());
   is_moving_ = true;
-  asio::co_spawn(context_.ports.executor, run_transfers(), asio::detached);
+  ports::spawn(context_.ports.executor, run_transfers());
   co_return core::Result<void>{};
 }
 
@@ -216,10 +214,9 @@ void Engine::begin_writing(std::unique_ptr<ports::Wal> wal) {
 
 /// A disk that is full or fails does not keep the node down: it reads and deletes until then.
 ports::Task<void> Engine::open_wal_later() {
-  using namespace ports::asio::experimental::awaitable_operators;
   while (!has_wal() && !context_.is_stopping) {
     const core::Time wake = context_.ports.timers.now() + kWalAgain;
-    co_await (wal_change_.wait() || context_.ports.timers.sleep_until(wake));
+    co_await ports::first_of(wal_change_.wait(), context_.ports.timers.sleep_until(wake));
     if (context_.is_stopping) break;
     auto wal = co_await open_wal();
     if (wal) {

@@ -1,9 +1,8 @@
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <optional>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/engine/engine.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 #include "streams/engine/storage/batch_load.h"
@@ -239,8 +238,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> Engine::collect_once(
     const core::StreamId in = holder.id;
     const auto next = room >= kBulk ? soon_needed(*holder.row, *extent, from) : std::nullopt;
     if (next && next->base < holder.until) {
-      ports::asio::co_spawn(context_.ports.executor, fetch_ahead(context_.blocks, in, *next),
-                            ports::asio::detached);
+      ports::spawn(context_.ports.executor, fetch_ahead(context_.blocks, in, *next));
     }
     auto part = co_await context_.blocks.read(in, wanted, from, end, room);
     if (!part) {

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/engine/append/idle_opener.h"
 #include "streams/engine/engine.h"
 #include "streams/engine/lifecycle/use_keeper.h"
@@ -15,7 +15,6 @@ namespace drivers {
 namespace {
 
 namespace asio = ports::asio;
-using namespace asio::experimental::awaitable_operators;
 
 // Rule P05: a command over many streams, of bounded size.
 constexpr std::size_t kStreamsPerCommand = 1'000;
@@ -80,7 +79,7 @@ ports::Task<void> Engine::run_transfers() {
     if (context_.is_stopping) break;
     std::vector<core::StreamId> streams = leaving();
     if (opened && streams.empty()) {
-      co_await (wal_change_.wait() || context_.ports.proposer.changed(seen));
+      co_await ports::first_of(wal_change_.wait(), context_.ports.proposer.changed(seen));
       continue;
     }
     core::Result<void> done = opened;
@@ -95,8 +94,8 @@ ports::Task<void> Engine::run_transfers() {
                                 : "opening idle streams failed and will be retried: ") +
                         told);
     }
-    co_await (wal_change_.wait() ||
-              context_.ports.timers.sleep_until(context_.ports.timers.now() + kTryAgain));
+    co_await ports::first_of(wal_change_.wait(), context_.ports.timers.sleep_until(
+                                                     context_.ports.timers.now() + kTryAgain));
   }
   is_moving_ = false;
   wal_change_.notify_all();

@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <nlohmann/json.hpp>
 
 #include "base/core/encoding/number.h"
 #include "base/core/encoding/percent.h"
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/offset_text.h"
@@ -216,7 +215,7 @@ ports::Task<void> AdminHandler::handle(ports::HttpExchange& exchange) {
   }
   std::string query(http::split_target(request.target).query);
   auto answering = is_post ? change(path, request.body) : answer(path, std::move(query));
-  auto response = co_await asio::co_spawn(logic_, std::move(answering), asio::use_awaitable);
+  auto response = co_await ports::run_on(logic_, std::move(answering));
   exchange.respond(std::move(response));
 }
 

@@ -1,11 +1,10 @@
 #include "streams/http/stream_handler.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/http/catch_up.h"
 #include "streams/http/legacy_name.h"
 #include "streams/http/live_reads.h"
@@ -182,7 +181,7 @@ ports::Task<core::HttpResponse> StreamHandler::append(ServeThread& thread,
   durable::Parsed<stream::AppendRequest> append;
   if (is_large) {
     auto parsing = parse_large(std::move(name), request, clock_.wall_now());
-    append = co_await asio::co_spawn(*options_.aside, std::move(parsing), asio::use_awaitable);
+    append = co_await ports::run_on(*options_.aside, std::move(parsing));
   } else {
     append = durable::parse_append(std::move(name), request, thread.framer, clock_.wall_now());
   }
@@ -232,7 +231,7 @@ ports::Task<core::HttpResponse> StreamHandler::create(ServeThread& thread,
   }
   if (options_.aside && request.body.size() >= kLargeBody) {
     auto adding = add_large(std::move(*create), request.body);
-    create = co_await asio::co_spawn(*options_.aside, std::move(adding), asio::use_awaitable);
+    create = co_await ports::run_on(*options_.aside, std::move(adding));
   } else {
     durable::add_content(*create, request.body, thread.framer);
   }

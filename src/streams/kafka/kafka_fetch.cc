@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/kafka/kafka_service.h"
 #include "streams/kafka/leader_epochs.h"
 #include "streams/model/cleaner/cleaner_rules.h"
@@ -330,7 +330,6 @@ void KafkaService::add_leaders(kafka::FetchAnswer& answer) const {
 }
 
 ports::Task<kafka::FetchAnswer> KafkaService::fetch(kafka::FetchRequest request) {
-  using namespace ports::asio::experimental::awaitable_operators;
   ports::Timers& timers = engine_.context().ports.timers;
   const core::Time wait_end =
       timers.now() + std::chrono::milliseconds(std::max<std::int32_t>(request.max_wait_ms, 0));
@@ -354,7 +353,7 @@ ports::Task<kafka::FetchAnswer> KafkaService::fetch(kafka::FetchRequest request)
       }
     }
     while (!waiter.has_news && !is_ending_ && timers.now() < deadline) {
-      co_await (waiter.news.wait() || ending_.wait() || timers.sleep_until(deadline));
+      co_await ports::first_of(waiter.news.wait(), ending_.wait(), timers.sleep_until(deadline));
     }
   }
   add_leaders(answer);

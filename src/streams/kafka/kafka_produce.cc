@@ -1,8 +1,7 @@
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <memory>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/kafka/kafka_service.h"
 #include "streams/model/content_type.h"
 #include "streams/model/rewind/rewinds.h"
@@ -136,8 +135,7 @@ ports::Task<kafka::ProduceAnswer> KafkaService::produce(std::vector<ProducedBatc
   std::vector<std::string> topics;
   for (const ProducedBatch& batch : batches) topics.push_back(batch.topic);
   for (std::size_t i = 0; i < batches.size(); ++i) {
-    ports::asio::co_spawn(executor, produce_one(std::move(batches[i]), i, all),
-                          ports::asio::detached);
+    ports::spawn(executor, produce_one(std::move(batches[i]), i, all));
   }
   while (all->left > 0) co_await all->ended.wait();
   kafka::ProduceAnswer answer;

@@ -1,11 +1,11 @@
 #include "streams/kafka/kafka_service.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/encoding/number.h"
 #include "base/core/identity.h"
+#include "base/ports/concurrency.h"
 #include "streams/kafka/leader_epochs.h"
 #include "streams/model/leadership/leaders.h"
 
@@ -112,7 +112,6 @@ kafka::Leader KafkaService::reported_leader(const stream::View& view,
 }
 
 ports::Task<void> KafkaService::await_transfer(core::StreamId id) {
-  using namespace ports::asio::experimental::awaitable_operators;
   EngineContext& context = engine_.context();
   const core::Time deadline = context.ports.timers.now() + context.options.transfer_patience;
   while (!is_ending_ && context.ports.timers.now() < deadline) {
@@ -120,8 +119,8 @@ ports::Task<void> KafkaService::await_transfer(core::StreamId id) {
     const stream::StreamRow* row = now->find(id);
     if (row == nullptr || !context.owns(*row) || !stream::opens_ahead(*now)) break;
     if (stream::route_to(*now, context.life, *row).kind == stream::RouteKind::here) break;
-    co_await (context.ports.proposer.changed(now->applied) || ending_.wait() ||
-              context.ports.timers.sleep_until(deadline));
+    co_await ports::first_of(context.ports.proposer.changed(now->applied), ending_.wait(),
+                             context.ports.timers.sleep_until(deadline));
   }
 }
 

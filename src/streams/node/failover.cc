@@ -1,14 +1,12 @@
 #include "streams/node/failover.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <set>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/model/plan/failover_plan.h"
 
 namespace drivers {
@@ -60,10 +58,9 @@ void Failover::observe(const stream::View& view) {
 }
 
 ports::Task<void> Failover::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const core::Time next = ports_.timers.now() + options_.tick;
-    co_await (ended_.wait() || ports_.timers.sleep_until(next));
+    co_await ports::first_of(ended_.wait(), ports_.timers.sleep_until(next));
     if (lease_.is_held()) {
       co_await look();
     } else {  // Whoever has it tries; the next time counts from its beginning.
@@ -134,7 +131,7 @@ void Failover::recover(core::Life of) {
   Effort& effort =
       efforts_.try_emplace(of.node, Effort{.moved = ports_.timers.now()}).first->second;
   if (std::exchange(effort.is_running, true)) return;
-  asio::co_spawn(ports_.executor, take_over(of), asio::detached);
+  ports::spawn(ports_.executor, take_over(of));
 }
 
 ports::Task<void> Failover::take_over(core::Life of) {

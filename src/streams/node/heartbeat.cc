@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 #include <variant>
 
+#include "base/ports/concurrency.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -43,8 +43,7 @@ std::string Heartbeat::why_refused(cmdlog::Verdict verdict) const {
 }
 
 Task<core::Error> Heartbeat::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
-  const auto ended = co_await (run_watch() || run_beats());
+  const auto ended = co_await ports::first_of(run_watch(), run_beats());
   co_return std::get<0>(ended);
 }
 

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/node/proposer.h"
 #include "streams/node/recover/database_source.h"
 
@@ -93,7 +93,6 @@ ports::Task<core::Result<stream::AbandonmentPlan>> preview_abandonment(ports::Co
 
 ports::Task<core::Result<std::uint64_t>> abandon_wal(ports::CommandLog& log, ports::Timers& timers,
                                                      AbandonWalRequest request) {
-  using namespace ports::asio::experimental::awaitable_operators;
   const auto executor = co_await ports::asio::this_coro::executor;
   Proposer proposer(executor, log, timers);
   // Only a node may store a snapshot, because it archives the entries first.
@@ -103,7 +102,7 @@ ports::Task<core::Result<std::uint64_t>> abandon_wal(ports::CommandLog& log, por
   CO_TRY_VOID(co_await proposer.start());
   WalAbandoner abandoner(proposer, timers, std::move(request));
   // The first to end cancels the other and waits for it, because both use the proposer.
-  const auto ended = co_await (abandoner.run() || proposer.run());
+  const auto ended = co_await ports::first_of(abandoner.run(), proposer.run());
   if (ended.index() == 0) co_return std::get<0>(ended);
   co_return tl::unexpected(std::get<1>(ended).error());
 }

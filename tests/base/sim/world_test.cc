@@ -2,17 +2,16 @@
 
 #include <gtest/gtest.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <string>
 
+#include "base/ports/concurrency.h"
 #include "sim/base/timers.h"
 
 namespace sim {
 namespace {
 
-using namespace boost::asio::experimental::awaitable_operators;
 using namespace std::chrono_literals;
 
 constexpr core::NodeId kOne{1};
@@ -118,7 +117,7 @@ TEST(SimWorldTest, APausedNodeCatchesUpWhenItGoesOn) {
 }
 
 ports::Task<bool> work_or_give_up(SimWorld& world, core::Time work, core::Time patience) {
-  const auto first = co_await (world.pass(work) || world.pass(patience));
+  const auto first = co_await ports::first_of(world.pass(work), world.pass(patience));
   co_return first.index() == 0;
 }
 

@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstdlib>
 #include <filesystem>
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "base/adapters/clock/asio_timers.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/guard/guard_client.h"
 #include "containers/guard/process.h"
 #include "sim/base/timers.h"
@@ -246,11 +246,10 @@ TEST(GuardClientTest, OneThatHangsIsKilledAndReplaced) {
 }
 
 ports::Task<bool> give_up_at_once(ports::FenceGuard& guard, core::Time deadline) {
-  using namespace ports::asio::experimental::awaitable_operators;
   const auto executor = co_await ports::asio::this_coro::executor;
   ports::asio::steady_timer now(executor, core::Time(0));
-  const auto first =
-      co_await (guard.renew(deadline, false) || now.async_wait(ports::asio::use_awaitable));
+  const auto first = co_await ports::first_of(guard.renew(deadline, false),
+                                              now.async_wait(ports::asio::use_awaitable));
   co_return first.index() == 1;
 }
 

@@ -5,7 +5,6 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <csignal>
 #include <filesystem>
@@ -16,6 +15,7 @@
 #include "base/adapters/files/directory_lock.h"
 #include "base/adapters/files/file.h"
 #include "base/core/encoding/crc32c.h"
+#include "base/ports/concurrency.h"
 #include "streams/adapters/files/write_steps.h"
 #include "tests/base/support/no_descriptors.h"
 #include "tests/base/support/place.h"
@@ -26,7 +26,6 @@ namespace {
 
 using core::Errc;
 namespace fs = std::filesystem;
-using namespace boost::asio::experimental::awaitable_operators;
 
 class FileStoreTest : public testing::Test {
  protected:
@@ -229,8 +228,10 @@ TEST_F(FileStoreTest, ANameThatIsAlreadyAFolderIsInvalid) {
 
 ports::Task<bool> race(FileStore& store, AsioTimers& timers) {
   const core::Time late = timers.now() + std::chrono::hours(1);
-  const auto first = co_await (store.get_range("a", 0, 10) || timers.sleep_until(late));
-  const auto second = co_await (timers.sleep_until(timers.now()) || store.get_range("a", 0, 10));
+  const auto first =
+      co_await ports::first_of(store.get_range("a", 0, 10), timers.sleep_until(late));
+  const auto second =
+      co_await ports::first_of(timers.sleep_until(timers.now()), store.get_range("a", 0, 10));
   co_return first.index() == 0 && second.index() < 2;
 }
 

@@ -6,12 +6,9 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cctype>
 #include <thread>
 
@@ -19,6 +16,7 @@
 #include "base/adapters/http/connection.h"
 #include "base/adapters/http/net_thread.h"
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 
 namespace adapters {
 namespace {
@@ -147,7 +145,7 @@ struct HttpServer::State {
         thread.io, [this, &listener, &thread, is_full, socket = std::move(socket)]() mutable {
           auto connection =
               std::make_shared<Connection>(std::move(socket), thread, listener, shared, is_full);
-          asio::co_spawn(thread.io, Connection::run(std::move(connection)), asio::detached);
+          ports::spawn(thread.io, Connection::run(std::move(connection)));
         });
   }
 };
@@ -233,7 +231,7 @@ core::Result<std::uint16_t> HttpServer::listen(const std::string& host, std::uin
   state_->listeners.push_back(std::move(listener));
   asio::post(io, [state = state_.get(), raw = listening.release()] {
     state->listening.emplace_back(raw);
-    asio::co_spawn(state->threads[0]->io, state->accept_loop(*raw), asio::detached);
+    ports::spawn(state->threads[0]->io, state->accept_loop(*raw));
   });
   return bound;
 }

@@ -1,12 +1,11 @@
 #include "base/drivers/access/token_handler.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/core/json/json_reader.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
@@ -65,8 +64,7 @@ ports::Task<void> TokenHandler::handle(ports::HttpExchange& exchange) {
     co_return exchange.respond(std::move(refusal));
   }
   auto changing = change(request.method, path, request.body);
-  auto response =
-      co_await ports::asio::co_spawn(logic_, std::move(changing), ports::asio::use_awaitable);
+  auto response = co_await ports::run_on(logic_, std::move(changing));
   exchange.respond(std::move(response));
 }
 

@@ -4,10 +4,9 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "base/ports/concurrency.h"
 #include "containers/adapters/drives/run_record.h"
 
 namespace adapters {
@@ -80,12 +79,11 @@ void DriveMonitor::poll() {
   follow_mount();
   for (DriveWorker* worker : {&preparer_, &seeder_, &flusher_, &mounter_}) worker->stop_if_idle();
   if (!ceph_.client.empty() && !status().responds() && !mounter_.is_busy()) {
-    ports::asio::co_spawn(executor_, manage(DriveOperation::unmount_if_dead, kUnmountCallTimeout),
-                          ports::asio::detached);
+    ports::spawn(executor_, manage(DriveOperation::unmount_if_dead, kUnmountCallTimeout));
   }
   if (is_probing_ || !is_accessible()) return;
   is_probing_ = true;
-  ports::asio::co_spawn(executor_, probe(epoch_), ports::asio::detached);
+  ports::spawn(executor_, probe(epoch_));
 }
 
 ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {

@@ -7,7 +7,6 @@
 
 #include <array>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
@@ -19,6 +18,7 @@
 #include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/file.h"
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
@@ -118,9 +118,8 @@ ports::Task<core::Result<DriveResponse>> DriveWorker::call(DriveRequest request,
     if (!outcome && !process->is_busy) {
       process->is_busy = true;
       outcome = std::make_shared<Outcome>();
-      asio::co_spawn(executor_,
-                     exchange(process, with_length_prefix(core::encoded(request)), outcome),
-                     asio::detached);
+      ports::spawn(executor_,
+                   exchange(process, with_length_prefix(core::encoded(request)), outcome));
       continue;
     }
     const bool is_in_time = co_await wait_for_signal(process->changed, timers_, deadline);

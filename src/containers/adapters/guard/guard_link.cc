@@ -10,17 +10,15 @@
 
 #include <array>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/read.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include "base/adapters/await.h"
+#include "base/ports/concurrency.h"
 
 namespace adapters {
 
@@ -58,7 +56,7 @@ Task<Result<GuardReply>> GuardLink::ask(guard::Request request) {
   questions_.push_back(question);
   if (!is_running_) {
     is_running_ = true;
-    asio::co_spawn(executor_, run(self), asio::detached);
+    ports::spawn(executor_, run(self));
   }
   while (!question->reply) co_await answered_.wait();
   co_return std::move(*question->reply);

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 #include <vector>
+
+#include "base/ports/concurrency.h"
 
 namespace adapters {
 
@@ -17,7 +16,6 @@ using ports::PeerTopic;
 namespace {
 
 namespace asio = boost::asio;
-using namespace asio::experimental::awaitable_operators;
 using asio::ssl::stream_base;
 
 // What waited longer is old: evidence above all (rule Q41).
@@ -45,7 +43,7 @@ PeerLink::PeerLink(PeerHubPtr hub, core::NodeId to, PeerLane lane, std::string a
       work_(hub_->executor) {}
 
 void PeerLink::start() {
-  asio::co_spawn(hub_->executor, run(), asio::detached);
+  ports::spawn(hub_->executor, run());
 }
 
 void PeerLink::close() {
@@ -136,7 +134,7 @@ ports::Task<core::Result<std::string>> PeerLink::ask(PeerTopic topic, std::strin
   while (!waiting.answer && !is_closed_) {
     const core::Time limit = waiting.is_sent ? timeout : std::min(timeout, kPatience);
     if (timers.now() >= begin + limit) break;
-    co_await (waiting.changed.wait() || timers.sleep_until(begin + limit));
+    co_await ports::first_of(waiting.changed.wait(), timers.sleep_until(begin + limit));
   }
   if (waiting.answer) co_return std::move(*waiting.answer);
   if (waiting.is_sent) {
@@ -183,7 +181,7 @@ ports::Task<void> PeerLink::run() {
     hub_->note(to_, address_, "");
     failures_ = 0;
     is_connected_ = true;
-    asio::co_spawn(hub_->executor, read_answers(connection_), asio::detached);
+    ports::spawn(hub_->executor, read_answers(connection_));
     co_await write_all(connection_);
     connection_->cut();
     is_connected_ = false;
@@ -218,7 +216,7 @@ ports::Task<void> PeerLink::pause_after_failure(const core::Error& error) {
   failures_ += 1;
   const core::Time again = hub_->timers.now() + pause;
   while (!is_closed_ && hub_->timers.now() < again) {
-    co_await (work_.wait() || hub_->timers.sleep_until(again));
+    co_await ports::first_of(work_.wait(), hub_->timers.sleep_until(again));
   }
 }
 
@@ -234,7 +232,7 @@ ports::Task<void> PeerLink::write_all(std::shared_ptr<PeerConnection> connection
     } else if (waiting_.empty() && hub_->timers.now() >= used + kIdle) {
       break;
     } else {
-      co_await (work_.wait() || hub_->timers.sleep_until(hub_->timers.now() + kIdle));
+      co_await ports::first_of(work_.wait(), hub_->timers.sleep_until(hub_->timers.now() + kIdle));
     }
   }
 }

@@ -2,11 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/adapters/tls/keys.h"
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/peers/connection.h"
 #include "containers/adapters/peers/usher.h"
 
@@ -17,7 +17,6 @@ using core::Errc;
 namespace {
 
 namespace asio = boost::asio;
-using namespace asio::experimental::awaitable_operators;
 
 // A node that was just given a vote has its certificate to sign with soon after.
 constexpr core::Time kLookInterval = std::chrono::seconds(5);
@@ -218,7 +217,7 @@ ports::Task<void> run_renewal(PeerHubPtr hub, ports::Signal& stopped, WorkerPool
     const bool is_rotating = co_await rotate(hub, disk, data_dir, told_of_keys);
     if (hub->is_stopped) co_return;
     const core::Time next_look = hub->timers.now() + (is_rotating ? kRotationLook : kLookInterval);
-    co_await (stopped.wait() || hub->timers.sleep_until(next_look));
+    co_await ports::first_of(stopped.wait(), hub->timers.sleep_until(next_look));
   }
 }
 

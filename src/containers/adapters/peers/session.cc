@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <vector>
+
+#include "base/ports/concurrency.h"
 
 namespace adapters {
 
@@ -36,7 +36,7 @@ void PeerSession::cut() {
 
 ports::Task<void> PeerSession::run() {
   const auto self = shared_from_this();
-  asio::co_spawn(hub_->executor, write_all(), asio::detached);
+  ports::spawn(hub_->executor, write_all());
   for (;;) {
     core::Result<PeerFrame> frame = co_await connection_->read(ports::kLongestPeerMessage);
     if (connection_->is_cut()) break;
@@ -51,7 +51,7 @@ ports::Task<void> PeerSession::run() {
     } else if (frame->head.kind == FrameKind::question) {
       held_ += frame->payload.size();
       under_way_ += 1;
-      asio::co_spawn(hub_->executor, answer(std::move(*frame)), asio::detached);
+      ports::spawn(hub_->executor, answer(std::move(*frame)));
     }
   }
   cut();

@@ -4,16 +4,14 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <list>
 #include <utility>
 
 #include "base/adapters/await.h"
 #include "base/adapters/files/worker_pool.h"
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/peers/frame.h"
 #include "containers/adapters/peers/link.h"
 #include "containers/adapters/peers/renewal.h"
@@ -167,7 +165,7 @@ ports::Task<void> TlsPeers::Node::accept_all() {
     auto connection =
         std::make_shared<PeerConnection>(std::move(socket), hub->tls, hub->timers.wall_now());
     strangers_.push_back(connection);
-    asio::co_spawn(hub->executor, welcome(std::move(connection)), asio::detached);
+    ports::spawn(hub->executor, welcome(std::move(connection)));
   }
 }
 
@@ -290,7 +288,7 @@ core::Result<std::uint16_t> TlsPeers::listen(const std::string& host, std::uint1
 
 void TlsPeers::serve() {
   CHECK(node_->acceptor);
-  asio::co_spawn(node_->hub->executor, node_->accept_all(), asio::detached);
+  ports::spawn(node_->hub->executor, node_->accept_all());
 }
 
 void TlsPeers::stop() {

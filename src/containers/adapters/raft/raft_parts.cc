@@ -3,14 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/post.hpp>
 #include <utility>
 
 #include "base/adapters/files/worker_pool.h"
 #include "base/core/encoding/fixed.h"
+#include "base/ports/concurrency.h"
 
 namespace adapters {
 
@@ -56,9 +54,8 @@ RaftWorld RaftLog::Parts::world() {
   made.send_snapshot = [to_logic = executor, open = door](NodeId to, SnapshotHead head,
                                                           std::string bytes,
                                                           std::function<void(bool)> done) {
-    asio::co_spawn(to_logic,
-                   send_snapshot(open, to, std::move(head), std::move(bytes), std::move(done)),
-                   asio::detached);
+    ports::spawn(to_logic,
+                 send_snapshot(open, to, std::move(head), std::move(bytes), std::move(done)));
   };
   made.on_fatal = options.on_fatal;
   return made;
@@ -146,10 +143,9 @@ Task<core::Result<std::string>> RaftLog::Parts::answer_proposal(std::string ques
 }
 
 Task<bool> RaftLog::Parts::reach(Index index) {
-  using namespace asio::experimental::awaitable_operators;
   const core::Time deadline = timers.now() + options.answer_timeout;
   while (log.last() < index && timers.now() < deadline) {
-    co_await (grown.wait() || timers.sleep_until(deadline));
+    co_await ports::first_of(grown.wait(), timers.sleep_until(deadline));
   }
   co_return log.last() >= index;
 }

@@ -4,7 +4,6 @@
 #include <spdlog/spdlog.h>
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 #include <random>
@@ -18,6 +17,7 @@
 #include "base/cli/server/process_samples.h"
 #include "base/cli/server/take_port.h"
 #include "base/cli/version.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/identity/join_token.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/daemon/config_file.h"
@@ -94,7 +94,7 @@ int ContainerDaemon::run() {
     }
   }
   make_node();
-  asio::co_spawn(logic_, live(), asio::detached);
+  ports::spawn(logic_, live());
   logic_.run();
   // Destructors would wait for running fences, and nothing needs cleaning up.
   spdlog::default_logger()->flush();
@@ -368,11 +368,11 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
     spdlog::warn(
         "Docker is not responding at {}; this node cannot run containers until Docker responds",
         options_.config.docker_socket);
-    asio::co_spawn(logic_, prepare_guard_later(), asio::detached);
+    ports::spawn(logic_, prepare_guard_later());
   }
   CO_TRY_VOID(co_await node_->start());
-  asio::co_spawn(logic_, peers_->run_renewal(options_.config.data_dir), asio::detached);
-  asio::co_spawn(logic_, run_warnings(), asio::detached);
+  ports::spawn(logic_, peers_->run_renewal(options_.config.data_dir));
+  ports::spawn(logic_, run_warnings());
 
   drivers::ContainerApiOptions api;
   for (const ModulePtr& module : modules_) {

@@ -3,10 +3,9 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <filesystem>
 
+#include "base/ports/concurrency.h"
 #include "containers/cli/commands.h"
 
 namespace app {
@@ -60,10 +59,9 @@ NodeDrives::NodeDrives(const ports::asio::any_io_executor& executor, ports::Time
 ports::Task<void> NodeDrives::start() {
   const auto executor = co_await ports::asio::this_coro::executor;
   co_await files_.probe_all(kFirstProbeWait);
-  ports::asio::co_spawn(executor, files_.run(), ports::asio::detached);
+  ports::spawn(executor, files_.run());
   for (const auto& [name, status] : files_.statuses()) {
-    if (status.is_managed)
-      ports::asio::co_spawn(executor, check_fence(name), ports::asio::detached);
+    if (status.is_managed) ports::spawn(executor, check_fence(name));
   }
 }
 

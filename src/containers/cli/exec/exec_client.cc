@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <csignal>
@@ -16,6 +14,7 @@
 #include "base/cli/client/client_loop.h"
 #include "base/core/encoding/base64.h"
 #include "base/core/json/json_reader.h"
+#include "base/ports/concurrency.h"
 #include "containers/cli/exec/exec_connection.h"
 #include "containers/cli/exec/local_terminal.h"
 
@@ -61,10 +60,10 @@ class ExecClient {
     const auto opened = co_await connection_.open(job_.api.nodes, job_.instance, std::move(body));
     if (!opened && opened.error().code == core::Errc::unknown) fail(opened.error().context);
     if (!opened) co_return complain(job_.api.command, opened.error());
-    ports::asio::co_spawn(executor_, watch_signals(), ports::asio::detached);
-    ports::asio::co_spawn(executor_, send_pings(), ports::asio::detached);
+    ports::spawn(executor_, watch_signals());
+    ports::spawn(executor_, send_pings());
     if (job_.options.has_stdin) {
-      ports::asio::co_spawn(executor_, send_input(), ports::asio::detached);
+      ports::spawn(executor_, send_input());
     }
     for (;;) {
       auto frame = co_await connection_.receive();
@@ -123,8 +122,7 @@ class ExecClient {
                        kMaxExecJsonOutput >> 20));
     }
     auto writing = write_task(is_stdout ? STDOUT_FILENO : STDERR_FILENO, std::move(frame.payload));
-    const int error = co_await ports::asio::co_spawn(blocking_executor(), std::move(writing),
-                                                     ports::asio::use_awaitable);
+    const int error = co_await ports::run_on(blocking_executor(), std::move(writing));
     check_written(error);
   }
 
@@ -132,8 +130,7 @@ class ExecClient {
     if (job_.options.has_terminal) terminal_.enable();
     for (bool goes_on = true; goes_on;) {
       auto reading = read_stdin_task();
-      auto bytes = co_await ports::asio::co_spawn(blocking_executor(), std::move(reading),
-                                                  ports::asio::use_awaitable);
+      auto bytes = co_await ports::run_on(blocking_executor(), std::move(reading));
       if (!bytes) fail(bytes.error().context);
       const ExecKind kind = bytes->empty() ? ExecKind::input_end : ExecKind::input;
       const bool is_sent = co_await connection_.send(kind, std::move(*bytes));
@@ -162,7 +159,7 @@ class ExecClient {
     }
     bool is_resized = local_terminal_size() != job_.options.size;
     for (;;) {
-      if (is_resized) ports::asio::co_spawn(executor_, send_size(), ports::asio::detached);
+      if (is_resized) ports::spawn(executor_, send_size());
       const auto [error, number] = co_await signals.async_wait(adapters::kAwait);
       if (error) co_return;
       is_resized = number == SIGWINCH;

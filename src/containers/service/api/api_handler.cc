@@ -3,13 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/drivers/http/json_answer.h"
 #include "base/drivers/metrics_text.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/deploy_request.h"
 #include "containers/service/api/file_request.h"
@@ -116,7 +115,7 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
     if (is_action(path, "stacks", "history")) co_return co_await history(std::move(path[2]));
     if (is_rebalance(path)) co_return co_await rebalance(method, ApiJson());
     auto reading = read(std::move(path), std::move(query));
-    co_return co_await asio::co_spawn(logic_, std::move(reading), asio::use_awaitable);
+    co_return co_await ports::run_on(logic_, std::move(reading));
   }
   if (auto refusal = refuse_unknown_change(method, path)) co_return std::move(*refusal);
   auto parsed = body_object(body);
@@ -137,7 +136,7 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
     auto deploying = deploy(std::move(name), std::move(asked), is_dry);
     const auto& parser = options_.compose_parser;
     if (!parser) co_return co_await std::move(deploying);
-    co_return co_await asio::co_spawn(parser, std::move(deploying), asio::use_awaitable);
+    co_return co_await ports::run_on(parser, std::move(deploying));
   }
   if (const auto file = file_at(path); file && method != HttpMethod::remove) {
     co_return co_await put_file(*file, std::move(asked), method == HttpMethod::post, is_dry);
@@ -153,7 +152,7 @@ ports::Task<core::HttpResponse> ContainerApi::answer(core::HttpMethod method, Pa
 }
 
 ports::Task<core::HttpResponse> ContainerApi::on_logic_thread(ContainerChanges::Answer work) {
-  auto done = co_await asio::co_spawn(logic_, std::move(work), asio::use_awaitable);
+  auto done = co_await ports::run_on(logic_, std::move(work));
   co_return answered(std::move(done));
 }
 
@@ -178,7 +177,7 @@ ports::Task<core::HttpResponse> ContainerApi::release(Path path, ApiJson asked, 
 /// On the connection's thread, because the plan for a large cluster takes time.
 ports::Task<core::HttpResponse> ContainerApi::rebalance(core::HttpMethod method, ApiJson asked) {
   auto looking = look();
-  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  const ApiMoment now = co_await ports::run_on(logic_, std::move(looking));
   if (method != core::HttpMethod::post) co_return json_answer(200, rebalance_json(*now.view));
   auto move = next_rebalance_move(*now.view, asked);
   if (!move) co_return refused(move.error());
@@ -188,7 +187,7 @@ ports::Task<core::HttpResponse> ContainerApi::rebalance(core::HttpMethod method,
 /// On the connection's thread, because it decrypts and compares all kept versions.
 ports::Task<core::HttpResponse> ContainerApi::history(std::string stack) {
   auto looking = look();
-  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  const ApiMoment now = co_await ports::run_on(logic_, std::move(looking));
   co_return found(history_json(*now.view, stack, secrets_), "stack", stack);
 }
 
@@ -293,14 +292,14 @@ ports::Task<core::HttpResponse> ContainerApi::read(Path path, std::string query)
 /// On the connection's thread: it may take many looks of the scheduler.
 ports::Task<core::HttpResponse> ContainerApi::rehearse(std::string node) {
   auto looking = look();
-  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  const ApiMoment now = co_await ports::run_on(logic_, std::move(looking));
   co_return found(rehearsal_json(now, node), "node", node);
 }
 
 /// Runs on `compose_parser`, so that a large compose file does not delay other requests.
 ports::Task<core::HttpResponse> ContainerApi::deploy(std::string name, ApiJson asked, bool is_dry) {
   auto looking = look_when_registered();
-  const ApiMoment now = co_await asio::co_spawn(logic_, std::move(looking), asio::use_awaitable);
+  const ApiMoment now = co_await ports::run_on(logic_, std::move(looking));
   auto request = read_deploy_request(*now.view, name, asked, secrets_);
   if (!request) co_return refused(request.error());
   const auto pull_wait = pull_wait_in(asked);

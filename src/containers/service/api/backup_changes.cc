@@ -1,8 +1,8 @@
 #include "containers/service/api/backup_changes.h"
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/backup_request.h"
 
@@ -92,7 +92,6 @@ BackupChanges::Answer BackupChanges::turn_off() {
 }
 
 BackupChanges::Answer BackupChanges::look_now() {
-  using namespace ports::asio::experimental::awaitable_operators;
   container::StatePtr view = service_.view();
   if (view->backup.place.url.empty()) {
     co_return fail(Errc::conflict,
@@ -102,7 +101,8 @@ BackupChanges::Answer BackupChanges::look_now() {
   const core::Time until = timers_.now() + kLookPatience;
   for (view = service_.view(); view->backup.version == asked && view->backup.tried < asked;
        view = service_.view()) {
-    const auto first = co_await (service_.changed(view->applied) || timers_.sleep_until(until));
+    const auto first =
+        co_await ports::first_of(service_.changed(view->applied), timers_.sleep_until(until));
     if (first.index() == 1) break;
   }
   view = service_.view();

@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace drivers {
@@ -70,7 +69,7 @@ Task<PinnedStack> pin_images(ContainerService& service, StackSpec spec, StackSpe
   std::vector<std::string> images;
   for (const auto& [image, digest] : answers->digests) images.push_back(image);
   for (const std::string& image : images) {
-    ports::asio::co_spawn(executor, ask(service, image, answers), ports::asio::detached);
+    ports::spawn(executor, ask(service, image, answers));
   }
   while (answers->awaited > 0) co_await answers->done.wait();
   PinnedStack pinned;

@@ -3,14 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
@@ -101,7 +100,7 @@ Task<Result<PullOutcome>> pull_images(ContainerService& service, const ports::Ti
     for (const auto& [target, status] : responses->by_target) {
       if (!status || status->state != PullState::pulling) continue;
       responses->awaited += 1;
-      ports::asio::co_spawn(executor, poll(service, target, responses), ports::asio::detached);
+      ports::spawn(executor, poll(service, target, responses));
     }
     while (responses->awaited > 0) co_await responses->done.wait();
     auto outcome = evaluate(*service.view(), *responses, needs);

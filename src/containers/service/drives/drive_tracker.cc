@@ -3,13 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/reconcile/drive_deadlines.h"
@@ -57,7 +56,7 @@ bool DriveTracker::look(const container::State& view, bool is_current) {
   if (history_.needs_witnesses()) {
     for (const auto& [id, node] : view.nodes) {
       if (id == self_ || !node.is_reachable || !asked_.insert(id).second) continue;
-      ports::asio::co_spawn(ports_.executor, ask_witness(id), ports::asio::detached);
+      ports::spawn(ports_.executor, ask_witness(id));
     }
   }
   if (found == found_) return false;

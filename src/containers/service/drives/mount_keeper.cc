@@ -1,10 +1,9 @@
 #include "containers/service/drives/mount_keeper.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
 
 namespace drivers {
@@ -48,7 +47,7 @@ void MountKeeper::look(const container::State& view, const container::DriveStatu
 
 void MountKeeper::start(const std::string& drive, ports::Task<core::Result<void>> step) {
   busy_.insert(drive);
-  ports::asio::co_spawn(ports_.executor, finish(drive, std::move(step)), ports::asio::detached);
+  ports::spawn(ports_.executor, finish(drive, std::move(step)));
 }
 
 /// The drive's status reports a failed mount.

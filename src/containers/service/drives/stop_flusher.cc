@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
 
 namespace drivers {
@@ -56,7 +55,7 @@ void StopFlusher::start_flushes(const container::State& view) {
     const bool is_same_mount = mount != drives_.responding().end() &&
                                mount->second.client == mount_of(view, self_, drive).client;
     if (!is_same_mount || !flushing_.insert(drive).second) continue;
-    ports::asio::co_spawn(ports_.executor, flush(drive, std::move(batch)), ports::asio::detached);
+    ports::spawn(ports_.executor, flush(drive, std::move(batch)));
   }
 }
 

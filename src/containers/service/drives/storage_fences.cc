@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/state/format.h"
 
@@ -93,8 +92,7 @@ std::optional<std::string> StorageFences::find_obstacle(const container::State& 
     const core::NodeId by = nodes[one->count++ % nodes.size()];
     std::string description =
         fmt::format("{} on drive {} through node {}", name, target.drive, state.nodes.at(by).name);
-    ports::asio::co_spawn(ports_.executor, attempt(one, by, target, std::move(description)),
-                          ports::asio::detached);
+    ports::spawn(ports_.executor, attempt(one, by, target, std::move(description)));
   }
   return one->problem.empty() ? why : why + ": " + one->problem;
 }

@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/network/node_health.h"
 
 namespace drivers {
@@ -44,7 +42,6 @@ bool BalancerExit::has_left(const container::Run& run) const {
 }
 
 Task<void> BalancerExit::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const container::StatePtr view = view_();
     const std::optional<core::Time> next = release_due(*view);
@@ -57,7 +54,7 @@ Task<void> BalancerExit::run() {
       co_await await_nodes(view);
       for (const auto& [run, delay] : delays) exits_[run].at = ports_.timers.now() + delay;
     } else if (next) {
-      co_await (woken_.wait() || ports_.timers.sleep_until(*next));
+      co_await ports::first_of(woken_.wait(), ports_.timers.sleep_until(*next));
     } else {
       co_await woken_.wait();
     }
@@ -83,8 +80,7 @@ Task<void> BalancerExit::await_nodes(container::StatePtr view) {
   for (const auto& [id, node] : view->nodes) {
     if (!node.is_reachable || health.is_doubtful(id)) continue;
     awaited_ += 1;
-    ports::asio::co_spawn(ports_.executor, ask(id, node.name, view->applied),
-                          ports::asio::detached);
+    ports::spawn(ports_.executor, ask(id, node.name, view->applied));
   }
   while (awaited_ > 0) co_await answered_.wait();
 }

@@ -1,6 +1,5 @@
 #include "containers/service/network/floating_ip_keeper.h"
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/encoding/duration.h"
@@ -17,7 +16,6 @@ FloatingIpKeeper::FloatingIpKeeper(const ContainerNodePorts& ports, ContainerPro
     : ports_(ports), proposer_(proposer), options_(std::move(options)), woken_(ports.executor) {}
 
 Task<void> FloatingIpKeeper::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   using Kind = FloatingIpStep::Kind;
   if (ports_.network == nullptr) co_return;
   for (;;) {

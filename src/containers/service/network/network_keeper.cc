@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/state/format.h"
 
 namespace drivers {
@@ -51,7 +51,6 @@ bool NetworkKeeper::is_ready() const {
 }
 
 Task<void> NetworkKeeper::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (ports_.network == nullptr) co_return;
   const auto empty_plan = std::make_shared<const container::NetworkPlan>();
   for (;;) {
@@ -70,7 +69,8 @@ Task<void> NetworkKeeper::run() {
     passes_done_ = pass;
     passed_.notify_all();
     co_await ports_.timers.sleep_until(began + kPauseBetweenPasses);
-    if (!is_due_) co_await (woken_.wait() || ports_.timers.sleep_until(began + kCheckInterval));
+    if (!is_due_)
+      co_await ports::first_of(woken_.wait(), ports_.timers.sleep_until(began + kCheckInterval));
   }
 }
 

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -24,7 +23,6 @@ constexpr core::Time kResultLifetime = std::chrono::seconds(15);
 }  // namespace
 
 Task<PullStatus> ImagePrefetch::poll(ImageRequest request) {
-  using namespace ports::asio::experimental::awaitable_operators;
   const core::Time now = ports_.timers.now();
   std::erase_if(pulls_, [now](const auto& entry) {
     return entry.second.ended_at && now - *entry.second.ended_at > kResultLifetime;
@@ -36,9 +34,9 @@ Task<PullStatus> ImagePrefetch::poll(ImageRequest request) {
       pulls_.erase(pull);
       co_return status;
     }
-    if (is_new) ports::asio::co_spawn(ports_.executor, run(request), ports::asio::detached);
+    if (is_new) ports::spawn(ports_.executor, run(request));
     if (ports_.timers.now() >= now + kPollWait) co_return PullStatus();
-    co_await (ended_.wait() || ports_.timers.sleep_until(now + kPollWait));
+    co_await ports::first_of(ended_.wait(), ports_.timers.sleep_until(now + kPollWait));
   }
 }
 

@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/service/drives/mount_keeper.h"
@@ -71,10 +69,9 @@ Task<void> Reconciler::start() {
 }
 
 Task<void> Reconciler::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const core::Time next = turn();
-    co_await (woken_.wait() || ports_.timers.sleep_until(next));
+    co_await ports::first_of(woken_.wait(), ports_.timers.sleep_until(next));
   }
 }
 
@@ -141,7 +138,7 @@ void Reconciler::plan(const StatePtr& view) {
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {
     work_[run_of(step)].under_way += 1;
-    ports::asio::co_spawn(ports_.executor, carry_out(std::move(step)), ports::asio::detached);
+    ports::spawn(ports_.executor, carry_out(std::move(step)));
   }
   tell(std::move(plan.reports), std::move(plan.stopped));
 }
@@ -151,8 +148,7 @@ void Reconciler::tell(std::vector<container::InstanceReport> reports,
   stopped = flusher_.confirmable(*view_(), std::move(stopped));
   if ((reports.empty() && stopped.empty()) || is_reporting_) return;
   is_reporting_ = true;
-  ports::asio::co_spawn(ports_.executor, send_reports(std::move(reports), std::move(stopped)),
-                        ports::asio::detached);
+  ports::spawn(ports_.executor, send_reports(std::move(reports), std::move(stopped)));
 }
 
 Task<void> Reconciler::send_reports(std::vector<container::InstanceReport> reports,

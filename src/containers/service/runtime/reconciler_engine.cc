@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/reconcile/without_engine.h"
 #include "containers/service/runtime/reconciler.h"
@@ -33,7 +33,6 @@ constexpr core::Time kEngineHangs = seconds(5);
 }  // namespace
 
 Task<void> Reconciler::run_engine() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const bool answers = co_await list_containers();
     const core::Time now = ports_.timers.now();
@@ -43,8 +42,8 @@ Task<void> Reconciler::run_engine() {
       if (const auto check = tries_.next_check()) {
         next = std::min(next, std::max(*check, now + kLeastBetweenChecks));
       }
-      co_await (ports_.engine.wait(container::kClusterLabel, cluster_) || list_wanted_.wait() ||
-                ports_.timers.sleep_until(next));
+      co_await ports::first_of(ports_.engine.wait(container::kClusterLabel, cluster_),
+                               list_wanted_.wait(), ports_.timers.sleep_until(next));
     }
     co_await ports_.timers.sleep_until(now + (answers ? kLeastBetweenLists : kEngineAgain));
   }

@@ -1,11 +1,9 @@
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/drive_deadlines.h"
 #include "containers/service/runtime/reconciler.h"
@@ -57,7 +55,7 @@ bool Reconciler::look_at_fence(const State& view) {
     renew_guard(fence_timeout(view));
     if (!is_renewing_graces_ && !steps_.keeps_graces()) {
       is_renewing_graces_ = true;
-      ports::asio::co_spawn(ports_.executor, renew_graces(), ports::asio::detached);
+      ports::spawn(ports_.executor, renew_graces());
     }
   }
   return has_turned;
@@ -69,15 +67,13 @@ void Reconciler::renew_guard(core::Time fence_timeout) {
   if (is_renewing_ || (deadline == guard_deadline_ && !must_open_guard_)) return;
   is_renewing_ = true;
   guard_asked_ = ports_.timers.now();
-  ports::asio::co_spawn(ports_.executor, send_renewal(deadline, must_open_guard_),
-                        ports::asio::detached);
+  ports::spawn(ports_.executor, send_renewal(deadline, must_open_guard_));
 }
 
 Task<void> Reconciler::send_renewal(core::Time deadline, bool opens) {
-  using namespace ports::asio::experimental::awaitable_operators;
-  const auto answer =
-      co_await (ports_.guard->renew(deadline, opens) ||
-                ports_.timers.sleep_until(ports_.timers.now() + container::kGuardPatience));
+  const auto answer = co_await ports::first_of(
+      ports_.guard->renew(deadline, opens),
+      ports_.timers.sleep_until(ports_.timers.now() + container::kGuardPatience));
   const auto* renewed = std::get_if<0>(&answer);
   is_renewing_ = false;
   if (renewed != nullptr && *renewed) {
@@ -108,13 +104,13 @@ void Reconciler::look_at_guard(const State& view) {
   if (overdue.empty() && !is_quiet) return;
   is_tending_guard_ = true;
   guard_asked_ = now;
-  ports::asio::co_spawn(ports_.executor, tend_guard(std::move(overdue)), ports::asio::detached);
+  ports::spawn(ports_.executor, tend_guard(std::move(overdue)));
 }
 
 Task<void> Reconciler::tend_guard(std::vector<std::string> overdue) {
   // A kill waits a second for a process that hangs on its drive, so they run concurrently.
   for (const std::string& start : overdue) {
-    ports::asio::co_spawn(ports_.executor, ports_.guard->kill(start), ports::asio::detached);
+    ports::spawn(ports_.executor, ports_.guard->kill(start));
   }
   const auto watched = co_await ports_.guard->list();
   if (watched) steps_.note_guard(*watched);

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/reconcile/labels.h"
 
 namespace drivers {
@@ -123,13 +123,12 @@ Task<bool> VolumeRegistry::refresh() {
 }
 
 Task<void> VolumeRegistry::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   for (;;) {
     const bool is_fresh = co_await refresh();
     const core::Time now = ports_.timers.now();
     co_await ports_.timers.sleep_until(now + (is_fresh ? kRefreshPause : kRetryPause));
     if (is_fresh && !is_stale_) {
-      co_await (changed_.wait() || ports_.timers.sleep_until(now + kRefreshInterval));
+      co_await ports::first_of(changed_.wait(), ports_.timers.sleep_until(now + kRefreshInterval));
     }
   }
 }

@@ -1,10 +1,8 @@
 #include "streams/adapters/chain/hedged_puts.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace adapters {
@@ -60,7 +58,6 @@ std::optional<std::uint64_t> HedgedPuts::lowest_in_flight() const {
 }
 
 ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
-  using ports::asio::experimental::awaitable_operators::operator||;
   const std::shared_ptr<Race>& race = *entry;
   std::uint64_t bytes = 0;
   for (const core::Bytes& part : race->parts) bytes += part.size();
@@ -69,7 +66,7 @@ ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
   const auto is_waiting = [&race] { return !race->decided && !race->failure; };
   for (int attempts = 1; delay && attempts < kMaxPutAttempts && is_waiting(); ++attempts) {
     const core::Time hedge_at = timers_.now() + *delay;
-    co_await (race->changed.wait() || timers_.sleep_until(hedge_at));
+    co_await ports::first_of(race->changed.wait(), timers_.sleep_until(hedge_at));
     if (!is_waiting() || !shared_->policy.take_hedge()) break;
     start_attempt(race);
   }
@@ -83,7 +80,7 @@ ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
 void HedgedPuts::start_attempt(const std::shared_ptr<Race>& race) {
   race->running += 1;
   shared_->in_flight.insert(race->number);
-  ports::asio::co_spawn(executor_, attempt(store_, timers_, shared_, race), ports::asio::detached);
+  ports::spawn(executor_, attempt(store_, timers_, shared_, race));
 }
 
 ports::Task<void> HedgedPuts::attempt(ports::ObjectStore& store, ports::Timers& timers,

@@ -1,8 +1,6 @@
 #pragma once
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <cstddef>
 #include <functional>
@@ -11,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace adapters {
@@ -50,7 +49,7 @@ ports::Task<std::vector<T>> side_by_side(std::size_t count, std::size_t width,
   const auto executor = co_await asio::this_coro::executor;
   const auto batch = std::make_shared<detail::Batch<T>>(executor, count, std::move(one));
   for (std::size_t i = 0; i < std::min(count, width); ++i) {
-    asio::co_spawn(executor, detail::work_through<T>(batch), asio::detached);
+    ports::spawn(executor, detail::work_through<T>(batch));
   }
   while (batch->done < count) co_await batch->finished.wait();
   std::vector<T> results;

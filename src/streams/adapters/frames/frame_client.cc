@@ -4,11 +4,9 @@
 
 #include <array>
 #include <boost/asio/connect.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
 #include <variant>
@@ -16,13 +14,13 @@
 #include "base/adapters/await.h"
 #include "base/adapters/tls/host.h"
 #include "base/core/encoding/fixed.h"
+#include "base/ports/concurrency.h"
 #include "streams/adapters/frames/frame_input.h"
 
 namespace adapters {
 namespace {
 
 namespace asio = boost::asio;
-using namespace asio::experimental::awaitable_operators;
 
 }  // namespace
 
@@ -118,7 +116,7 @@ ports::Task<core::Result<std::string>> FrameClient::ask(std::string frame) {
 ports::Task<core::Result<std::string>> FrameClient::exchange(std::string frame,
                                                              core::Time patience) {
   asio::steady_timer timer(socket_.get_executor(), patience);
-  auto first = co_await (talk(std::move(frame)) || timer.async_wait(kAwait));
+  auto first = co_await ports::first_of(talk(std::move(frame)), timer.async_wait(kAwait));
   if (first.index() == 1) {
     close();
     co_return core::fail(core::Errc::unknown,

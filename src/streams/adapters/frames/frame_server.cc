@@ -3,18 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "base/adapters/await.h"
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 #include "streams/adapters/frames/frame_connection.h"
 
 namespace adapters {
@@ -150,8 +148,8 @@ void FrameServer::serve(ports::FrameHandler& handler) {
   state_->handler = &handler;
   const auto executor = state_->acceptor->get_executor();
   state_->next_look.emplace(executor);
-  asio::co_spawn(executor, state_->accept_all(), asio::detached);
-  asio::co_spawn(executor, state_->look_after(), asio::detached);
+  ports::spawn(executor, state_->accept_all());
+  ports::spawn(executor, state_->look_after());
 }
 
 FrameServerStats FrameServer::stats() const {

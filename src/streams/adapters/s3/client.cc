@@ -3,12 +3,12 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 #include <variant>
 
 #include "base/core/encoding/hex.h"
 #include "base/core/encoding/percent.h"
+#include "base/ports/concurrency.h"
 #include "streams/adapters/s3/digest.h"
 #include "streams/adapters/s3/signature.h"
 #include "streams/ports/access_refusal.h"
@@ -214,9 +214,8 @@ ports::Task<core::Result<Reply>> Client::send_later(Request request) {
 }
 
 ports::Task<core::Result<Reply>> Client::send_twice_if_slow(Request request) {
-  using namespace ports::asio::experimental::awaitable_operators;
   Request again = request;
-  auto first = co_await (send(std::move(request)) || send_later(std::move(again)));
+  auto first = co_await ports::first_of(send(std::move(request)), send_later(std::move(again)));
   co_return std::visit([](auto& reply) { return std::move(reply); }, first);
 }
 

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <utility>
 
 #include "base/drivers/slice.h"
+#include "base/ports/concurrency.h"
 
 namespace app {
 namespace {
@@ -37,7 +36,7 @@ std::optional<std::uint64_t> LossCount::get(stream::ViewPtr view,
   if (view->nodes.abandoned.empty()) return 0;
   if (!std::exchange(known_->is_counting, true)) {
     auto counting = count(std::move(view), executor, known_);
-    ports::asio::co_spawn(executor, std::move(counting), ports::asio::detached);
+    ports::spawn(executor, std::move(counting));
   }
   return known_->streams;
 }

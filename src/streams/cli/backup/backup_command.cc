@@ -1,12 +1,11 @@
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 #include <utility>
 
 #include "base/cli/client/admin_client.h"
+#include "base/ports/concurrency.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"
 #include "streams/cli/backup/progress_line.h"
@@ -56,10 +55,8 @@ ports::Task<core::Result<int>> make_backup(const RepositoryCall& call, Endpoints
   drivers::BackupClientSetup setup = backup_client_setup(call, nodes, random);
   setup.transfer = call.watched(std::move(transfer));
   drivers::BackupAttempts attempts(std::move(setup), call.location);
-  call.watchdog.before_exit([&] {
-    ports::asio::co_spawn(call.executor, release_backup(attempts, call.watchdog),
-                          ports::asio::detached);
-  });
+  call.watchdog.before_exit(
+      [&] { ports::spawn(call.executor, release_backup(attempts, call.watchdog)); });
   ports::asio::signal_set signals(call.executor, SIGINT, SIGTERM);
   signals.async_wait([&call](const boost::system::error_code& error, int /*number*/) {
     if (!error) call.watchdog.abort("interrupted; run the command again to resume");

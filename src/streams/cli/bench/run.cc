@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <charconv>
 #include <memory>
 
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
+#include "base/ports/concurrency.h"
 #include "streams/cli/stream_reader.h"
 
 namespace app::bench {
@@ -165,7 +164,7 @@ void start_connections(asio::any_io_executor executor, Run& run,
                        std::vector<std::unique_ptr<StreamClient>>& clients) {
   const auto start = [&](ports::Task<void> task) {
     ++run.running;
-    asio::co_spawn(executor, std::move(task), asio::detached);
+    ports::spawn(executor, std::move(task));
   };
   for (std::uint32_t i = 0; i < run.options.connections; ++i) {
     const std::string& name = run.streams[i % run.streams.size()];

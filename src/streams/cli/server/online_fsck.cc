@@ -1,12 +1,12 @@
 #include "streams/cli/server/online_fsck.h"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/ports/concurrency.h"
 #include "streams/cli/admin/fsck_places.h"
 
 namespace app {
@@ -26,11 +26,11 @@ class LogOfLogicThread final : public ports::CommandLog {
   ports::Task<core::Result<std::vector<ports::LogEntry>>> read(core::Index after,
                                                                std::size_t limit) override {
     auto reading = log_.read(after, limit);
-    co_return co_await asio::co_spawn(logic_, std::move(reading), asio::use_awaitable);
+    co_return co_await ports::run_on(logic_, std::move(reading));
   }
   ports::Task<core::Result<std::optional<ports::LogSnapshot>>> load_snapshot() override {
     auto loading = log_.load_snapshot();
-    co_return co_await asio::co_spawn(logic_, std::move(loading), asio::use_awaitable);
+    co_return co_await ports::run_on(logic_, std::move(loading));
   }
 
   // Who looks changes nothing, and does not wait for more.

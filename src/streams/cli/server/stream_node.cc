@@ -4,10 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cstdlib>
 #include <random>
 #include <thread>
@@ -16,6 +13,7 @@
 #include "base/cli/command.h"
 #include "base/cli/server/allocator.h"
 #include "base/cli/version.h"
+#include "base/ports/concurrency.h"
 #include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_segments.h"
 #include "streams/adapters/files/file_wal_store.h"
@@ -143,7 +141,7 @@ int StreamNode::run() {
       return complain("serve", done.error().context, is_broken ? kFailed : kUsage);
     }
   }
-  asio::co_spawn(logic_, live(), asio::detached);
+  ports::spawn(logic_, live());
   logic_.run();
   if (was_cut_) {
     // A request that was cut may still hang between its network thread and this one. It holds
@@ -173,7 +171,7 @@ void StreamNode::make_kafka() {
   kafka_service_ = std::make_unique<drivers::KafkaService>(*node_->engine(), how);
   groups_ = std::make_unique<drivers::GroupCoordinator>(*node_->engine(), how.groups,
                                                         core::Random(draw_from_system()));
-  asio::co_spawn(logic_, groups_->run(), asio::detached);
+  ports::spawn(logic_, groups_->run());
   transactions_ = std::make_unique<drivers::TransactionCoordinator>(*node_->engine(), *groups_,
                                                                     how.max_transaction_timeout);
   kafka_handler_ = std::make_unique<drivers::KafkaHandler>(
@@ -303,7 +301,7 @@ ports::Task<core::Result<void>> StreamNode::start() {
   admin_->show_certificate(listeners_.certificate());
   admin_handler_ = std::make_unique<drivers::AdminHandler>(*admin_, executor, metrics_);
   backups_ = std::make_unique<drivers::BackupCoordinator>(engine.context());
-  asio::co_spawn(logic_, backups_->run(), asio::detached);
+  ports::spawn(logic_, backups_->run());
   // From here on a signal asks for a stop; before, it ends the process at once.
   guard_.arm([this](int number) { asio::post(logic_, [this, number] { on_signal(number); }); },
              options_.shutdown_drain + options_.shutdown_timeout + kStopSlack);

@@ -2,11 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
+#include "base/ports/concurrency.h"
 #include "streams/cli/verify/journal.h"
 #include "streams/cli/verify/keeper.h"
 #include "streams/cli/verify/reader.h"
@@ -88,7 +86,7 @@ ports::Task<void> await_readers(Run& run, std::vector<std::unique_ptr<Reader>>& 
 }
 
 void start(asio::any_io_executor executor, Reader& reader) {
-  asio::co_spawn(executor, reader.read_all(), asio::detached);
+  ports::spawn(executor, reader.read_all());
 }
 
 /// Some acknowledged offsets of a stream, spread over its writers.
@@ -140,14 +138,14 @@ ports::Task<void> write_for_a_while(asio::any_io_executor executor, Run& run) {
   for (std::uint32_t i = 0; i < run.options.writers; ++i) {
     writers.push_back(std::make_unique<Writer>(executor, run, i));
     ++run.writers_running;
-    asio::co_spawn(executor, writers.back()->write_all(), asio::detached);
+    ports::spawn(executor, writers.back()->write_all());
   }
   std::vector<std::unique_ptr<Keeper>> keepers;
   for (std::uint32_t i = 0; i < run.ledger.lives().size(); ++i) {
     keepers.push_back(std::make_unique<Keeper>(executor, run, i));
     run.keepers_running += 2;
-    asio::co_spawn(executor, keepers.back()->write_all(), asio::detached);
-    asio::co_spawn(executor, keepers.back()->read_all(), asio::detached);
+    ports::spawn(executor, keepers.back()->write_all());
+    ports::spawn(executor, keepers.back()->read_all());
   }
   const auto end_at = Clock::now() + run.options.duration;
   auto tell_at = Clock::now() + std::chrono::seconds(1);

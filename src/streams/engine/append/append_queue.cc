@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 #include "streams/engine/storage/uploader.h"
 #include "streams/model/plan/transaction_plan.h"
 #include "streams/model/record/marker.h"
@@ -113,7 +113,6 @@ void AppendQueue::recycle_undo(ActiveStream& stream) {
 }
 
 ports::Task<core::Result<bool>> AppendQueue::settled(core::StreamId id) {
-  using namespace ports::asio::experimental::awaitable_operators;
   ActiveStream* stream = context_.active.find(id);
   if (stream == nullptr) co_return false;
   const std::uint64_t target = stream->submitted;
@@ -127,7 +126,7 @@ ports::Task<core::Result<bool>> AppendQueue::settled(core::StreamId id) {
                            "time; they may still succeed");
     }
     if (!stream->moved) stream->moved = std::make_unique<ports::Signal>(context_.ports.executor);
-    co_await (stream->moved->wait() || timers.sleep_until(give_up));
+    co_await ports::first_of(stream->moved->wait(), timers.sleep_until(give_up));
     stream = context_.active.find(id);
     if (stream == nullptr) co_return false;
   }

@@ -1,9 +1,9 @@
 #include "streams/engine/append/stream_finder.h"
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <memory>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/engine/lifecycle/forget_stream.h"
 
@@ -74,7 +74,6 @@ ports::Task<core::Result<std::optional<FoundStream>>> StreamFinder::look_up(std:
 
 ports::Task<core::Result<void>> StreamFinder::wait_for(stream::Route route, core::Index seen,
                                                        std::optional<core::Time>& patience) {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (route.kind == stream::RouteKind::elsewhere) {
     co_return core::fail(core::Errc::elsewhere, route.address);
   }
@@ -90,7 +89,8 @@ ports::Task<core::Result<void>> StreamFinder::wait_for(stream::Route route, core
     co_return core::fail(core::Errc::unavailable,
                          "the stream's owner is down or is transferring the stream; retry shortly");
   }
-  co_await (context_.ports.proposer.changed(seen) || context_.ports.timers.sleep_until(*patience));
+  co_await ports::first_of(context_.ports.proposer.changed(seen),
+                           context_.ports.timers.sleep_until(*patience));
   co_return core::Result<void>{};
 }
 

@@ -1,7 +1,6 @@
 #include "streams/engine/lifecycle/caretaker.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <cstdlib>
 #include <set>
 #include <string>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "base/core/encoding/duration.h"
+#include "base/ports/concurrency.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/model/archive/merge_sources.h"
 #include "streams/model/backup/backup_rules.h"
@@ -16,8 +16,6 @@
 
 namespace drivers {
 namespace {
-
-using namespace ports::asio::experimental::awaitable_operators;
 
 // A pass does not grow with what piled up; the rest waits for the next pass.
 constexpr std::size_t kObjectsPerPass = 64;
@@ -32,7 +30,7 @@ ports::Task<void> Caretaker::run() {
   is_running_ = true;
   while (!is_stopping_) {
     const core::Time wake = context_.ports.timers.now() + context_.options.sweep_interval;
-    co_await (changed_.wait() || context_.ports.timers.sleep_until(wake));
+    co_await ports::first_of(changed_.wait(), context_.ports.timers.sleep_until(wake));
     if (!is_stopping_) co_await pass();
   }
   is_running_ = false;

@@ -1,16 +1,14 @@
 #include "streams/engine/lifecycle/use_keeper.h"
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <cstdlib>
 #include <utility>
 #include <vector>
 
 #include "base/drivers/slice.h"
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
-
-using namespace ports::asio::experimental::awaitable_operators;
 
 // What is looked at, and told, in one go.
 constexpr std::size_t kStreamsPerRound = 1'024;
@@ -79,7 +77,8 @@ ports::Task<core::Result<void>> UseKeeper::save_some() {
       context_.expiry.unsaved(*context_.view(), context_.life, kStreamsPerRound);
   const std::vector<core::StreamId> streams = uses.streams;
   const core::Time give_up = context_.ports.timers.now() + kPatience;
-  const auto told = co_await (tell(std::move(uses)) || context_.ports.timers.sleep_until(give_up));
+  const auto told =
+      co_await ports::first_of(tell(std::move(uses)), context_.ports.timers.sleep_until(give_up));
   const core::Result<void>* answer = std::get_if<0>(&told);
   if (answer != nullptr && *answer) co_return core::Result<void>{};
   context_.expiry.save_again(streams);

@@ -1,11 +1,10 @@
 #include "streams/engine/storage/block_reader.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <span>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/model/object/layout.h"
 #include "streams/node/loss/object_inspection.h"
 #include "streams/ports/checked_reads.h"
@@ -139,7 +138,7 @@ ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> BlockReade
   if (!fetch) {
     fetch = std::make_shared<Fetch>(executor_);
     fetches_[key] = fetch;  // One that fails at once has left before the next line is over.
-    asio::co_spawn(executor_, fetch_index(object, fetch), asio::detached);
+    ports::spawn(executor_, fetch_index(object, fetch));
   }
   while (!fetch->is_done) co_await fetch->done.wait();
   co_return fetch->index;
@@ -164,7 +163,7 @@ std::shared_ptr<BlockReader::Fetch> BlockReader::start_block(core::ObjectId obje
     stats_.block_misses += 1;
     fetch = std::make_shared<Fetch>(executor_);
     fetches_[key] = fetch;  // As above.
-    asio::co_spawn(executor_, fetch_block(object, wanted, fetch), asio::detached);
+    ports::spawn(executor_, fetch_block(object, wanted, fetch));
   }
   return fetch;
 }

@@ -1,20 +1,16 @@
 #include "streams/engine/storage/uploader.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <optional>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/engine/storage/object_writer.h"
 #include "streams/model/backup/backup_rules.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
-
-using namespace ports::asio::experimental::awaitable_operators;
 
 constexpr core::Time kFirstPause = std::chrono::milliseconds(250);
 constexpr core::Time kLongestPause = std::chrono::seconds(15);
@@ -43,7 +39,8 @@ ports::Task<void> Uploader::run() {
     const bool is_awaited = std::exchange(is_backup_waiting_, false);
     if (is_awaited) due = context_.ports.timers.now();
     if (!cut_ && !is_enough() && context_.ports.timers.now() < due) {
-      co_await (context_.upload_wanted.wait() || context_.ports.timers.sleep_until(due));
+      co_await ports::first_of(context_.upload_wanted.wait(),
+                               context_.ports.timers.sleep_until(due));
       continue;
     }
     const auto uploaded = co_await upload_round(may_link() && has_enough_bytes());
@@ -65,7 +62,7 @@ ports::Task<void> Uploader::run() {
     const core::Time wake = context_.ports.timers.now() + pause;
     pause = std::min(pause * 2, kLongestPause);
     while (!is_stopping_ && !is_backup_waiting_ && context_.ports.timers.now() < wake) {
-      co_await (finished_.wait() || context_.ports.timers.sleep_until(wake));
+      co_await ports::first_of(finished_.wait(), context_.ports.timers.sleep_until(wake));
     }
   }
   is_running_ = false;
@@ -88,7 +85,7 @@ ports::Task<void> Uploader::wait_for_work() {
   is_waiting_for_work_ = true;
   if (is_deferred || is_trim_pending_ || !earlier_.empty()) {
     const core::Time again = is_deferred ? next_idle_trim_ : timers.now() + kRemoveAgain;
-    co_await (context_.upload_wanted.wait() || timers.sleep_until(again));
+    co_await ports::first_of(context_.upload_wanted.wait(), timers.sleep_until(again));
   } else {
     co_await context_.upload_wanted.wait();
   }
@@ -311,7 +308,7 @@ ports::Task<void> Uploader::trim_logs() {
   for (const core::Life life : done) {
     std::erase(earlier_, life);
     removals_ += 1;
-    ports::asio::co_spawn(context_.ports.executor, remove_log(life), ports::asio::detached);
+    ports::spawn(context_.ports.executor, remove_log(life));
   }
   while (removals_ > 0) co_await finished_.wait();
   std::uint64_t first = context_.active.first_needed(context_.life).value_or(next_sequence_);

@@ -3,15 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <iterator>
 #include <utility>
 
 #include "base/core/check.h"
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
@@ -113,13 +111,13 @@ void WalWriter::start_flushes() {
   if (!in_flight_.empty() && in_flight_.front()->is_undone) return;
   const std::size_t most = wal_->max_in_flight();
   if (most == 0 && !pending_.empty() && !std::exchange(is_asking_, true)) {
-    asio::co_spawn(executor_, ask_again(timers_, life_), asio::detached);
+    ports::spawn(executor_, ask_again(timers_, life_));
   }
   while (!pending_.empty() && in_flight_.size() < most) {
     std::shared_ptr<Flush> flush = next_flush();
     flush->began = timers_.now();
     in_flight_.push_back(flush);
-    asio::co_spawn(executor_, run_flush(std::move(flush)), asio::detached);
+    ports::spawn(executor_, run_flush(std::move(flush)));
   }
 }
 
@@ -226,16 +224,15 @@ void WalWriter::fail_everything(const core::Error& error) {
 void WalWriter::watch() {
   if (is_watched_ || is_idle()) return;
   is_watched_ = true;
-  asio::co_spawn(executor_, watch_waiters(life_), asio::detached);
+  ports::spawn(executor_, watch_waiters(life_));
 }
 
 ports::Task<void> WalWriter::watch_waiters(std::shared_ptr<Life> life) {
-  using namespace ports::asio::experimental::awaitable_operators;
   ports::Timers& timers = timers_;
   const core::Time interval = std::max(options_.patience / 8, kShortestLook);
   while (!life->is_over && !is_idle()) {
     const core::Time wake = timers.now() + interval;
-    co_await (life->ended.wait() || timers.sleep_until(wake));
+    co_await ports::first_of(life->ended.wait(), timers.sleep_until(wake));
     if (life->is_over) co_return;
     const core::Time since = timers.now() - options_.patience;
     for (const std::shared_ptr<Flush>& flush : in_flight_) {

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <optional>
 #include <string_view>
 
@@ -12,6 +10,7 @@
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/http/http_needs.h"
 #include "streams/http/json_reply.h"
 #include "streams/model/backup/backup_rules.h"
@@ -292,8 +291,7 @@ ports::Task<void> BackupHandler::handle(ports::HttpExchange& exchange) {
   auto call = routes::parse_call(*route, request.body);
   if (!call) co_return exchange.respond(routes::error_response(call.error()));
   auto executing = routes::execute(coordinator_, std::move(*call));
-  const routes::Reply reply =
-      co_await ports::asio::co_spawn(logic_, std::move(executing), ports::asio::use_awaitable);
+  const routes::Reply reply = co_await ports::run_on(logic_, std::move(executing));
   exchange.respond(routes::response_of(reply));
 }
 

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cmath>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -15,6 +13,7 @@
 
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/http/json_reply.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/node/balance/balance_control.h"
@@ -191,8 +190,7 @@ ports::Task<void> BalanceHandler::handle(ports::HttpExchange& exchange) {
     co_return exchange.respond(std::move(response));
   }
   auto serving = serve_balance(node_, *route, std::move(body));
-  auto response =
-      co_await ports::asio::co_spawn(logic_, std::move(serving), ports::asio::use_awaitable);
+  auto response = co_await ports::run_on(logic_, std::move(serving));
   exchange.respond(std::move(response));
 }
 

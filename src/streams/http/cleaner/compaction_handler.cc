@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -12,6 +10,7 @@
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/http/cleaner/compaction_control.h"
 #include "streams/http/cleaner/compaction_status.h"
 #include "streams/http/json_reply.h"
@@ -52,8 +51,7 @@ ports::Task<core::HttpResponse> response_to(CompactionReply pending) {
 
 ports::Task<void> respond_from_logic(ports::HttpExchange& exchange, const EngineContext& context,
                                      ports::Task<core::HttpResponse> serving) {
-  auto response = co_await ports::asio::co_spawn(context.ports.executor, std::move(serving),
-                                                 ports::asio::use_awaitable);
+  auto response = co_await ports::run_on(context.ports.executor, std::move(serving));
   exchange.respond(std::move(response));
 }
 

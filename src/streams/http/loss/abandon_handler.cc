@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/engine/context.h"
 #include "streams/http/json_reply.h"
 #include "streams/node/loss/abandon_objects.h"
@@ -76,8 +75,7 @@ ports::Task<void> AbandonHandler::handle(ports::HttpExchange& exchange) {
   const auto request = parse_abandon_request(http);
   if (!request) co_return exchange.respond(error_reply(400, "invalid", request.error().context));
   auto checking = abandon_objects(context_, *request);
-  const auto page = co_await ports::asio::co_spawn(context_.ports.executor, std::move(checking),
-                                                   ports::asio::use_awaitable);
+  const auto page = co_await ports::run_on(context_.ports.executor, std::move(checking));
   if (page) co_return exchange.respond(json_reply(200, abandon_page_json(*page)));
   const core::Error& error = page.error();
   const unsigned status = error.code == core::Errc::conflict ? 409 : 503;

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/model/groups/classic_record.h"
 
 namespace drivers {
@@ -98,7 +98,6 @@ kafka::JoinGroupAnswer GroupCoordinator::joined(const Entry& entry, const std::s
 ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupRequest request,
                                                            std::int16_t version,
                                                            GroupClient client) {
-  using namespace ports::asio::experimental::awaitable_operators;
   kafka::JoinGroupAnswer answer;
   answer.member = request.member;
   const Found found = co_await look_up(request.group, request.member.empty());
@@ -154,7 +153,7 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   if (entry.group.tick(now()) || was_completing) entry.moved.notify_all();
   while (entry.group.is_joining(verdict.member) && !found.shard->is_gone) {
     const core::Time look = timers.now() + kJoinLook;
-    co_await (entry.moved.wait() || timers.sleep_until(look));
+    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
     if (entry.group.tick(now())) entry.moved.notify_all();
   }
   if (found.shard->is_gone) {
@@ -168,7 +167,6 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
 }
 
 ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupRequest request) {
-  using namespace ports::asio::experimental::awaitable_operators;
   kafka::SyncGroupAnswer answer;
   const Found found = co_await look_up(request.group, false);
   answer.error = found.error;
@@ -191,7 +189,7 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
   // The record of an earlier generation may still be in flight.
   while (entry.is_storing && is_current() && group.state() == GroupState::completing) {
     const core::Time look = timers.now() + kJoinLook;
-    co_await (entry.moved.wait() || timers.sleep_until(look));
+    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
   }
   if (is_current() && group.state() == GroupState::completing && group.is_leader(request.member)) {
     std::map<std::string, std::string> parts(request.assignments.begin(),
@@ -212,7 +210,7 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
   }
   while (is_current() && group.state() == GroupState::completing) {
     const core::Time look = timers.now() + kJoinLook;
-    co_await (entry.moved.wait() || timers.sleep_until(look));
+    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
     // Who waits for an answer says nothing meanwhile, and is alive all the same.
     (void)group.sync(request.member, request.instance, request.generation, now());
   }

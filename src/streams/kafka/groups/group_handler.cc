@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <nlohmann/json.hpp>
 
 #include "base/core/encoding/number.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "streams/http/json_reply.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/protocol/http/answer.h"
@@ -52,8 +51,7 @@ ports::Task<void> GroupHandler::handle_own(ports::HttpExchange& exchange) {
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
   if (!is_read) co_return exchange.respond(durable::answer_method("GET, HEAD"));
   auto answering = answer(std::string(target.query));
-  auto response =
-      co_await ports::asio::co_spawn(logic_, std::move(answering), ports::asio::use_awaitable);
+  auto response = co_await ports::run_on(logic_, std::move(answering));
   exchange.respond(std::move(response));
 }
 

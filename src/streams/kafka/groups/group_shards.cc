@@ -1,8 +1,8 @@
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/encoding/crc32c.h"
+#include "base/ports/concurrency.h"
 #include "streams/kafka/groups/group_coordinator.h"
 #include "streams/model/groups/classic_record.h"
 #include "streams/model/record/record_batch.h"
@@ -318,12 +318,11 @@ ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
 }
 
 ports::Task<void> GroupCoordinator::run_groups() {
-  using namespace ports::asio::experimental::awaitable_operators;
   constexpr core::Time kInterval = std::chrono::milliseconds(200);
   ports::Timers& timers = engine_.context().ports.timers;
   while (!is_ending_) {
     const core::Time wake = timers.now() + kInterval;
-    co_await (ending_.wait() || timers.sleep_until(wake));
+    co_await ports::first_of(ending_.wait(), timers.sleep_until(wake));
     for (std::size_t index = 0; index < kStreams && !is_ending_; ++index) {
       const ShardPtr held = shards_[index];
       if (!held || !held->is_loaded) continue;

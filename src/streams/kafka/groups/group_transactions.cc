@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/kafka/groups/group_coordinator.h"
 #include "streams/model/state/participation.h"
 #include "streams/model/topic.h"
@@ -14,10 +14,9 @@ namespace drivers {
 using kafka::ErrorCode;
 
 ports::Task<void> GroupCoordinator::run() {
-  using namespace ports::asio::experimental::awaitable_operators;
   MarkerKeeper keeper(engine_.context(), stream::MarkerKind::groups,
                       [this](stream::MarkerDebt debt) { return end_transaction(std::move(debt)); });
-  co_await (run_groups() || keeper.run());
+  co_await ports::first_of(run_groups(), keeper.run());
 }
 
 ports::Task<std::optional<core::StreamId>> GroupCoordinator::stream_of(std::string group) {

@@ -1,8 +1,8 @@
 #include "streams/kafka/topics/batch_preparer.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
@@ -30,7 +30,7 @@ ports::Task<ProducedBatch> BatchPreparer::prepare(const std::string& stream, Pro
   ++in_line_;
   if (uses_worker) {
     auto work = prepare_on_worker(std::move(batch), rules);
-    batch = co_await ports::asio::co_spawn(*workers_, std::move(work), ports::asio::use_awaitable);
+    batch = co_await ports::run_on(*workers_, std::move(work));
   }
   co_await place.turn();
   --in_line_;

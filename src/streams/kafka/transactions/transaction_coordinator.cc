@@ -1,9 +1,9 @@
 #include "streams/kafka/transactions/transaction_coordinator.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/kafka/kafka_service.h"
 
 namespace drivers {
@@ -24,10 +24,10 @@ bool TransactionCoordinator::is_served() const {
 }
 
 ports::Task<bool> TransactionCoordinator::wait_for_news(core::Index seen, core::Time deadline) {
-  using namespace ports::asio::experimental::awaitable_operators;
   ports::Timers& timers = engine_.context().ports.timers;
   if (timers.now() >= deadline || engine_.context().is_stopping) co_return false;
-  co_await (engine_.context().ports.proposer.changed(seen) || timers.sleep_until(deadline));
+  co_await ports::first_of(engine_.context().ports.proposer.changed(seen),
+                           timers.sleep_until(deadline));
   co_return true;
 }
 

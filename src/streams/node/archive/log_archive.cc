@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <limits>
 #include <utility>
 
 #include "base/core/marker.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/node/archive/archive_store.h"
 #include "streams/ports/generation.h"
@@ -110,9 +110,8 @@ std::uint64_t LogArchive::request_round(core::Index index) {
 
 /// False if the deadline had passed already.
 Task<bool> LogArchive::wait_for_change(core::Time deadline) {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (timers_.now() >= deadline) co_return false;
-  co_await (changed_.wait() || timers_.sleep_until(deadline));
+  co_await ports::first_of(changed_.wait(), timers_.sleep_until(deadline));
   co_return true;
 }
 

@@ -1,11 +1,11 @@
 #include "streams/node/backup/backup_coordinator.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/drivers/slice.h"
 #include "base/log/entry.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/protocol/http/target.h"
 
@@ -59,7 +59,6 @@ void BackupCoordinator::fail(Session& session, std::string reason) {
 }
 
 ports::Task<void> BackupCoordinator::run() {
-  using ports::asio::experimental::awaitable_operators::operator||;
   ports::Timers& timers = context_.ports.timers;
   while (!is_stopping_) {
     expire_sessions();
@@ -70,7 +69,7 @@ ports::Task<void> BackupCoordinator::run() {
     if (sessions_.empty() && plan_endings().empty() && !repairer_.has_uploads()) {
       co_await changed_.wait();
     } else {
-      co_await (changed_.wait() || timers.sleep_until(timers.now() + kBackupSweep));
+      co_await ports::first_of(changed_.wait(), timers.sleep_until(timers.now() + kBackupSweep));
     }
   }
 }

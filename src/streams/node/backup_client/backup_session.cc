@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
 #include "base/core/json/json_reader.h"
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -98,7 +97,7 @@ Task<core::Result<BackupInput>> BackupSession::begin(std::string location, std::
   }
   CO_TRY(Json status, co_await wait_for_cut(deadline));
   const auto executor = co_await ports::asio::this_coro::executor;
-  ports::asio::co_spawn(executor, keep_renewing(shared_from_this()), ports::asio::detached);
+  ports::spawn(executor, keep_renewing(shared_from_this()));
   BackupInput input;
   for (const Json& id : status["truncated_streams"]) {
     if (!id.is_number_unsigned())

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <optional>
 #include <utility>
 
 #include "base/drivers/slice.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/protocol/http/stored_name.h"
 
@@ -162,12 +162,11 @@ ports::Task<stream::Census> BalanceControl::take_census(stream::ViewPtr view,
 }
 
 ports::Task<void> BalanceControl::wait_for_transfers() {
-  using namespace ports::asio::experimental::awaitable_operators;
   ports::Timers& timers = context_.ports.timers;
   const core::Time deadline = timers.now() + kTransferWait;
   while (stream::running_transfers(*context_.view()) > 0 && timers.now() < deadline) {
     const core::Index seen = context_.view()->applied;
-    co_await (context_.ports.proposer.changed(seen) || timers.sleep_until(deadline));
+    co_await ports::first_of(context_.ports.proposer.changed(seen), timers.sleep_until(deadline));
   }
 }
 

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/archive/archive_store.h"
 
@@ -77,9 +77,8 @@ ports::Task<core::Result<void>> ArchiveSource::read_base(std::vector<stream::Arc
 }
 
 ports::Task<void> ArchiveSource::read_queued(std::size_t readers) {
-  using namespace ports::asio::experimental::awaitable_operators;
   if (readers > 1) {
-    co_await (read_queued(readers / 2) && read_queued(readers - readers / 2));
+    co_await ports::both_of(read_queued(readers / 2), read_queued(readers - readers / 2));
     co_return;
   }
   while (!queue_.empty() && !failure_) {

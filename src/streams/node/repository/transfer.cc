@@ -1,11 +1,10 @@
 #include "streams/node/repository/transfer.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <numeric>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace drivers {
@@ -36,7 +35,7 @@ ports::Task<core::Result<void>> ObjectTransfer::run(std::vector<std::uint64_t> s
     if (!batch->result) break;
     batch->running += 1;
     batch->running_bytes += sizes[i];
-    ports::asio::co_spawn(executor, run_job(batch, i, sizes[i]), ports::asio::detached);
+    ports::spawn(executor, run_job(batch, i, sizes[i]));
   }
   while (batch->running > 0) co_await batch->job_ended.wait();
   co_return batch->result;

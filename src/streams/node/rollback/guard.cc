@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <map>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "streams/node/fsck/findings.h"
 #include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
@@ -16,7 +16,6 @@
 namespace drivers {
 namespace {
 
-using namespace ports::asio::experimental::awaitable_operators;
 using ports::Task;
 
 // A scan fails when the writer trims its WAL concurrently, or when a single request fails.
@@ -81,8 +80,8 @@ Task<core::Result<void>> RollbackGuard::check_stores(bool has_store,
 Task<core::Result<void>> RollbackGuard::check_takeover(core::NodeId dead,
                                                        std::set<core::NodeId> suspects) {
   // Only evidence counts here. The recovery fails by itself if the object store is unavailable.
-  const auto marked =
-      co_await (check_markers() || ports_.timers.sleep_until(ports_.timers.now() + timeout_));
+  const auto marked = co_await ports::first_of(
+      check_markers(), ports_.timers.sleep_until(ports_.timers.now() + timeout_));
   const core::Result<void>* result = std::get_if<0>(&marked);
   if (result != nullptr && !*result && result->error().code == core::Errc::corrupt) {
     co_return *result;
@@ -104,7 +103,7 @@ Task<core::Result<void>> RollbackGuard::check_takeover(core::NodeId dead,
 Task<core::Error> RollbackGuard::watch(core::NodeId self, core::Time period) {
   const auto executor = co_await ports::asio::this_coro::executor;
   server_changed_.emplace(executor);
-  const auto ended = co_await (watch_markers(self, period) || watch_server());
+  const auto ended = co_await ports::first_of(watch_markers(self, period), watch_server());
   co_return ended.index() == 0 ? std::get<0>(ended) : std::get<1>(ended);
 }
 
@@ -127,7 +126,7 @@ Task<core::Error> RollbackGuard::watch_server() {
       continue;
     }
     const std::uint64_t changes = ports_.log.server_changes();
-    const auto ended = co_await (recheck_until_done() || limit_wait(changes));
+    const auto ended = co_await ports::first_of(recheck_until_done(), limit_wait(changes));
     const core::Result<void>* checked = std::get_if<0>(&ended);
     if (checked == nullptr) continue;
     if (!*checked) co_return checked->error();
@@ -184,7 +183,8 @@ Task<core::Result<void>> RollbackGuard::recheck() {
 Task<core::Result<void>> RollbackGuard::check_generation() {
   const core::ClusterIdentity cluster = ports_.proposer.view()->nodes.cluster.identity;
   const std::uint64_t generation = ports_.proposer.view()->archive.generation;
-  const auto ended = co_await (ports::check_generation(ports_.store, cluster, generation) ||
+  const auto ended =
+      co_await ports::first_of(ports::check_generation(ports_.store, cluster, generation),
                                ports_.timers.sleep_until(ports_.timers.now() + timeout_));
   if (ended.index() == 0) co_return std::get<0>(ended);
   co_return core::fail(core::Errc::unavailable, "reading the generation marker timed out");
@@ -226,8 +226,8 @@ Task<void> RollbackGuard::scan_other_places(Scan& scan, core::StoreId except) {
   }
   for (const auto& one : places) {
     const core::WalPlace place = one.second;
-    const auto ended = co_await (scan_place(scan, place) ||
-                                 ports_.timers.sleep_until(ports_.timers.now() + timeout_));
+    const auto ended = co_await ports::first_of(
+        scan_place(scan, place), ports_.timers.sleep_until(ports_.timers.now() + timeout_));
     const core::Result<void>* scanned = std::get_if<0>(&ended);
     if (scanned != nullptr && *scanned) {
       reported_.erase(place.store);
@@ -249,8 +249,8 @@ Task<core::Result<void>> RollbackGuard::scan_place(Scan& scan, core::WalPlace pl
     // A node that can append to this log has applied no entry that the log lacks. Its heartbeat
     // therefore ends the scan of its WAL, however long that WAL is.
     if (has_sent_heartbeat(scan.view->nodes, ports_.proposer.view()->nodes, life)) continue;
-    const auto ended =
-        co_await (scan_life(scan, *wals, life, place.url) || wait_for_heartbeat(scan.view, life));
+    const auto ended = co_await ports::first_of(scan_life(scan, *wals, life, place.url),
+                                                wait_for_heartbeat(scan.view, life));
     const core::Result<void>* scanned = std::get_if<0>(&ended);
     if (scanned != nullptr && !*scanned) co_return *scanned;
   }

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <utility>
 
 #include "base/core/encoding/crc64.h"
 #include "base/log/entry.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/archive/log_tail.h"
 #include "streams/model/state/command.h"
 
@@ -157,13 +157,12 @@ core::Result<void> RecordingLog::follow(const Entries& entries) {
 /// Returns once the marker is stored or the time for that is up. Concurrent callers all try,
 /// because any one of them may be cancelled.
 Task<void> RecordingLog::record_failure() {
-  using namespace ports::asio::experimental::awaitable_operators;
   const core::ClusterIdentity cluster = hooks_.cluster();
   if (is_marker_settled_ || !cluster.is_known()) co_return;
   if (!marker_deadline_) marker_deadline_ = timers_.now() + kMarkerTimeout;
   const std::string name = rollback_marker_name(cluster, last_change_);
-  const auto ended =
-      co_await (put_marker(name, failure_->context) || timers_.sleep_until(*marker_deadline_));
+  const auto ended = co_await ports::first_of(put_marker(name, failure_->context),
+                                              timers_.sleep_until(*marker_deadline_));
   const bool is_stored = ended.index() == 0;
   if (!is_stored && timers_.now() < *marker_deadline_) co_return;  // This caller was cancelled.
   if (!std::exchange(is_marker_settled_, true) && !is_stored) {

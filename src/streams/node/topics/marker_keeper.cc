@@ -1,8 +1,8 @@
 #include "streams/node/topics/marker_keeper.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
@@ -52,7 +52,7 @@ ports::Task<bool> MarkerKeeper::pay(std::vector<stream::MarkerDebt> debts) {
   const auto round = std::make_shared<Round>(executor);
   round->left = debts.size();
   for (stream::MarkerDebt& debt : debts) {
-    ports::asio::co_spawn(executor, write_one(std::move(debt), round), ports::asio::detached);
+    ports::spawn(executor, write_one(std::move(debt), round));
   }
   while (round->left > 0) co_await round->ended.wait();
   if (round->marked.empty()) co_return false;

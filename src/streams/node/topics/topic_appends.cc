@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/core/encoding/number.h"
+#include "base/ports/concurrency.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/unpack_batch.h"
 #include "streams/model/topic.h"
@@ -77,7 +76,7 @@ ports::Task<stream::FramedBatch> compress_for_topic(
   }
   auto work = compress_framed(std::move(batch), compression, rules.max_batch);
   if (!workers) co_return co_await std::move(work);
-  co_return co_await ports::asio::co_spawn(*workers, std::move(work), ports::asio::use_awaitable);
+  co_return co_await ports::run_on(*workers, std::move(work));
 }
 
 }  // namespace drivers

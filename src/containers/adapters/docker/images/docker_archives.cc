@@ -5,13 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <sstream>
 
+#include "base/ports/concurrency.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/images/archive_layout.h"
@@ -160,8 +159,7 @@ class DockerArchives::Archive final : public ports::ImageArchive {
       spool.reset();
       return Result<void>();
     };
-    ports::asio::co_spawn(owner_.api_.executor(), owner_.chunks_.run(std::move(release)),
-                          ports::asio::detached);
+    ports::spawn(owner_.api_.executor(), owner_.chunks_.run(std::move(release)));
   }
 
   Task<Result<void>> write(std::uint64_t offset, std::string bytes) override {

@@ -1,11 +1,10 @@
 #include "containers/service/modules/drives/drives_module.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/drives/mount_plan.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
@@ -91,7 +90,7 @@ ports::Task<bool> DrivesModule::handle(ports::HttpExchange& exchange, ApiPath pa
   const bool lists = path.size() == 2 && path[0] == "v1" && path[1] == "drives" &&
                      exchange.request().method == core::HttpMethod::get;
   if (!lists) co_return false;
-  auto listed = co_await ports::asio::co_spawn(context_.logic, list(), ports::asio::use_awaitable);
+  auto listed = co_await ports::run_on(context_.logic, list());
   exchange.respond(answered(std::move(listed)));
   co_return true;
 }

@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/this_coro.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
 #include "base/drivers/access/caller.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/responses.h"
 
 namespace drivers {
@@ -53,8 +52,7 @@ ports::Task<void> ExecModule::serve(ports::HttpExchange& exchange, std::string i
   auto options = parse_exec_body(request.body);
   if (!options) co_return exchange.respond(refused(options.error()));
   auto opening = open(caller_of(request), std::move(instance), std::move(*options));
-  const auto remote = co_await ports::asio::co_spawn(context_.logic, std::move(opening),
-                                                     ports::asio::use_awaitable);
+  const auto remote = co_await ports::run_on(context_.logic, std::move(opening));
   if (!remote) co_return exchange.respond(refused(remote.error()));
 
   core::HttpResponse head;

@@ -2,12 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 namespace {
@@ -26,7 +24,7 @@ ExecRelay::ExecRelay(const ModuleContext& context, ports::asio::any_io_executor 
       input_ended_(std::move(executor)) {}
 
 ports::Task<void> ExecRelay::run() {
-  ports::asio::co_spawn(executor_, relay_input(), ports::asio::detached);
+  ports::spawn(executor_, relay_input());
   co_await relay_output();
   co_await close_remote();
   // The client closes first. Otherwise its next frame would reset the connection, and it could
@@ -37,8 +35,7 @@ ports::Task<void> ExecRelay::run() {
 ports::Task<core::Result<std::string>> ExecRelay::request(ExecMessage message) {
   auto sending = context_.requests.send(remote_.node, NodeRequest::exec, core::encoded(message),
                                         kExecRequestTimeout);
-  auto response = co_await ports::asio::co_spawn(context_.logic, std::move(sending),
-                                                 ports::asio::use_awaitable);
+  auto response = co_await ports::run_on(context_.logic, std::move(sending));
   if (!response && response.error().code != core::Errc::invalid) {
     co_return core::fail(core::Errc::unknown,
                          fmt::format("lost the session on node {}: {}", remote_.node_name,

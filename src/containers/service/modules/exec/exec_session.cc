@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -20,8 +20,8 @@ ExecSession::ExecSession(ports::asio::any_io_executor executor, ports::Timers& t
       used_at_(timers.now()) {}
 
 void ExecSession::start() {
-  ports::asio::co_spawn(executor_, pump_output(shared_from_this()), ports::asio::detached);
-  ports::asio::co_spawn(executor_, pump_input(shared_from_this()), ports::asio::detached);
+  ports::spawn(executor_, pump_output(shared_from_this()));
+  ports::spawn(executor_, pump_input(shared_from_this()));
 }
 
 void ExecSession::close() {

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
@@ -73,7 +72,7 @@ Task<std::vector<NodeId>> ImageExchange::holders(std::string id) {
   const std::vector<NodeId> hosts = container::image_hosts(*context_.service.view());
   survey->awaited = hosts.size();
   for (const NodeId node : hosts) {
-    ports::asio::co_spawn(context_.logic, check_node(node, id, survey), ports::asio::detached);
+    ports::spawn(context_.logic, check_node(node, id, survey));
   }
   while (survey->awaited > 0) co_await survey->done.wait();
   co_return survey->holders;

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/base64.h"
+#include "base/ports/concurrency.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/responses.h"
@@ -91,8 +90,7 @@ Task<bool> ImagesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
     exchange.respond(refused(operation.error()));
     co_return true;
   }
-  auto json = co_await ports::asio::co_spawn(context_.logic, std::move(*operation),
-                                             ports::asio::use_awaitable);
+  auto json = co_await ports::run_on(context_.logic, std::move(*operation));
   exchange.respond(answered(std::move(json)));
   co_return true;
 }

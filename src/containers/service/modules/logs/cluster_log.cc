@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/modules/node_poll.h"
 
 namespace drivers {
@@ -67,12 +65,11 @@ void ClusterLog::close() {
 }
 
 Task<ClusterLog::Part> ClusterLog::take() {
-  using namespace ports::asio::experimental::awaitable_operators;
   follow_view();
   Part part = merge();
   const core::Time deadline = context_.timers.now() + kLogBacklogWait;
   while (part.lines.empty() && !part.is_last && has_backlog() && context_.timers.now() < deadline) {
-    co_await (pulled_.wait() || context_.timers.sleep_until(deadline));
+    co_await ports::first_of(pulled_.wait(), context_.timers.sleep_until(deadline));
     part = merge();
   }
   was_busy_ = part.bytes >= kLogFeedBytes / 4;
@@ -95,8 +92,7 @@ void ClusterLog::follow_view() {
   for (const auto& [id, row] : view->nodes) {
     const auto [entry, is_new] = feeds_.try_emplace(id, Feed{.node = id, .name = row.name});
     if (!is_new) continue;
-    ports::asio::co_spawn(context_.logic, run_feed(shared_from_this(), &entry->second),
-                          ports::asio::detached);
+    ports::spawn(context_.logic, run_feed(shared_from_this(), &entry->second));
   }
 }
 

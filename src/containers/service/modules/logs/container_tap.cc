@@ -1,10 +1,11 @@
 #include "containers/service/modules/logs/container_tap.h"
 
 #include <algorithm>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <deque>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -39,8 +40,7 @@ ContainerTap::ContainerTap(LogSources sources, Start start, std::shared_ptr<port
       popped_(start_.cursor) {}
 
 Task<void> ContainerTap::run(std::shared_ptr<ContainerTap> tap) {
-  using namespace ports::asio::experimental::awaitable_operators;
-  co_await (tap->copy_all() || tap->wait_for_stop());
+  co_await ports::first_of(tap->copy_all(), tap->wait_for_stop());
   tap->has_ended_ = true;
   tap->set_caught_up(true);
 }

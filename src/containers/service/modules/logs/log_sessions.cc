@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <vector>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -38,7 +37,6 @@ class LogSession {
   }
 
   Task<LogBatch> pull(bool is_ending) {
-    using namespace ports::asio::experimental::awaitable_operators;
     ports::Timers& timers = sources_.context.timers;
     used_at_ = timers.now();
     const core::Time deadline = used_at_ + kLogPullWait;
@@ -50,7 +48,7 @@ class LogSession {
       if (!batch.records.empty() || batch.is_finished || is_news || timers.now() >= deadline) {
         co_return batch;
       }
-      co_await (changed_->wait() || timers.sleep_until(deadline));
+      co_await ports::first_of(changed_->wait(), timers.sleep_until(deadline));
     }
   }
 
@@ -91,8 +89,7 @@ class LogSession {
                                 .query = query_,
                                 .cursor = cursors_[id]};
       taps_[id] = std::make_shared<ContainerTap>(sources_, std::move(start), changed_);
-      ports::asio::co_spawn(sources_.context.logic, ContainerTap::run(taps_[id]),
-                            ports::asio::detached);
+      ports::spawn(sources_.context.logic, ContainerTap::run(taps_[id]));
     }
   }
 

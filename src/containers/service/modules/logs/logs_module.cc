@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/responses.h"
 #include "containers/service/modules/node_poll.h"
@@ -79,8 +78,7 @@ Task<bool> LogsModule::handle(ports::HttpExchange& exchange, ApiPath path) {
     exchange.respond(refused(request->error()));
   } else if ((*request)->is_previous) {
     auto reading = previous((*request)->query);
-    auto text = co_await ports::asio::co_spawn(context_.logic, std::move(reading),
-                                               ports::asio::use_awaitable);
+    auto text = co_await ports::run_on(context_.logic, std::move(reading));
     exchange.respond(text ? text_answer(200, "text/plain; charset=utf-8", std::move(*text))
                           : refused(text.error()));
   } else {
@@ -91,8 +89,7 @@ Task<bool> LogsModule::handle(ports::HttpExchange& exchange, ApiPath path) {
 
 Task<void> LogsModule::stream(ports::HttpExchange& exchange, LogRequest request) {
   auto opening = open(std::move(request));
-  const auto log = co_await ports::asio::co_spawn(context_.logic, std::move(opening),
-                                                  ports::asio::use_awaitable);
+  const auto log = co_await ports::run_on(context_.logic, std::move(opening));
   if (!log) co_return exchange.respond(refused(log.error()));
   core::HttpResponse head = text_answer(200, "application/x-ndjson", "");
   head.body.clear();
@@ -102,7 +99,7 @@ Task<void> LogsModule::stream(ports::HttpExchange& exchange, LogRequest request)
     if (!is_complete) exchange.abort();
   }
   auto closing = close(*log);
-  co_await ports::asio::co_spawn(context_.logic, std::move(closing), ports::asio::use_awaitable);
+  co_await ports::run_on(context_.logic, std::move(closing));
 }
 
 /// Returns false if the client is gone or the server is stopping.
@@ -110,8 +107,7 @@ Task<bool> LogsModule::send_lines(ports::HttpExchange& exchange, std::shared_ptr
   core::Time keep_alive_at = context_.timers.now();  // The first write sends the response's head.
   for (;;) {
     auto taking = log->take();
-    ClusterLog::Part part = co_await ports::asio::co_spawn(context_.logic, std::move(taking),
-                                                           ports::asio::use_awaitable);
+    ClusterLog::Part part = co_await ports::run_on(context_.logic, std::move(taking));
     const bool is_idle = part.lines.empty();
     if (!is_idle || context_.timers.now() >= keep_alive_at) {
       std::vector<core::Bytes> body;

@@ -3,10 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 
+#include "base/ports/concurrency.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/responses.h"
 
@@ -97,8 +96,7 @@ Task<bool> RunModule::handle(ports::HttpExchange& exchange, ApiPath path) {
     co_return true;
   }
   auto starting = start(std::move(*request));
-  auto started = co_await ports::asio::co_spawn(context_.logic, std::move(starting),
-                                                ports::asio::use_awaitable);
+  auto started = co_await ports::run_on(context_.logic, std::move(starting));
   exchange.respond(answered(std::move(started)));
   co_return true;
 }

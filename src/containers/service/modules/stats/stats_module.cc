@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/responses.h"
 #include "containers/service/modules/node_poll.h"
@@ -50,13 +49,11 @@ Task<bool> StatsModule::handle(ports::HttpExchange& exchange, ApiPath path) {
   if (path.size() == 1 && path[0] == "metrics") {
     // The API handler then builds the response, and calls samples().
     auto refreshing = sampler_.refresh(kScrapeUsageWait);
-    co_await ports::asio::co_spawn(context_.logic, std::move(refreshing),
-                                   ports::asio::use_awaitable);
+    co_await ports::run_on(context_.logic, std::move(refreshing));
   }
   if (!is_stats_route(path)) co_return false;
   auto routing = route(std::move(path));
-  auto json = co_await ports::asio::co_spawn(context_.logic, std::move(routing),
-                                             ports::asio::use_awaitable);
+  auto json = co_await ports::run_on(context_.logic, std::move(routing));
   exchange.respond(answered(std::move(json)));
   co_return true;
 }

@@ -1,12 +1,11 @@
 #include "containers/service/modules/stats/usage_sampler.h"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <chrono>
 #include <cmath>
 #include <utility>
+
+#include "base/ports/concurrency.h"
 
 namespace drivers {
 
@@ -65,12 +64,11 @@ Task<void> UsageSampler::refresh_with_cpu(core::Time timeout) {
 }
 
 Task<void> UsageSampler::await_round(core::Time deadline) {
-  using namespace ports::asio::experimental::awaitable_operators;
   is_wanted_ = true;
   changed_.notify_all();
   const std::optional<core::Time> before = last_.ended_at;
   while (is_wanted_ && last_.ended_at == before && context_.timers.now() < deadline) {
-    co_await (changed_.wait() || context_.timers.sleep_until(deadline));
+    co_await ports::first_of(changed_.wait(), context_.timers.sleep_until(deadline));
   }
 }
 
@@ -84,7 +82,7 @@ Task<void> UsageSampler::run() {
     const std::size_t workers = std::min(round->waiting.size(), kMaxUsageRequests);
     round->workers = workers;
     for (std::size_t worker = 0; worker < workers; ++worker) {
-      ports::asio::co_spawn(context_.logic, measure_waiting(round), ports::asio::detached);
+      ports::spawn(context_.logic, measure_waiting(round));
     }
     while (round->workers > 0) co_await changed_.wait();
     round->previous_at = last_.ended_at;

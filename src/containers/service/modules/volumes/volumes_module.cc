@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
 #include "base/http/target.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/responses.h"
 
@@ -73,8 +72,7 @@ Task<bool> VolumesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
     exchange.respond(refused({Errc::invalid, "this request takes no body"}));
   } else {
     auto working = lists ? list(*node) : remove(path[2], *node);
-    auto done = co_await ports::asio::co_spawn(context_.logic, std::move(working),
-                                               ports::asio::use_awaitable);
+    auto done = co_await ports::run_on(context_.logic, std::move(working));
     exchange.respond(answered(std::move(done)));
   }
   co_return true;
