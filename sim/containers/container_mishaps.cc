@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "containers/model/state/features.h"
 #include "sim/base/draw.h"
 #include "sim/containers/container_run.h"
 
@@ -31,19 +32,20 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
   if (random.chance(30)) {
-    run.format_level =
-        (seed % 2 == 0 ? container::kFormatOfClusterNetwork : container::kFormatOfOperations) - 1;
+    run.format_level = (seed % 2 == 0 ? container::feature::kClusterNetwork.level
+                                      : container::feature::kOperations.level) -
+                       1;
   }
   run.has_network = random.chance(85);
   run.starts_with_network = run.has_network && random.chance(85) &&
-                            run.format_level >= container::kFormatOfClusterNetwork;
+                            run.format_level >= container::feature::kClusterNetwork.level;
   // The kernel counts an address's lifetime in whole seconds, which a shorter timeout cannot cover.
   run.has_floating_ip = run.has_network && run.settings.fence_timeout_ms >= 2000;
   run.has_unsupported_host = run.nodes > 2 && random.chance(15);
   if (run.has_network && random.chance(10)) run.settings.handover = container::Handover::prompt;
   run.has_drive_faults = random.chance(60);
   run.has_storage_fence = random.chance(50);
-  if (run.format_level >= container::kFormatOfStorageFencing) {
+  if (run.format_level >= container::feature::kStorageFencing.level) {
     run.settings.drive_timeout_ms = 5000 + random.below(20'000);
     run.has_managed_drive = run.has_storage_fence && random.chance(60);
   }

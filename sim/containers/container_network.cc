@@ -5,6 +5,7 @@
 
 #include "containers/model/network/deploy_choice.h"
 #include "containers/model/network/network_settings.h"
+#include "containers/model/state/features.h"
 #include "sim/base/draw.h"
 #include "sim/containers/container_run.h"
 
@@ -116,7 +117,7 @@ void ContainerRun::schedule_network_event() {
 void ContainerRun::change_network() {
   const container::StatePtr view = newest_view();
   const core::WallMs at_ms = timers_.wall_now();
-  if (view->cluster.format_level < container::kFormatOfClusterNetwork) return;
+  if (!view->cluster.supports(container::feature::kClusterNetwork)) return;
   if (!view->network.settings.is_enabled) {
     note("an operator turns the cluster network on");
     count("network turned on");

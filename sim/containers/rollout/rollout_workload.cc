@@ -5,6 +5,7 @@
 
 #include "containers/model/network/deploy_choice.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/state/features.h"
 #include "sim/base/draw.h"
 #include "sim/containers/container_run.h"
 #include "sim/containers/rollout/rollout_judge.h"
@@ -51,7 +52,7 @@ void ContainerRun::add_rollout_images(SimMachine& machine) {
 
 /// Requests start-first for services whose storage must overrule it.
 void ContainerRun::add_update_options(StackSpec& stack) {
-  if (newest_view()->cluster.format_level < container::kFormatOfOperations) return;
+  if (!newest_view()->cluster.supports(container::feature::kOperations)) return;
   for (auto& [name, service] : stack.services) {
     if (!service.mounts.empty()) service.update.is_start_first = chance_.chance(50);
   }
@@ -88,7 +89,7 @@ void ContainerRun::schedule_rollout_event() {
   after(draw_time(chance_, milliseconds(100), seconds(10)), [this] {
     schedule_rollout_event();
     const container::StatePtr view = newest_view();
-    if (view->cluster.format_level < container::kFormatOfOperations) return;
+    if (!view->cluster.supports(container::feature::kOperations)) return;
     if (chance_.chance(40)) run_once(*view);
     if (view->stacks.contains(kAppStack) && chance_.chance(80)) return change_app(*view);
     note("an operator deploys app");

@@ -10,10 +10,8 @@
 
 namespace cluster {
 
-// Format levels that this build reads and writes: 2 is the first (docs/internals/decisions/0012), 3
-// came with the settings of topics, 4 with transactions, 5 with a kind of groups, 6 with adoption
-// in pieces, 7 with a slack for placements, 8 with the log archive, backups and balancing
-// (docs/internals/formats/command-log.md).
+// The format levels of the stream service that this build reads and writes.
+// streams/model/features.h lists what each level adds.
 inline constexpr std::uint32_t kOldestFormat = 2;
 inline constexpr std::uint32_t kNewestFormat = 11;
 

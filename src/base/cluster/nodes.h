@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/feature.h"
 #include "base/core/identity.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
@@ -49,6 +50,9 @@ struct Founding {
   std::string label;
   std::uint32_t format_level = 0;
   bool operator==(const Founding&) const = default;
+
+  bool supports(const Feature& feature) const { return format_level >= feature.level; }
+  core::Result<void> require(const Feature& feature) const { return feature.require(format_level); }
 };
 
 /// Part of every service's view. Ordered, because iteration must be the same on every node.

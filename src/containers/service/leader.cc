@@ -14,7 +14,7 @@
 #include "containers/model/network/node_health.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/schedule.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace drivers {
 
@@ -262,7 +262,7 @@ container::News Leader::news() const {
   container::News all;
   if (!lead_) return all;
   const StatePtr view = proposer_.view();
-  const bool is_full = view->cluster.format_level >= container::kFormatOfFullNews;
+  const bool is_full = view->cluster.supports(container::feature::kFullNews);
   for (const auto& [node, row] : view->nodes) {
     all.probes.push_back({.node = node,
                           .answered_ago_ms = core::ms_of(lead_->tracker.silence(node)),

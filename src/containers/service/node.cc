@@ -10,6 +10,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
 
 namespace drivers {
@@ -275,19 +276,19 @@ container::NodeFacts ContainerNode::facts() const {
   });
   // The fence must be in the command log no later than the drive.
   std::map<std::string, std::string> known = view->drive_ids;
-  if (view->cluster.format_level >= container::kFormatOfDriveIds) {
+  if (view->cluster.supports(container::feature::kDriveIds)) {
     for (const auto& [name, status] : drives_.statuses()) known.try_emplace(name);
   }
   for (const auto& [name, id] : known) {
     if (ports_.storage != nullptr && ports_.storage->covers(name)) facts.fences.push_back(name);
   }
-  if (view->cluster.format_level >= container::kFormatOfLackedImages) {
+  if (view->cluster.supports(container::feature::kLackedImages)) {
     facts.lacked_images = images_.lacked(*view);
   }
-  if (view->cluster.format_level >= container::kFormatOfInstanceVolumes) {
+  if (view->cluster.supports(container::feature::kInstanceVolumes)) {
     facts.volumes = reconciler_.volumes().report(*view, options_.node);
   }
-  if (view->cluster.format_level >= container::kFormatOfClusterNetwork) {
+  if (view->cluster.supports(container::feature::kClusterNetwork)) {
     // Until the host has been checked, the report of the previous process stands.
     const auto row = view->nodes.find(options_.node);
     const bool is_known = network_.facts() != container::NodeNetwork() || row == view->nodes.end();
@@ -406,10 +407,8 @@ ContainerStatus ContainerNode::status() const {
 
 Task<Result<cmdlog::Outcome>> ContainerNode::propose(Command command) {
   const std::uint32_t level = proposer_.view()->cluster.format_level;
-  if (level != 0 && format_of(command) > level) {
-    co_return core::fail(Errc::conflict,
-                         "this change needs a newer command log format; upgrade all nodes, then "
-                         "run `clouduler node finalize-upgrade`");
+  if (level != 0) {
+    CO_TRY_VOID(container::feature::since(format_of(command), "this change").require(level));
   }
   co_return co_await proposer_.propose(std::move(command));
 }

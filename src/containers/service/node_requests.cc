@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/encoding/codec.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace drivers {
 namespace {
@@ -33,7 +33,8 @@ ports::Task<core::Result<std::string>> NodeRequests::send(core::NodeId to, NodeR
   if (to == self_) co_return co_await receive(self_, std::move(message));
   if (const container::StatePtr view = view_(); view->nodes.contains(to)) {
     const container::NodeRow& node = view->nodes.at(to);
-    if (node.epoch != core::Epoch{} && node.facts.newest_format < container::kFormatOfOperations) {
+    if (node.epoch != core::Epoch{} &&
+        node.facts.newest_format < container::feature::kOperations.level) {
       co_return core::fail(
           core::Errc::conflict,
           fmt::format("node {} runs a release that does not support this request; upgrade it",

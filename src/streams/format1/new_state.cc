@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/protocol/http/stored_name.h"
 
 namespace format1 {
@@ -40,7 +41,7 @@ stream::View new_state(const OldStores& old, const Options& options) {
   state.applied = next(old.state.applied);
   state.next_stream = old.state.next_stream;
   state.nodes.cluster = {options.identity, options.label, options.format_level};
-  if (options.format_level >= stream::kArchiveFormat) {
+  if (options.format_level >= stream::feature::kLogArchive.level) {
     state.archive.begins = state.archive.upto = state.applied;
   }
   cluster::NodeRow& node = state.nodes.rows[life.node];

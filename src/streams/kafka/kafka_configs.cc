@@ -8,6 +8,7 @@
 #include "streams/kafka/configs/broker_logger.h"
 #include "streams/kafka/configs/group_configs.h"
 #include "streams/kafka/kafka_service.h"
+#include "streams/model/features.h"
 
 // The configuration requests. streams/model/topic_settings.h defines the configurations of topics,
 // and configs/ has those of the other resources.
@@ -104,13 +105,8 @@ ErrorCode config_error(const core::Error& error) {
 /// Whether the settings can be kept and have their effect.
 core::Result<void> KafkaService::may_keep(const stream::TopicSettings& settings) const {
   const std::uint32_t level = view()->nodes.cluster.format_level;
-  if (!settings.empty() && level < stream::kTopicsFormat) {
-    return core::fail(
-        core::Errc::conflict,
-        fmt::format(
-            "topic configurations need format level {}, but this cluster is at level {}. Run "
-            "`clouduler admin finalize-upgrade` once no node will return to an older release",
-            stream::kTopicsFormat, level));
+  if (!settings.empty()) {
+    TRY_VOID(stream::feature::kTopicConfigs.require(level));
   }
   return stream::check_settings(settings, level);
 }

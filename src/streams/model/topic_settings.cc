@@ -11,6 +11,7 @@
 #include "base/core/encoding/number.h"
 #include "streams/model/cleaner/cleaner_state.h"
 #include "streams/model/config_values.h"
+#include "streams/model/features.h"
 
 namespace stream {
 namespace {
@@ -24,7 +25,7 @@ constexpr std::int64_t kLeastInt = std::numeric_limits<std::int32_t>::min();
 constexpr std::int64_t kLeastLong = std::numeric_limits<std::int64_t>::min();
 constexpr std::string_view kGzipLevel = "compression.gzip.level";
 
-// Nodes from before kCleanerFormat ignore these, and accept only their defaults.
+// Nodes from before kKeyCompaction ignore these, and accept only their defaults.
 constexpr std::array<std::string_view, 5> kSinceCleanerFormat{
     "compression.type", "max.compaction.lag.ms", "max.decompressed.message.bytes",
     "message.timestamp.after.max.ms", "message.timestamp.before.max.ms"};
@@ -299,15 +300,11 @@ core::Result<void> check_settings(const TopicSettings& settings, std::uint32_t f
                                                        "max.compaction.lag.ms={}",
                                                        min_lag, max_lag));
   }
-  if (format_level >= kCleanerFormat) return {};
+  if (format_level >= feature::kKeyCompaction.level) return {};
   for (const std::string_view name : kSinceCleanerFormat) {
     const auto value = value_in(settings, name);
     if (!value || *value == find_setting(name)->fallback) continue;
-    return core::fail(
-        core::Errc::conflict,
-        fmt::format("{}={} needs format level {}, but this cluster is at level {}. Run `clouduler "
-                    "admin finalize-upgrade` once no node will return to an older release",
-                    name, *value, kCleanerFormat, format_level));
+    return feature::kKeyCompaction.named(fmt::format("{}={}", name, *value)).require(format_level);
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "streams/model/features.h"
 #include "streams/model/plan/failover_plan.h"
 
 namespace drivers {
@@ -205,7 +206,7 @@ ports::Task<core::Result<void>> Failover::check_before_takeover(core::Life of) {
 /// that node's clock, and no deletion rests on one (rule P16).
 std::uint32_t Failover::least_slack_after(const Takeover& takeover) const {
   const bool is_sure = takeover.has_kept_to_slack() && clocks_.has_agreed(takeover.report().of);
-  const bool is_understood = view()->nodes.cluster.format_level >= stream::kSlackFormat;
+  const bool is_understood = view()->nodes.cluster.supports(stream::feature::kPlacementSlack);
   return is_sure && is_understood ? options_.engine.least_slack_ms : 0;
 }
 

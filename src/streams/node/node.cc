@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "streams/engine/cleaner/cleaner.h"
+#include "streams/model/features.h"
 #include "streams/model/plan/failover_plan.h"
 #include "streams/model/plan/wal_stall_tracker.h"
 #include "streams/node/balance/balancer.h"
@@ -165,7 +166,8 @@ cluster::Heartbeat Node::beat(core::Life life) {
   const core::Time waits =
       engine_->has_wal() && !is_unable ? engine_->wal_stuck_for() : options_.node_timeout;
   const auto stuck = std::chrono::duration_cast<std::chrono::milliseconds>(waits);
-  const bool records_length = proposer_->view()->nodes.cluster.format_level >= stream::kLossFormat;
+  const bool records_length =
+      proposer_->view()->nodes.cluster.supports(stream::feature::kWalLengths);
   return {.life = life,
           .used = proposer_->view()->applied,
           .stuck_ms = static_cast<std::uint64_t>(stuck.count()),

@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "streams/model/features.h"
+
 namespace drivers {
 
 /// A token never changes: it is made with its settings, and loses them when it is taken back. So
@@ -34,15 +36,7 @@ ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
                                      kFirstToken));
   }
   const stream::ViewPtr view = engine_.context().view();
-  const std::uint32_t level = view->nodes.cluster.format_level;
-  if (level < stream::kTopicsFormat) {
-    co_return core::fail(
-        core::Errc::conflict,
-        fmt::format(
-            "access tokens need format level {}, but this cluster is at level {}. Run `clouduler "
-            "admin finalize-upgrade` once no node will return to an older release",
-            stream::kTopicsFormat, level));
-  }
+  CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kAccessTokens));
   std::string name = std::string(kTokenStreams) + token.name;
   if (const stream::StreamRow* row = view->find(name)) {
     if (row->topic) {

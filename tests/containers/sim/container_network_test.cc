@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/state/features.h"
 #include "tests/containers/sim/container_network_world.h"
 
 namespace sim::container_network_test {
@@ -197,7 +198,7 @@ TEST_F(ContainerNetworkTest, ARestartedDaemonAppliesNoStalePlan) {
 class NetworkBeforeUpgradeTest : public ContainerNodeWorld {};
 
 TEST_F(NetworkBeforeUpgradeTest, TheRulesOfAnAbandonedGenerationAreRemoved) {
-  founding_level_ = container::kFormatOfClusterNetwork - 1;
+  founding_level_ = container::feature::kClusterNetwork.level - 1;
   lan_.emplace(SimLan{net_});
   make_host(1);
   const auto stale = std::make_shared<container::NetworkPlan>();

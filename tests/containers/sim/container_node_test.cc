@@ -1,6 +1,7 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/state/features.h"
 #include "tests/containers/sim/container_node_world.h"
 
 // Stories of container nodes on simulated machines.
@@ -309,7 +310,7 @@ TEST_F(ContainerNodeTest, WhereTheStorageCanShutANodeOutItDoesBeforeOthersWrite)
 // Q30: it could not know whether the storage keeps the silent node out.
 TEST_F(ContainerNodeTest, ALeaderWithoutTheFenceCommandOfOthersHandsNoWriterOver) {
   storage_.drives = {"shared"};
-  founding_level_ = container::kFormatOfStorageFencing - 1;  // It cannot delegate the fence.
+  founding_level_ = container::feature::kStorageFencing.level - 1;  // It cannot delegate the fence.
   make_host(1, true);
   start_all();
   const std::uint32_t before = deploy_writer();

@@ -1,6 +1,7 @@
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/reconcile/network_change.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/first_start.h"
 #include "tests/containers/sim/container_node_world.h"
 
@@ -138,7 +139,7 @@ TEST_F(ContainerStorageTest, AVolumeThatADriveHasReplacedIsReportedAsLeftBehind)
 }
 
 TEST_F(ContainerStorageTest, TheAnonymousVolumeOfAnEarlierReleaseCarriesOver) {
-  founding_level_ = container::kFormatOfInstanceVolumes - 1;
+  founding_level_ = container::feature::kInstanceVolumes.level - 1;
   make_host(1);
   SimMachine& machine = host(1).machine();
   machine.programs["good"].volumes = {"/data"};

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "streams/model/cleaner/cleaner_state.h"
+#include "streams/model/features.h"
 
 namespace stream {
 namespace {
@@ -126,11 +127,11 @@ TEST(TopicSettingsTest, LimitsTheLengthOfAValue) {
 
 TEST(TopicSettingsTest, TheMinimumCompactionLagMustNotExceedTheMaximum) {
   TopicSettings settings{{"min.compaction.lag.ms", "10"}};
-  EXPECT_TRUE(check_settings(settings, kCleanerFormat));
+  EXPECT_TRUE(check_settings(settings, feature::kKeyCompaction.level));
   settings["max.compaction.lag.ms"] = "10";
-  EXPECT_TRUE(check_settings(settings, kCleanerFormat));
+  EXPECT_TRUE(check_settings(settings, feature::kKeyCompaction.level));
   settings["max.compaction.lag.ms"] = "9";
-  EXPECT_EQ(check_settings(settings, kCleanerFormat).error().context,
+  EXPECT_EQ(check_settings(settings, feature::kKeyCompaction.level).error().context,
             "min.compaction.lag.ms=10: must not exceed max.compaction.lag.ms=9");
 }
 
@@ -140,15 +141,15 @@ TEST(TopicSettingsTest, SettingsThatOlderNodesWouldIgnoreNeedTheFormatLevel) {
                                 {"max.decompressed.message.bytes", "5"},
                                 {"message.timestamp.after.max.ms", "5"},
                                 {"message.timestamp.before.max.ms", "5"}};
-  EXPECT_TRUE(check_settings(effective, kCleanerFormat));
+  EXPECT_TRUE(check_settings(effective, feature::kKeyCompaction.level));
   for (const auto& [name, value] : effective) {
     TopicSettings one;
     one[name] = value;
-    const auto refused = check_settings(one, kCleanerFormat - 1);
+    const auto refused = check_settings(one, feature::kKeyCompaction.level - 1);
     ASSERT_FALSE(refused) << name;
     EXPECT_EQ(refused.error().code, core::Errc::conflict);
     one[name] = find_setting(name)->fallback;
-    EXPECT_TRUE(check_settings(one, kCleanerFormat - 1)) << name;
+    EXPECT_TRUE(check_settings(one, feature::kKeyCompaction.level - 1)) << name;
   }
 }
 

@@ -1,3 +1,4 @@
+#include "streams/model/features.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
 // What the end of a node does to the TTL of its streams: decision 13.
@@ -107,7 +108,7 @@ TEST_F(ClusterExpiryTest, AUseThatNoLogHearsOfIsNotAnswered) {
 
 // P10: the others could not read the command.
 TEST_F(ClusterExpiryTest, BeforeAnUpgradeIsFinalATakeoverBeginsEachTtlAnew) {
-  node(kSecond).options().newest_format = stream::kSlackFormat - 1;
+  node(kSecond).options().newest_format = stream::feature::kPlacementSlack.level - 1;
   begin();
   node(kFirst).crash();
   expect_both_to_end_between(179, 186);

@@ -2,6 +2,7 @@
 
 #include "streams/kafka/groups/group_coordinator.h"
 #include "streams/kafka/kafka_service.h"
+#include "streams/model/features.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
 // Rule P10: two releases in one cluster. The later one reads one format level more.
@@ -78,7 +79,7 @@ TEST_F(ClusterUpgradeTest, NodesAreReplacedOneByOneAndBackUntilTheUpgradeIsFinal
 }
 
 TEST_F(ClusterUpgradeTest, TopicsHaveSettingsOnceNoOlderReleaseHasToReadThem) {
-  constexpr std::uint32_t kBefore = stream::kTopicsFormat - 1;
+  constexpr std::uint32_t kBefore = stream::feature::kTopicConfigs.level - 1;
   node(kFirst).options().newest_format = kBefore;
   start(kFirst);  // It founds the cluster.
   start(kSecond);
@@ -87,15 +88,16 @@ TEST_F(ClusterUpgradeTest, TopicsHaveSettingsOnceNoOlderReleaseHasToReadThem) {
   EXPECT_EQ(refused.error, kafka::ErrorCode::policy_violation);
   EXPECT_NE(refused.message.find("clouduler admin finalize-upgrade"), std::string::npos);
   EXPECT_EQ(create_topic(kSecond, "plain", {}).error, kafka::ErrorCode::none);
-  EXPECT_EQ(finalize(kSecond, stream::kTopicsFormat), cmdlog::Verdict::changed_since);
-  replace(kFirst, stream::kTopicsFormat);
-  EXPECT_EQ(finalize(kSecond, stream::kTopicsFormat), cmdlog::Verdict::applied);
+  EXPECT_EQ(finalize(kSecond, stream::feature::kTopicConfigs.level),
+            cmdlog::Verdict::changed_since);
+  replace(kFirst, stream::feature::kTopicConfigs.level);
+  EXPECT_EQ(finalize(kSecond, stream::feature::kTopicConfigs.level), cmdlog::Verdict::applied);
   EXPECT_EQ(create_topic(kSecond, "t", configs).error, kafka::ErrorCode::none);
   EXPECT_NE(stream::settings_of(view(kSecond), "t"), nullptr);
 }
 
 TEST_F(ClusterUpgradeTest, ConsumersJoinOnceNoOlderReleaseHasToReadOfThem) {
-  node(kFirst).options().newest_format = stream::kConsumerGroupsFormat - 1;
+  node(kFirst).options().newest_format = stream::feature::kConsumerGroups.level - 1;
   start(kFirst);
   drivers::GroupCoordinator groups(*node(kFirst).engine(), {}, core::Random(1));
   kafka::ConsumerHeartbeatRequest request;

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "streams/model/features.h"
 #include "streams/node/archive/archive_store.h"
 #include "streams/node/fsck/checker.h"
 #include "streams/ports/generation.h"
@@ -240,7 +241,7 @@ TEST_F(RollbackArchiveTest, ANewerGenerationStopsIdleNodesAndRefusesStarts) {
 }
 
 TEST_F(RollbackArchiveTest, TheGenerationIsCheckedBelowTheArchivesFormatLevel) {
-  node(kFirst).options().newest_format = stream::kArchiveFormat - 1;
+  node(kFirst).options().newest_format = stream::feature::kLogArchive.level - 1;
   start(kFirst);
   const std::string marker = ports::generation_marker_name(view(kFirst).nodes.cluster.identity, 1);
   node(kFirst).crash();

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "base/log/entry.h"
+#include "streams/model/features.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/machine.h"
 #include "streams/node/rollback/marker.h"
@@ -61,7 +62,7 @@ TEST_F(RollbackTest, AnUncommittedObjectIsHarmlessWhileTheWalHasItsRecords) {
 
 TEST_F(RollbackTest, AMergedObjectWhoseSourcesAreGoneRefusesTheStart) {
   node(kFirst).options().engine.compact_count = 2;
-  node(kFirst).options().newest_format = stream::kArchiveFormat - 1;
+  node(kFirst).options().newest_format = stream::feature::kLogArchive.level - 1;
   start(kFirst);
   ASSERT_TRUE(client(kFirst).create("/a"));
   upload_and_trim(kFirst);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "streams/model/features.h"
 #include "streams/model/loss/lost_records.h"
 #include "tests/streams/support/founding.h"
 #include "tests/streams/support/random_cleaning.h"
@@ -32,17 +33,17 @@ class Proposer {
       found.format_level = random_.chance(50) ? cluster::kOldestFormat : cluster::kNewestFormat;
       return found;
     }
-    const bool has_operations = view_.nodes.cluster.format_level >= stream::kArchiveFormat;
+    const bool has_operations = view_.nodes.cluster.supports(stream::feature::kLogArchive);
     if (random_.chance(has_operations ? 15 : 1)) {
       const Life by = life();
       return random_operation(random_, view_, by, stream());
     }
-    const bool has_cleaner = view_.nodes.cluster.format_level >= stream::kCleanerFormat;
+    const bool has_cleaner = view_.nodes.cluster.supports(stream::feature::kKeyCompaction);
     if (random_.chance(has_cleaner ? 10 : 1)) {
       const Life by = life();
       return random_cleaning(random_, view_, by, stream());
     }
-    if (view_.nodes.cluster.format_level >= stream::kLossFormat && random_.chance(1)) {
+    if (view_.nodes.cluster.supports(stream::feature::kRecordedLoss) && random_.chance(1)) {
       const auto live = stream::live_extents(view_);
       if (!live.empty())
         return stream::AbandonRecords{life(), stream::whole_losses(live.begin()->second)};
@@ -104,7 +105,7 @@ class Proposer {
     const stream::StreamRow* row = view_.find(id);
     const core::Offset end = row == nullptr ? 0 : row->end;
     const core::Offset start = end + small(3) - (random_.chance(10) ? 1 : 0);
-    if (row != nullptr && view_.nodes.cluster.format_level >= stream::kLossFormat &&
+    if (row != nullptr && view_.nodes.cluster.supports(stream::feature::kRecordedLoss) &&
         random_.chance(70)) {
       const Epoch epoch{core::raw(row->epoch) + small(3)};
       return stream::OpenStreams{owner_of(id), {{id, epoch, start}}};

@@ -11,7 +11,7 @@
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -96,7 +96,7 @@ Outcome apply_one(State& state, const StopNode& command) {
 
   node.is_reachable = false;
   node.flagged = next(state.applied);
-  if (state.cluster.format_level >= kFormatOfClusterNetwork) {
+  if (state.cluster.supports(feature::kClusterNetwork)) {
     state.network.stopping.emplace(command.life.node, node.flagged);
   }
   note_loss(state, command.life.node, 0, command.at_ms);
@@ -121,7 +121,7 @@ Outcome apply_one(State& state, const PlaceInstance& command) {
 
   const core::NodeId from = row.last;
   place(state, key, found->second, command.node);
-  if (state.cluster.format_level >= kFormatOfOperations) found->second.placed_ms = command.at_ms;
+  if (state.cluster.supports(feature::kOperations)) found->second.placed_ms = command.at_ms;
   note_moved(state, from, command.at_ms);
   note(state, command.at_ms, "instance-placed",
        fmt::format("{} was placed on node {}", text_of(key), node->second.name));

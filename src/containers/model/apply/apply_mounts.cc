@@ -6,7 +6,7 @@
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/state/events.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/names.h"
 
 namespace container {
@@ -20,7 +20,7 @@ NodeRow& member_or_removed(State& state, core::NodeId id) {
 }
 
 bool can_have_mount_row(const State& state, const std::string& drive) {
-  return state.cluster.format_level >= kFormatOfStorageFencing && is_node_name(drive);
+  return state.cluster.supports(feature::kStorageFencing) && is_node_name(drive);
 }
 
 bool uses_drive(const State& state, const InstanceKey& key, const std::vector<Claim>& claims,

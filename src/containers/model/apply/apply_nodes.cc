@@ -8,7 +8,7 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/state/events.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/names.h"
 #include "containers/model/state/voters.h"
 
@@ -237,9 +237,9 @@ Outcome apply_one(State& state, const SetFormatLevel& command) {
   if (std::any_of(state.nodes.begin(), state.nodes.end(), cannot_read)) {
     return {.verdict = Verdict::changed_since};
   }
-  const bool had_ids = state.cluster.format_level >= kFormatOfDriveIds;
+  const bool had_ids = state.cluster.supports(feature::kDriveIds);
   state.cluster.format_level = command.level;
-  if (!had_ids && command.level >= kFormatOfDriveIds) settle_all_drives(state);
+  if (!had_ids && command.level >= feature::kDriveIds.level) settle_all_drives(state);
   note(state, command.at_ms, "format-raised",
        fmt::format("the command log now uses format {}, which earlier releases cannot read",
                    command.level));

@@ -13,7 +13,7 @@
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -22,9 +22,6 @@ using cmdlog::Outcome;
 using cmdlog::Verdict;
 
 using Instances = std::map<InstanceKey, InstanceRow>;
-
-// Below it, what an outdated run completes counts for the version that replaces it.
-constexpr std::uint32_t kLevelOfOutdatedEnds = 3;
 
 Instances::iterator first_of(State& state, const std::string& stack) {
   return state.instances.lower_bound({stack, "", 0});
@@ -46,7 +43,7 @@ bool stays(const StackRow& before, const DeployStack& command, const std::string
          has_same_parts(before.spec, command.spec, has->second);
 }
 
-/// Only a version from below kFormatOfSealedEnvironments has them.
+/// Only a version from below kSealedEnvironments has them.
 bool has_unencrypted_values(const StackRow& stack) {
   return !stack.variables.empty() || std::ranges::any_of(stack.spec.services, [](const auto& one) {
     return !one.second.environment.empty();
@@ -94,7 +91,7 @@ void carry_over(State& state, const InstanceKey& key, InstanceRow& instance, con
   const bool may_stay =
       satisfies(instance.node, state.nodes.at(instance.node), wanted->second.constraints);
   // From level 3 on others go on meanwhile here, too: no node may suit them as they are to be.
-  if (!may_stay && state.cluster.format_level < kFormatOfKeptHomes) {
+  if (!may_stay && !state.cluster.supports(feature::kKeptHomes)) {
     return withdraw(state, key, instance);
   }
   const core::Index matched = instance.is_outdated ? instance.matched : before.version;
@@ -104,7 +101,7 @@ void carry_over(State& state, const InstanceKey& key, InstanceRow& instance, con
     instance.matched = {};
   } else if (!may_stay || !is_same) {
     renew(state, key, instance, wanted->second, pace_of(after, key.service));
-    const bool is_recorded = state.cluster.format_level >= kFormatOfOperations;
+    const bool is_recorded = state.cluster.supports(feature::kOperations);
     if (instance.is_outdated && is_recorded) instance.matched = matched;
   }
 }
@@ -116,7 +113,7 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
   for (const auto& [name, service] : command.spec.services) {
     if (stays(before, command, name)) same.insert(name);
   }
-  if (state.cluster.format_level >= kFormatOfOperations) {
+  if (state.cluster.supports(feature::kOperations)) {
     record_rollout(state, before, command.cause, same, after);
   }
   for (auto at = first_of(state, command.name); at != state.instances.end(); ++at) {
@@ -130,7 +127,7 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
 }
 
 void note_report(State& state, const InstanceKey& key, const Seen& before, const Seen& seen) {
-  if (seen.state == RunState::unhealthy && state.cluster.format_level >= kFormatOfOperations &&
+  if (seen.state == RunState::unhealthy && state.cluster.supports(feature::kOperations) &&
       (before.state != seen.state || before.container != seen.container)) {
     note(state, seen.at_ms, "instance-unhealthy",
          fmt::format("{} fails its health check{}", text_of(key),
@@ -146,7 +143,7 @@ void note_report(State& state, const InstanceKey& key, const Seen& before, const
 /// Those that keep nothing on their node any more may go anywhere. Since level 3 their homes are
 /// remembered: who takes a volume out of a compose file may put it in again.
 void forget_homes(State& state, const std::string& stack) {
-  if (state.cluster.format_level >= kFormatOfKeptHomes) return;
+  if (state.cluster.supports(feature::kKeptHomes)) return;
   std::erase_if(state.homes, [&](const auto& home) {
     const ServiceSpec* spec = home.first.stack == stack ? find_spec(state, home.first) : nullptr;
     return spec != nullptr && !is_tied(*spec);
@@ -172,7 +169,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   }
   if (!check(state, command.name, command.spec)) return {.verdict = Verdict::invalid};
 
-  if (state.cluster.format_level >= kFormatOfInheritedHomes) {
+  if (state.cluster.supports(feature::kInheritedHomes)) {
     state.homes.merge(inherited_homes(state, command.name, command.spec));
   }
   state.network = *networks_after_deploy(state, command.name, command.spec);
@@ -265,7 +262,7 @@ Outcome apply_one(State& state, const ReportInstances& command) {
     const bool is_its = row.node == command.life.node && row.epoch == run.epoch;
     if (!is_its || row.seen == seen) continue;
     note_report(state, run.instance, row.seen, seen);
-    const bool is_of_before = row.is_outdated && state.cluster.format_level >= kLevelOfOutdatedEnds;
+    const bool is_of_before = row.is_outdated && state.cluster.supports(feature::kOutdatedEnds);
     if (seen.state == RunState::completed && !is_of_before) row.completed = row.version;
     // For a run that must not be repeated, the container's ID is the record that it may have run.
     const bool keeps_container =

@@ -10,7 +10,7 @@
 #include "containers/model/backup/layout.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/spec/parts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -146,7 +146,7 @@ core::Result<StackNetworkBackup> read_saved_use(const std::string& path, const s
 }  // namespace
 
 void add_networks_to_backup(const State& state, Backup& backup) {
-  if (state.cluster.format_level < kFormatOfClusterNetwork) return;
+  if (!state.cluster.supports(feature::kClusterNetwork)) return;
   backup.network = state.network.settings;
   std::set<std::string> joined;
   for (const auto& [name, row] : state.stacks) {

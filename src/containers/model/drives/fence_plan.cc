@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "containers/model/drives/mounts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 
@@ -24,7 +24,7 @@ std::vector<FenceTarget> due_fences(const State& state) {
 
 std::vector<core::NodeId> fencing_nodes(const State& state, const FenceTarget& target) {
   const core::NodeId leader = state.lead.life.node;
-  const bool can_delegate = state.cluster.format_level >= kFormatOfStorageFencing;
+  const bool can_delegate = state.cluster.supports(feature::kStorageFencing);
   std::vector<core::NodeId> nodes;
   for (const auto& [id, node] : state.nodes) {
     const bool is_available = id == leader || (can_delegate && node.is_reachable);

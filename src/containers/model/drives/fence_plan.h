@@ -12,7 +12,7 @@ namespace container {
 struct FenceTarget {
   core::NodeId node{};
   std::string drive;
-  /// MountRow::version. Below kFormatOfStorageFencing: NodeRow::flagged.
+  /// MountRow::version. Below kStorageFencing: NodeRow::flagged.
   core::Index version{};
   auto operator<=>(const FenceTarget&) const = default;
 };

@@ -2,7 +2,7 @@
 
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -19,7 +19,7 @@ bool hangs_for_good(const State& state, core::NodeId self, const std::string& dr
 
 MountStep plan_mount(const State& state, core::NodeId self, const std::string& drive,
                      const DriveStatus& status) {
-  if (state.cluster.format_level < kFormatOfStorageFencing) return MountStep::none;
+  if (!state.cluster.supports(feature::kStorageFencing)) return MountStep::none;
   const bool needs_mount = status.is_managed && status.client.empty();
   if (!needs_mount && is_attached(state, self, drive, status.client)) {
     return hangs_for_good(state, self, drive, status) ? MountStep::request_fence : MountStep::none;
@@ -58,9 +58,8 @@ std::string mount_problem(const State& state, core::NodeId node, const std::stri
     const bool cannot_mount = status.is_managed && status.client.empty() && !status.problem.empty();
     return cannot_mount ? text + "; " + status.problem : text;
   }
-  if (status.is_managed && state.cluster.format_level < kFormatOfStorageFencing) {
-    return "the drive's type needs a newer command log format; upgrade all nodes, then run "
-           "`clouduler node finalize-upgrade`";
+  if (status.is_managed && !state.cluster.supports(feature::kStorageFencing)) {
+    return feature::kStorageFencing.named("the drive's type").refusal(state.cluster.format_level);
   }
   if (status.is_managed && row.client.empty() && has_writers(state, node, drive)) {
     return "the drive's type was changed while instances on the node write to it; restore the "

@@ -7,7 +7,7 @@
 #include "containers/model/drives/mounts.h"
 #include "containers/model/handover/handover.h"
 #include "containers/model/quorum/timing.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -94,7 +94,7 @@ std::map<std::string, FenceCause> PendingStops::needed_fences(
     const StopFacts& facts, const std::set<Run>& unkillable) const {
   const State& state = facts.state;
   std::map<std::string, FenceCause> needed;
-  if (rows_.empty() || state.cluster.format_level < kFormatOfStorageFencing) return needed;
+  if (rows_.empty() || !state.cluster.supports(feature::kStorageFencing)) return needed;
   const std::set<Writer> wanted = wanted_claims(state);
   for (const auto& [run, row] : rows_) {
     if (!find_writer(wanted, state.leaving.at(run).claims)) continue;

@@ -9,7 +9,7 @@
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/claim.h"
 #include "containers/model/quorum/timing.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -69,7 +69,7 @@ class Handovers {
   HandoverPlan take() { return std::move(plan_); }
 
  private:
-  bool has_mount_rows() const { return state_.cluster.format_level >= kFormatOfStorageFencing; }
+  bool has_mount_rows() const { return state_.cluster.supports(feature::kStorageFencing); }
 
   core::Time end_of_wait(core::NodeId node, std::uint64_t grace_ms) const {
     return contacts_.last_heard(node) +
@@ -103,13 +103,14 @@ class Handovers {
     const std::string text = fmt::format("node {} is stopping the old container", node.name);
     for (const std::string& drive : drives_of(row.claims)) {
       if (node.facts.drives.contains(drive)) continue;
-      const char* next = "the storage will fence the node if the stop or the flush times out";
+      std::string next = "the storage will fence the node if the stop or the flush times out";
       if (!has_storage_fence(state_, row.node, drive)) {
         next =
             "the drive has no storage fence, so if the container cannot be killed, restore the "
             "mount or reboot the node";
       } else if (!has_mount_rows()) {
-        next = "to have it fenced, run `clouduler node finalize-upgrade` or power the node off";
+        next = "to have it fenced, power the node off; " +
+               feature::kStorageFencing.refusal(state_.cluster.format_level);
       }
       return fmt::format("{}, but has lost drive {}; {}", text, drive, next);
     }

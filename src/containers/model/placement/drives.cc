@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "containers/model/drives/mounts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -27,7 +27,7 @@ bool has_fence(const NodeFacts& facts, const std::string& drive) {
 
 bool is_the_drive(const State& state, core::NodeId node, const std::string& name,
                   const Drive& drive) {
-  if (state.cluster.format_level < kFormatOfDriveIds) return true;
+  if (!state.cluster.supports(feature::kDriveIds)) return true;
   const auto known = state.drive_ids.find(name);
   // One that a node calls its own has no claims: its writers would be seen by nobody (rule Q28).
   if (known != state.drive_ids.end()) return drive.is_replicated && drive.id == known->second;
@@ -35,7 +35,7 @@ bool is_the_drive(const State& state, core::NodeId node, const std::string& name
 }
 
 void settle_drives(State& state, core::NodeId node, NodeFacts& facts) {
-  if (state.cluster.format_level < kFormatOfDriveIds) return;
+  if (!state.cluster.supports(feature::kDriveIds)) return;
   std::erase_if(facts.drives, [&](const auto& one) {
     return !is_the_drive(state, node, one.first, one.second) ||
            !is_attached(state, node, one.first, one.second.client);
@@ -67,7 +67,7 @@ bool can_be_fenced(const State& state, const std::string& drive) {
 }
 
 const std::string* find_missing_fence(const State& state, core::NodeId node) {
-  if (state.cluster.format_level >= kFormatOfStorageFencing) return nullptr;
+  if (state.cluster.supports(feature::kStorageFencing)) return nullptr;
   const NodeFacts& facts = state.nodes.at(node).facts;
   for (const auto& [name, id] : state.drive_ids) {
     if (!has_fence(facts, name) && can_be_fenced(state, name)) return &name;

@@ -9,7 +9,7 @@
 #include "containers/model/placement/constraints.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
 
 namespace container {
@@ -46,7 +46,7 @@ void want(State& state, core::Index version, InstanceKey key) {
 std::uint64_t stop_delay_of(const State& state, const Run& run, const LeavingRow& row) {
   const InstanceKey& key = run.instance;
   const ServiceSpec* spec = find_spec(state, key);
-  if (state.cluster.format_level < kFormatOfOperations || spec == nullptr ||
+  if (!state.cluster.supports(feature::kOperations) || spec == nullptr ||
       !find_node(state, row.node)->is_reachable) {
     return 0;
   }
@@ -68,7 +68,7 @@ std::uint64_t stop_delay_of(const State& state, const Run& run, const LeavingRow
 bool has_lasting_claims(const State& state, const InstanceKey& key, const InstanceRow& row,
                         const ServiceSpec& wanted) {
   if (row.claims.empty()) return true;
-  return state.cluster.format_level >= kFormatOfOperations &&
+  return state.cluster.supports(feature::kOperations) &&
          wanted.stop_grace_ms == find_spec(state, key)->stop_grace_ms &&
          claims_of(wanted, state.nodes.at(row.node).facts.drives) == row.claims;
 }
@@ -79,7 +79,7 @@ void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId 
   const ServiceSpec* spec = find_spec(state, key);
   CHECK(row.node == core::NodeId{} && spec != nullptr);
   row.epoch = core::raw(next(state.applied));
-  if (row.last != node && state.cluster.format_level >= kFormatOfInstanceVolumes) {
+  if (row.last != node && state.cluster.supports(feature::kInstanceVolumes)) {
     row.arrived = row.epoch;
     row.has_moved = row.last != core::NodeId{};
   }

@@ -10,7 +10,7 @@ namespace container {
 /// The instance is the node's from now on, at a new epoch.
 void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId node);
 
-/// How a withdrawn run ends. Below kFormatOfOperations all runs stop at once.
+/// How a withdrawn run ends. Below kOperations all runs stop at once.
 enum class Exit : std::uint8_t {
   at_once,
   after_balancing,  // If other backends serve, it first leaves load balancing.

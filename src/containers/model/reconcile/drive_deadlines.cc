@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "containers/model/reconcile/reconcile_plan.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -19,7 +19,7 @@ core::NodeId node_of(const State& state, const Run& run) {
 DriveTimeouts drive_timeouts(const State& state) {
   const core::Time local = std::chrono::milliseconds(state.settings.fence_timeout_ms);
   // An earlier release would not wait for the drive timeout after a forced quorum recovery.
-  if (state.cluster.format_level < kFormatOfStorageFencing) return {local, local};
+  if (!state.cluster.supports(feature::kStorageFencing)) return {local, local};
   return {local, std::chrono::milliseconds(drive_timeout_ms_of(state.settings))};
 }
 

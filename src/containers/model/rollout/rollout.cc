@@ -4,7 +4,7 @@
 
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
 
 namespace container {
@@ -102,7 +102,7 @@ std::string stop_first_reason(const ServiceSpec& service) {
 
 bool starts_first(const State& state, const InstanceKey& key, const InstanceRow& row,
                   const ServiceSpec& wanted, const UpdatePace& pace) {
-  if (!pace.policy.is_start_first || state.cluster.format_level < kFormatOfOperations ||
+  if (!pace.policy.is_start_first || !state.cluster.supports(feature::kOperations) ||
       row.seen.state != RunState::running || !row.claims.empty() ||
       !stop_first_reason(wanted).empty()) {
     return false;

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/spec/parts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -32,7 +32,7 @@ std::vector<std::string> restrict_first_start_options(const State& state, const 
         mount.creates_source = false;
       }
       const bool is_nocopy = mount.kind == MountKind::drive && mount.is_uncopied;
-      const bool is_supported = state.cluster.format_level >= kFormatOfInstanceVolumes;
+      const bool is_supported = state.cluster.supports(feature::kInstanceVolumes);
       if (is_supported || (!is_nocopy && !mount.creates_source)) continue;
       warnings.push_back(fmt::format(
           "warning: service {}: {} until you run `clouduler node finalize-upgrade`", name,

@@ -5,6 +5,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/state/features.h"
 
 namespace container {
 namespace {
@@ -84,20 +85,20 @@ std::uint32_t format_of(const Command& command) {
         deploy->inputs && core::codec::fields_of(*deploy->inputs) > StackInputs::kFieldsAtFirst;
     if (deploy->cause != DeployCause() || deploy->base != core::Index{} || has_new_inputs ||
         needs_operations_format(deploy->spec)) {
-      return kFormatOfOperations;
+      return feature::kOperations.level;
     }
-    if (has_network_options(deploy->spec)) return kFormatOfClusterNetwork;
-    if (has_first_start_options(deploy->spec)) return kFormatOfInstanceVolumes;
-    if (deploy->is_new) return kFormatOfDefaultDrive;
-    if (has_exposed_or_uncopied(deploy->spec)) return kFormatOfExposedPorts;
-    if (has_sealed_environment(deploy->spec)) return kFormatOfSealedEnvironments;
+    if (has_network_options(deploy->spec)) return feature::kClusterNetwork.level;
+    if (has_first_start_options(deploy->spec)) return feature::kInstanceVolumes.level;
+    if (deploy->is_new) return feature::kDefaultDrive.level;
+    if (has_exposed_or_uncopied(deploy->spec)) return feature::kExposedPorts.level;
+    if (has_sealed_environment(deploy->spec)) return feature::kSealedEnvironments.level;
     return has_digest(deploy->spec) || deploy->inputs ? 2 : 1;
   }
   const auto* withdrawal = std::get_if<WithdrawInstance>(&command);
-  if (withdrawal != nullptr && withdrawal->keeps_serving) return kFormatOfOperations;
+  if (withdrawal != nullptr && withdrawal->keeps_serving) return feature::kOperations.level;
   const auto* failover = std::get_if<SetFailoverSettings>(&command);
   if (failover != nullptr && failover->settings.drive_timeout_ms != 0) {
-    return kFormatOfStorageFencing;
+    return feature::kStorageFencing.level;
   }
   constexpr std::size_t kCommandsOf1 = 25;
   constexpr std::size_t kCommandsOf2 = 32;
@@ -105,9 +106,9 @@ std::uint32_t format_of(const Command& command) {
   constexpr std::size_t kCommandsOf4 = 35;
   constexpr std::size_t kCommandsOf6 = 42;
   constexpr std::size_t kCommandsOf7 = 47;
-  if (command.index() >= kCommandsOf7) return kFormatOfStorageFencing;
-  if (command.index() >= kCommandsOf6) return kFormatOfOperations;
-  if (command.index() >= kCommandsOf4) return kFormatOfClusterNetwork;
+  if (command.index() >= kCommandsOf7) return feature::kStorageFencing.level;
+  if (command.index() >= kCommandsOf6) return feature::kOperations.level;
+  if (command.index() >= kCommandsOf4) return feature::kClusterNetwork.level;
   if (command.index() >= kCommandsOf3) return 4;
   if (command.index() >= kCommandsOf2) return 3;
   return command.index() < kCommandsOf1 ? 1 : 2;

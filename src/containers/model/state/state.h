@@ -19,6 +19,7 @@
 #include "containers/model/rollout/stack_version.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/backup_row.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/file_key.h"
 #include "containers/model/state/instance_key.h"
 #include "containers/model/state/key_rotation.h"
@@ -35,6 +36,11 @@ struct Founding {
   std::uint32_t format_level = 0;
   std::uint64_t generation = 1;  // Rises with each emergency: generation.h.
   bool operator==(const Founding&) const = default;
+
+  bool supports(const cluster::Feature& feature) const { return format_level >= feature.level; }
+  core::Result<void> require(const cluster::Feature& feature) const {
+    return feature.require(format_level);
+  }
 };
 
 struct NodeRow {
@@ -102,13 +108,13 @@ struct InstanceRow {
   std::vector<Claim> claims;  // Of the run that it has.
   bool is_outdated = false;   // It runs as an earlier version of its service asked: Updates.
   /// The epoch of its first run on `last` since it was created or ran elsewhere. 0: it was placed
-  /// there below kFormatOfInstanceVolumes.
+  /// there below kInstanceVolumes.
   std::uint64_t arrived = 0;
   bool has_moved = false;    // It has had a run on another node than `last`.
   Addresses addresses = {};  // Of its current run.
   /// Of an outdated run: the last version that its container matched. 0: no version matches.
   core::Index matched{};
-  core::WallMs placed_ms = 0;  // Of its newest run; 0: below kFormatOfOperations.
+  core::WallMs placed_ms = 0;  // Of its newest run; 0: below kOperations.
   bool operator==(const InstanceRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 9;
 };

@@ -17,6 +17,7 @@
 #include "containers/model/placement/homes.h"
 #include "containers/model/reconcile/network_change.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
 #include "containers/service/api/deploy/deploy_options.h"
@@ -103,7 +104,7 @@ void fit_format_level(const container::State& state, const std::string& stack,
   for (std::string& warning : restrict_first_start_options(state, stack, spec)) {
     warnings.push_back(std::move(warning));
   }
-  if (state.cluster.format_level < container::kFormatOfOperations) {
+  if (!state.cluster.supports(container::feature::kOperations)) {
     const container::StackSpec whole = spec;
     drop_update_options(spec);
     if (spec != whole) {
@@ -113,7 +114,7 @@ void fit_format_level(const container::State& state, const std::string& stack,
           "afterwards");
     }
   }
-  if (state.cluster.format_level >= container::kFormatOfExposedPorts) return;
+  if (state.cluster.supports(container::feature::kExposedPorts)) return;
   const container::StackSpec whole = spec;
   drop_exposed_and_uncopied(spec);
   if (spec == whole) return;
@@ -170,7 +171,7 @@ core::Result<container::NetworkChoice> choose_requested_network(const container:
                                                                 const NetworkOverrides& overrides,
                                                                 container::StackSpec& spec) {
   if (overrides.ingress_ports) TRY_VOID(set_ingress_ports(*overrides.ingress_ports, spec));
-  const bool is_enabled = state.cluster.format_level >= container::kFormatOfClusterNetwork &&
+  const bool is_enabled = state.cluster.supports(container::feature::kClusterNetwork) &&
                           overrides.is_enabled.value_or(state.network.settings.is_enabled);
   if (is_enabled == state.network.settings.is_enabled) return choose_network(state, stack, spec);
   container::State changed = state;
@@ -201,7 +202,7 @@ std::optional<std::string> applicable_warning(container::compose::Message messag
 std::string cluster_network_hint(const container::State& state, const std::string& stack,
                                  const container::StackSpec& spec) {
   if (spec.networks.empty()) return "";
-  if (state.cluster.format_level < container::kFormatOfClusterNetwork) {
+  if (!state.cluster.supports(container::feature::kClusterNetwork)) {
     return "warning: the cluster network is off; to use it, run `clouduler node finalize-upgrade` "
            "and `clouduler settings set network.enabled=true`, then deploy again";
   }
@@ -320,7 +321,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (inputs.kept) {
     const ApiJson kept{{"replicas", kept_replicas(*before, *inputs.kept, parsed.spec)}};
     TRY_VOID(set_requested_replicas(kept, parsed.spec, scaled));
-    const bool stores_base = state.cluster.format_level >= container::kFormatOfOperations;
+    const bool stores_base = state.cluster.supports(container::feature::kOperations);
     if (stores_base) request.command.base = before->version;
   }
   TRY_VOID(set_requested_replicas(asked, parsed.spec, scaled));
@@ -328,7 +329,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   request.warnings.insert(request.warnings.end(), inputs.warnings.begin(), inputs.warnings.end());
   TRY_VOID(set_image_ids(asked, variables, before, parsed, request.warnings));
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
-  request.command.is_new = is_new && state.cluster.format_level >= container::kFormatOfDefaultDrive;
+  request.command.is_new = is_new && state.cluster.supports(container::feature::kDefaultDrive);
   TRY_VOID(check_network_changes(state, stack, parsed.spec));
   add_cluster_warnings(state, stack, parsed, request.warnings);
   fit_format_level(state, stack, parsed.spec, request.warnings);

@@ -8,7 +8,7 @@
 #include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace drivers {
 
@@ -26,7 +26,7 @@ constexpr core::Time kFenceViewPause = std::chrono::milliseconds(20);
 bool is_wanted_fence(const container::State& state, const FenceTarget& target) {
   const container::NodeRow* node = find_node(state, target.node);
   if (node == nullptr) return false;
-  if (state.cluster.format_level < container::kFormatOfStorageFencing) {
+  if (!state.cluster.supports(container::feature::kStorageFencing)) {
     return !node->is_reachable && node->flagged == target.version;
   }
   const container::MountRow& mount = mount_of(state, target.node, target.drive);
@@ -44,7 +44,7 @@ StorageFences::StorageFences(const ContainerNodePorts& ports, NodeRequests& requ
 
 void StorageFences::advance(const container::State& state, container::HandoverPlan& plan) {
   std::erase_if(attempts_, [&](const auto& one) { return !is_wanted_fence(state, one.first); });
-  if (state.cluster.format_level < container::kFormatOfStorageFencing) {
+  if (!state.cluster.supports(container::feature::kStorageFencing)) {
     return advance_without_mount_rows(state, plan);
   }
   for (const FenceTarget& target : due_fences(state)) {

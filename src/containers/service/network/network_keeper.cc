@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 
 namespace drivers {
 
@@ -42,8 +42,7 @@ void NetworkKeeper::see(const container::Quorum& quorum) {
 }
 
 bool NetworkKeeper::is_available(const container::State& view) const {
-  return ports_.network != nullptr &&
-         view.cluster.format_level >= container::kFormatOfClusterNetwork;
+  return ports_.network != nullptr && view.cluster.supports(container::feature::kClusterNetwork);
 }
 
 bool NetworkKeeper::is_ready() const {

@@ -7,6 +7,7 @@
 
 #include "base/core/check.h"
 #include "streams/engine/lifecycle/producer_load.h"
+#include "streams/model/features.h"
 #include "streams/model/leadership/leaders.h"
 #include "streams/model/rejection_text.h"
 
@@ -90,8 +91,7 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
   auto proposed = co_await context_.ports.proposer.propose(command);
   if (!proposed && !stream::opens_ahead(*context_.view())) {
     proposed.error().context +=
-        "; the first append to an idle stream needs the command log until you run `clouduler admin "
-        "finalize-upgrade`";
+        "; " + stream::feature::kOpeningAhead.refusal(context_.view()->nodes.cluster.format_level);
   }
   CO_TRY(const cmdlog::Outcome outcome, std::move(proposed));
   ActiveStream* stream = context_.active.find(id);

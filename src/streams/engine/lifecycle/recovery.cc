@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/drivers/slice.h"
+#include "streams/model/features.h"
 #include "streams/model/record/marker.h"
 #include "streams/model/state/retention.h"
 #include "streams/model/wal/batch.h"
@@ -73,7 +74,7 @@ ports::Task<core::Result<std::vector<core::Life>>> Recovery::run() {
   if (!earlier.empty() && !context_.lacks_uses) {
     // In a cluster earlier builds answered whether or not the command log had heard of a use.
     const bool is_earlier_build =
-        view->nodes.find(earlier.back())->newest_format < stream::kSlackFormat;
+        view->nodes.find(earlier.back())->newest_format < stream::feature::kPlacementSlack.level;
     if (!is_earlier_build || !context_.options.is_log_shared) kept_to_slack_ = earlier.back();
   }
   CO_TRY_VOID(co_await remove_leftovers());

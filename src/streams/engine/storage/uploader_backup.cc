@@ -3,6 +3,7 @@
 #include "base/log/entry.h"
 #include "streams/engine/storage/uploader.h"
 #include "streams/model/backup/backup_rules.h"
+#include "streams/model/features.h"
 
 // The uploader's part in an online backup: it commits exactly the cut, and then reports that.
 
@@ -39,7 +40,7 @@ void Uploader::follow_backups(const stream::View& state) {
   context_.upload_wanted.notify_all();
 }
 
-/// Below kLossFormat, BeginBackup is rejected until the records of earlier WALs are uploaded.
+/// Below kPartialBackups, BeginBackup is rejected until the records of earlier WALs are uploaded.
 void Uploader::note_waiting_backup(std::string_view entry) {
   if (earlier_.empty() || !has_work()) return;
   const auto command = cmdlog::decode_entry<stream::Command>(cmdlog::Service::stream, entry);
@@ -61,14 +62,14 @@ bool Uploader::needs_upload(core::StreamId id) {
 
 /// Records after the cut are uploaded only once the command log has the report.
 ports::Task<core::Result<void>> Uploader::report_cut() {
-  const bool may_be_partial = context_.view()->nodes.cluster.format_level >= stream::kLossFormat;
+  const auto may_be_partial =
+      context_.view()->nodes.cluster.require(stream::feature::kPartialBackups);
   std::vector<core::StreamId> corrupt;
   for (const core::StreamId id : context_.damaged_streams) {
     const ActiveStream* stream = context_.active.find(id);
     if (stream == nullptr || !stream->damage) continue;
     if (!may_be_partial) {
-      cut_->fail(*stream->damage +
-                 "; a backup of the other records needs `clouduler admin finalize-upgrade`");
+      cut_->fail(*stream->damage + "; " + may_be_partial.error().context);
     } else if (corrupt.size() == stream::kMaxBackupCorruptStreams) {
       cut_->fail("too many streams have corrupt WAL records; " + *stream->damage);
     } else {

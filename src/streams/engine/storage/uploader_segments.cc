@@ -5,6 +5,7 @@
 
 #include "streams/engine/storage/object_writer.h"
 #include "streams/engine/storage/uploader.h"
+#include "streams/model/features.h"
 
 // The uploader's part in writing large batches only once: a finished WAL segment gets an index and
 // becomes a data object. If anything prevents that, later rounds copy the segment's records.
@@ -28,7 +29,7 @@ std::optional<stream::SegmentTracker> Uploader::make_tracker(const EngineOptions
 }
 
 bool Uploader::may_link() const {
-  return segments_ && context_.view()->nodes.cluster.format_level >= stream::kSegmentObjectFormat;
+  return segments_ && context_.view()->nodes.cluster.supports(stream::feature::kSegmentObjects);
 }
 
 void Uploader::note_entry(core::StreamId stream, const WalPlace& place) {

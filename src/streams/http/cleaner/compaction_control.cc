@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "streams/http/cleaner/compaction_status.h"
+#include "streams/model/features.h"
 #include "streams/model/rejection_text.h"
 #include "streams/model/topic.h"
 
@@ -19,12 +20,7 @@ ports::Task<core::Result<stream::ViewPtr>> view_for_change(const EngineContext& 
   if (topic) {
     CO_TRY(view, co_await view_with_topic(context, *topic));
   }
-  if (const auto level = view->nodes.cluster.format_level; level < stream::kCleanerFormat) {
-    co_return core::fail(core::Errc::conflict,
-                         fmt::format("key compaction needs format level {}, and the cluster is at "
-                                     "level {}; run `clouduler admin finalize-upgrade` first",
-                                     stream::kCleanerFormat, level));
-  }
+  CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kKeyCompaction));
   if (topic && topic_compaction(*view, *topic) == stream::Compaction::off) {
     co_return core::fail(core::Errc::conflict,
                          fmt::format("the cleanup.policy of topic '{0}' does not include compact; "

@@ -11,9 +11,9 @@
 namespace drivers {
 
 // An operator's changes to key compaction. These functions run on the logic thread. They fail with
-// `conflict` below kCleanerFormat, and if the topic's cleanup.policy does not include compact.
+// `conflict` below kKeyCompaction, and if the topic's cleanup.policy does not include compact.
 
-/// Allows the compaction of a topic from before kCleanerFormat. Without `topic`, it allows that of
+/// Allows the compaction of a topic from before kKeyCompaction. Without `topic`, it allows that of
 /// all such topics.
 ports::Task<core::Result<void>> enable_compaction(const EngineContext& context,
                                                   std::optional<std::string> topic);

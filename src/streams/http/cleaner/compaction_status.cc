@@ -10,6 +10,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/model/cleaner/cleaner_plan.h"
+#include "streams/model/features.h"
 #include "streams/model/topic.h"
 
 namespace drivers {
@@ -180,7 +181,7 @@ CompactionReply list_compacted_topics(const EngineContext& context, durable::Lis
     topics.push_back(std::move(status));
   }
   StatusJson page;
-  page["available"] = view->nodes.cluster.format_level >= stream::kCleanerFormat;
+  page["available"] = view->nodes.cluster.supports(stream::feature::kKeyCompaction);
   page["enabled_for_all"] = view->cleaner.is_enabled_for_all;
   page["topics"] = std::move(topics);
   if (names.size() == query.limit) page["next_start_after"] = *names.rbegin();

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "streams/kafka/groups/group_coordinator.h"
+#include "streams/model/features.h"
 #include "streams/model/groups/consumer_group.h"
 
 namespace drivers {
@@ -85,7 +86,7 @@ void add_topic_entries(BrokerEntries& entries, const KafkaOptions& options) {
 
 void add_cleaner_entries(BrokerEntries& entries, const EngineContext& context) {
   const CleanerOptions& cleaner = context.options.cleaner;
-  const bool is_enabled = context.view()->nodes.cluster.format_level >= stream::kCleanerFormat;
+  const bool is_enabled = context.view()->nodes.cluster.supports(stream::feature::kKeyCompaction);
   entries.fixed("log.cleaner.enable", is_enabled ? "true" : "false", ConfigType::boolean);
   entries.fixed("log.cleaner.threads", "1");
   entries.flag("log.cleaner.backoff.ms", millis_text(cleaner.interval), ConfigType::int64);

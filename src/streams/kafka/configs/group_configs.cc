@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -59,14 +60,9 @@ core::Result<stream::GroupSettings> changed_settings(stream::GroupSettings setti
 
 /// Refuses a configuration for a group without one if the cluster cannot store it.
 std::optional<ResourceError> check_new_group_config(const stream::View& view) {
-  const std::uint32_t level = view.nodes.cluster.format_level;
-  if (level < stream::kCleanerFormat) {
-    return ResourceError{
-        ErrorCode::policy_violation,
-        fmt::format("group configurations need format level {}, but this cluster is at level {}. "
-                    "Run `clouduler admin finalize-upgrade` once no node will return to an older "
-                    "release",
-                    stream::kCleanerFormat, level)};
+  if (const auto supported = view.nodes.cluster.require(stream::feature::kGroupConfigs);
+      !supported) {
+    return ResourceError{ErrorCode::policy_violation, supported.error().context};
   }
   if (view.group_configs.size() < stream::kMaxConfiguredGroups) return std::nullopt;
   return ResourceError{ErrorCode::policy_violation,
@@ -120,7 +116,7 @@ ports::Task<std::optional<ResourceError>> alter_group_config(EngineContext& cont
     if (seen.empty() && !wanted->empty()) {
       if (auto refusal = check_new_group_config(*view)) co_return refusal;
     }
-    const bool can_store = view->nodes.cluster.format_level >= stream::kCleanerFormat;
+    const bool can_store = view->nodes.cluster.supports(stream::feature::kGroupConfigs);
     if (change.validate_only || !can_store) co_return std::nullopt;
 
     // Propose even if nothing seems to change: the view may lack another node's latest change.

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "streams/kafka/groups/group_coordinator.h"
+#include "streams/model/features.h"
 
 // Groups whose partitions the server shares out. What a member is told is stored first: whoever
 // coordinates next goes on with the same members, epochs and shares.
@@ -82,11 +83,10 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
     kafka::ConsumerHeartbeatRequest request, GroupClient client) {
   kafka::ConsumerHeartbeatAnswer answer;
   const bool joins = request.epoch == ConsumerBeat::kJoins;
-  if (engine_.context().view()->nodes.cluster.format_level < stream::kConsumerGroupsFormat) {
+  if (!engine_.context().view()->nodes.cluster.supports(stream::feature::kConsumerGroups)) {
     answer.error = ErrorCode::unsupported_version;
-    answer.message =
-        "this feature is unavailable until the cluster upgrade is finalized; run `clouduler admin "
-        "finalize-upgrade`";
+    answer.message = stream::feature::kConsumerGroups.refusal(
+        engine_.context().view()->nodes.cluster.format_level);
     co_return answer;
   }
   const Found found = co_await look_up(request.group, joins);

@@ -3,6 +3,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/kafka/groups/group_coordinator.h"
+#include "streams/model/features.h"
 
 // What groups have consumed: committed, told, and forgotten with what it was a position in.
 
@@ -59,7 +60,7 @@ kafka::OffsetCommitAnswer GroupCoordinator::answer_to(
     std::vector<stream::StoredOffset>& offsets) const {
   kafka::OffsetCommitAnswer answer;
   const stream::ViewPtr view = engine_.context().view();
-  const bool keeps_streams = view->nodes.cluster.format_level >= stream::kConsumerGroupsFormat;
+  const bool keeps_streams = view->nodes.cluster.supports(stream::feature::kConsumerGroups);
   for (const auto& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
     told.name = topic.name;

@@ -6,6 +6,7 @@
 #include "base/core/encoding/number.h"
 #include "streams/kafka/kafka_service.h"
 #include "streams/kafka/transactions/transaction_coordinator.h"
+#include "streams/model/features.h"
 #include "streams/model/topic.h"
 
 // What is told of transactions, and by whom.
@@ -73,9 +74,7 @@ ports::Task<std::vector<kafka::Coordinator>> TransactionCoordinator::find(
     one.key = name;
     if (!is_served()) {
       one.error = ErrorCode::transactional_id_authorization_failed;
-      one.message =
-          "this feature is unavailable until the cluster upgrade is finalized; run `clouduler "
-          "admin finalize-upgrade`";
+      one.message = stream::feature::kTransactions.refusal(view()->nodes.cluster.format_level);
     } else if (name.empty()) {
       one.error = ErrorCode::invalid_request;
     } else if (const kafka::Broker* node = coordinator_of(brokers, name)) {

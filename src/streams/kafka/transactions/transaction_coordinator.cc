@@ -5,6 +5,7 @@
 
 #include "base/ports/concurrency.h"
 #include "streams/kafka/kafka_service.h"
+#include "streams/model/features.h"
 
 namespace drivers {
 
@@ -20,7 +21,7 @@ constexpr core::Time kPatience = std::chrono::seconds(1);
 
 /// Older nodes would not understand what is said of transactions (rule P10).
 bool TransactionCoordinator::is_served() const {
-  return view()->nodes.cluster.format_level >= stream::kTransactionsFormat;
+  return view()->nodes.cluster.supports(stream::feature::kTransactions);
 }
 
 ports::Task<bool> TransactionCoordinator::wait_for_news(core::Index seen, core::Time deadline) {

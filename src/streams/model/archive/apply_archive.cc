@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/cluster/apply.h"
+#include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
@@ -29,13 +30,14 @@ Outcome apply_one(View& state, const cluster::SetFormatLevel& command) {
   const auto reaches = [&](std::uint32_t level) {
     return before < level && state.nodes.cluster.format_level >= level;
   };
-  if (reaches(kArchiveFormat)) state.archive.begins = state.archive.upto = next(state.applied);
-  if (reaches(kCleanerFormat)) state.cleaner.first_new = state.next_stream;
+  if (reaches(feature::kLogArchive.level))
+    state.archive.begins = state.archive.upto = next(state.applied);
+  if (reaches(feature::kKeyCompaction.level)) state.cleaner.first_new = state.next_stream;
   return outcome;
 }
 
 Outcome apply_one(View& state, const NoteArchived& command) {
-  if (state.nodes.cluster.format_level < kArchiveFormat ||
+  if (!state.nodes.cluster.supports(feature::kLogArchive) ||
       std::max(command.upto, command.snapshot) > state.applied) {
     return {.verdict = Verdict::invalid};
   }

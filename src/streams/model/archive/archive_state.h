@@ -8,9 +8,6 @@ namespace stream {
 
 // The log archive is a copy of the command log in the object store (docs/internals/recovery.md).
 
-/// The format level of the log archive, backups and balancing.
-inline constexpr std::uint32_t kArchiveFormat = 8;
-
 /// Each recovery starts a generation. Generation N assigns log indexes and stream, object and
 /// producer IDs above N times kIdsPerGeneration, and node epochs above N times
 /// kEpochsPerGeneration. It therefore reuses no number that a lost entry assigned.

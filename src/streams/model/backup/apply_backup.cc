@@ -2,17 +2,18 @@
 #include <utility>
 
 #include "streams/model/backup/backup_rules.h"
+#include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
 namespace {
 
 bool has_backup_format(const View& state) {
-  return state.nodes.cluster.format_level >= kArchiveFormat;
+  return state.nodes.cluster.supports(feature::kBackups);
 }
 
 bool allows_partial_backups(const View& state) {
-  return state.nodes.cluster.format_level >= kLossFormat;
+  return state.nodes.cluster.supports(feature::kPartialBackups);
 }
 
 bool is_valid_backup(const CompletedBackup& backup) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/future_time.h"
+#include "streams/model/features.h"
 
 namespace stream {
 
@@ -16,7 +17,7 @@ const RunningBackup* find_running_backup(const View& view, core::Index backup) {
 
 std::vector<core::Life> plan_skipped_wals(const View& view, bool skips_all) {
   std::vector<core::Life> skipped;
-  if (view.nodes.cluster.format_level < kLossFormat) return skipped;
+  if (!view.nodes.cluster.supports(feature::kPartialBackups)) return skipped;
   for (const cluster::LifeRow& row : view.nodes.lives) {
     const bool is_replayed =
         std::ranges::any_of(view.nodes.lives, [&](const cluster::LifeRow& other) {

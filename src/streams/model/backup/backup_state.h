@@ -12,7 +12,7 @@
 
 namespace stream {
 
-// The command log's part in an online backup. All of it needs kArchiveFormat.
+// The command log's part in an online backup. All of it needs kBackups.
 
 // These limits are part of the command log's meaning: they can only be raised, with a format level.
 inline constexpr std::size_t kMaxRunningBackups = 8;     // Each pins a view on its coordinator.
@@ -51,7 +51,7 @@ struct BackupState {
 struct BeginBackup {
   core::Life life;
   core::WallMs at_ms = 0;
-  /// Ended incarnations whose WALs the backup does not wait for. Since kLossFormat.
+  /// Ended incarnations whose WALs the backup does not wait for. Since kPartialBackups.
   std::vector<core::Life> skipped{};
   static constexpr std::size_t kFieldsAtFirst = 2;
   bool operator==(const BeginBackup&) const = default;
@@ -62,7 +62,7 @@ struct ReportBackupCut {
   core::Life life;
   core::Index backup{};
   std::string failure{};  // If not empty: why the node cannot do that. The backup ends.
-  /// Streams whose commits end before corrupt WAL records. Since kLossFormat.
+  /// Streams whose commits end before corrupt WAL records. Since kPartialBackups.
   std::vector<core::StreamId> corrupt{};
   static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const ReportBackupCut&) const = default;

@@ -10,7 +10,7 @@
 
 namespace stream {
 
-// Settings and measurements by which streams are spread over nodes. All need kArchiveFormat.
+// Settings and measurements by which streams are spread over nodes. All need kBalancing.
 
 // Larger commands are invalid, so these limits are part of the log's meaning.
 inline constexpr std::size_t kMaxBusiestStreams = 128;  // The view is copied often.

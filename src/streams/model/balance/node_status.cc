@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "streams/model/features.h"
 
 namespace stream {
 namespace {
@@ -48,7 +49,7 @@ std::string drain_warning(const View& view, core::NodeId node) {
 }  // namespace
 
 bool supports_balancing(const View& view) {
-  return view.nodes.cluster.format_level >= kArchiveFormat;
+  return view.nodes.cluster.supports(feature::kBalancing);
 }
 
 bool is_member(const View& view, core::NodeId node) {

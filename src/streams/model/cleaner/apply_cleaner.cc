@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
@@ -10,7 +11,7 @@ using cmdlog::Outcome;
 using cmdlog::Verdict;
 
 bool has_cleaner(const View& state) {
-  return state.nodes.cluster.format_level >= kCleanerFormat;
+  return state.nodes.cluster.supports(feature::kKeyCompaction);
 }
 
 CleanerRow& mutate_cleaner(View& state, core::StreamId id) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "streams/model/features.h"
 #include "streams/model/topic.h"
 #include "streams/model/topic_settings.h"
 
@@ -24,7 +25,7 @@ Number number_setting(const TopicSettings& settings, const char* name) {
 }
 
 bool is_new_stream(const View& view, core::StreamId id) {
-  return view.nodes.cluster.format_level >= kCleanerFormat && id >= view.cleaner.first_new;
+  return view.nodes.cluster.supports(feature::kKeyCompaction) && id >= view.cleaner.first_new;
 }
 
 }  // namespace

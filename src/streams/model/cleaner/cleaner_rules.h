@@ -11,13 +11,13 @@ namespace stream {
 
 enum class Compaction : std::uint8_t {
   off,          // The stream is no partition of a topic whose cleanup.policy includes compact.
-  not_enabled,  // The topic predates kCleanerFormat, and the operator has not enabled compaction.
+  not_enabled,  // The topic predates kKeyCompaction, and the operator has not enabled compaction.
   on,
 };
 
 Compaction compaction_of(const View& view, core::StreamId id);
 
-/// Whether the topic was created at kCleanerFormat or later.
+/// Whether the topic was created at kKeyCompaction or later.
 bool is_new_topic(const View& view, std::string_view topic);
 
 /// A topic's settings for the cleaner, with Kafka's defaults.

@@ -12,10 +12,7 @@
 namespace stream {
 
 // The cleaner performs key compaction (docs/internals/key-compaction.md). Its commands are invalid
-// below kCleanerFormat.
-
-/// The format level of key compaction and of group configurations.
-inline constexpr std::uint32_t kCleanerFormat = 9;
+// below kKeyCompaction.
 
 /// Limits CleanerProgress::passes. The planner keeps about half as many.
 inline constexpr std::size_t kMaxCleanerPasses = 64;
@@ -51,14 +48,14 @@ struct CleanerRow {
 };
 
 struct CleanerState {
-  /// Streams with a lower ID were created below kCleanerFormat, when every record was kept.
+  /// Streams with a lower ID were created below kKeyCompaction, when every record was kept.
   core::StreamId first_new{};
   bool is_enabled_for_all = false;
   std::uint64_t changed_streams = 0;  // Streams from which the cleaner has ever removed a record.
   bool operator==(const CleanerState&) const = default;
 };
 
-/// The operator allows the compaction of a topic from before kCleanerFormat. `topic` is its first
+/// The operator allows the compaction of a topic from before kKeyCompaction. `topic` is its first
 /// stream, or 0 for all topics. not_found: the stream is gone.
 struct EnableCompaction {
   core::Life life;

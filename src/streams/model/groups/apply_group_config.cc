@@ -1,3 +1,4 @@
+#include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
@@ -11,7 +12,7 @@ bool is_sound_group_config(const std::string& group, const GroupSettings& settin
 
 cmdlog::Outcome apply_one(View& state, const ConfigureGroup& command) {
   using cmdlog::Verdict;
-  if (state.nodes.cluster.format_level < kCleanerFormat ||
+  if (!state.nodes.cluster.supports(feature::kGroupConfigs) ||
       !is_sound_group_config(command.group, command.wanted)) {
     return {.verdict = Verdict::invalid};
   }

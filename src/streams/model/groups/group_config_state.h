@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxGroupSettingsBytes = 4096;  // All names and va
 
 /// Replaces a group's configuration; an empty `wanted` removes it. The group need not exist.
 /// changed_since: the configuration is not `seen`. invalid: the format level is below
-/// kCleanerFormat, the name is empty or longer than kMaxNameBytes, or a limit above is exceeded.
+/// kGroupConfigs, the name is empty or longer than kMaxNameBytes, or a limit above is exceeded.
 struct ConfigureGroup {
   core::Life life;
   std::string group;

@@ -48,7 +48,7 @@ struct StoredOffset {
   std::int64_t offset = 0;
   std::int32_t leader_epoch = -1;
   std::string metadata;
-  /// The stream that it is a position in, since kConsumerGroupsFormat; 0: not known. A topic that
+  /// The stream that it is a position in, since kConsumerGroups; 0: not known. A topic that
   /// is made again is another one.
   std::uint64_t stream = 0;
   static constexpr std::size_t kFieldsAtFirst = 5;
@@ -71,7 +71,7 @@ struct StoredRemoval {
 /// A coordinator has begun to work: nothing but a sign that the stream is its own.
 struct StoredOpening {
   std::uint64_t node = 0;         // The node ID in the low 32 bits; see opening_of().
-  core::WallMs abandoned_ms = 0;  // See LostCommits. Since kLossFormat.
+  core::WallMs abandoned_ms = 0;  // See LostCommits. Since kRecordedLoss.
   static constexpr std::size_t kFieldsAtFirst = 1;
   bool operator==(const StoredOpening&) const = default;
 };
@@ -89,10 +89,6 @@ struct StoredOutcome {
   bool commits = false;
   bool operator==(const StoredOutcome&) const = default;
 };
-
-/// The cluster's format level from which on groups are kept whose partitions the server shares out:
-/// an older build would not read their records (P10).
-inline constexpr std::uint32_t kConsumerGroupsFormat = 5;
 
 /// Partitions of a topic, by its id.
 struct StoredParts {
@@ -119,7 +115,7 @@ struct StoredConsumer {
 };
 
 /// What changed of a group whose partitions the server shares out: the newest word about a member
-/// counts. Since kConsumerGroupsFormat.
+/// counts. Since kConsumerGroups.
 struct StoredConsumers {
   std::string group;
   std::int32_t epoch = 0;

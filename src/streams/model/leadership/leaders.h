@@ -2,9 +2,10 @@
 
 #include <optional>
 
+#include "streams/model/features.h"
 #include "streams/model/state/view.h"
 
-// From kLossFormat on, each epoch of a stream has exactly one leader: its owner or a stand-in.
+// From kOpeningAhead on, each epoch of a stream has exactly one leader: its owner or a stand-in.
 
 namespace stream {
 
@@ -16,7 +17,7 @@ struct StreamLeader {
 
 /// Whether streams are opened ahead of time, and leaders change only together with epochs.
 inline bool opens_ahead(const View& view) {
-  return view.nodes.cluster.format_level >= kLossFormat;
+  return view.nodes.cluster.supports(feature::kOpeningAhead);
 }
 
 /// Returns the live node with the lowest ID that has a Kafka listener.

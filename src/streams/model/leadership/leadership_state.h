@@ -16,7 +16,7 @@ struct StreamOpening {
 
 /// Opens streams of `life` before their first append. `outcome.value` is the number opened. A
 /// stream is skipped if `life` does not own it or has it open, or if `epoch` or `start` does not
-/// fit. invalid: `life` has no write-ahead log, or the format level is below kLossFormat.
+/// fit. invalid: `life` has no write-ahead log, or the format level is below kOpeningAhead.
 struct OpenStreams {
   core::Life life;
   std::vector<StreamOpening> streams;

@@ -17,7 +17,7 @@ struct ExtentLoss {
 };
 
 /// The operator accepts the loss of records. An extent that its stream no longer has is skipped;
-/// redundant if all are. invalid: a loss is malformed, or the level is below kLossFormat.
+/// redundant if all are. invalid: a loss is malformed, or the level is below kRecordedLoss.
 struct AbandonRecords {
   core::Life life;
   std::vector<ExtentLoss> losses;

@@ -40,7 +40,7 @@ std::map<core::ObjectId, std::vector<StreamExtent>> live_extents(const View& vie
 std::vector<ExtentLoss> whole_losses(const std::vector<StreamExtent>& extents);
 
 /// Applies the losses, skips those that are malformed or whose extent is gone, and returns how many
-/// it applied. Only a cluster at kLossFormat or above may get the resulting view.
+/// it applied. Only a cluster at kRecordedLoss or above may get the resulting view.
 std::size_t abandon_extents(View& view, const std::vector<ExtentLoss>& losses);
 
 /// Whether the loss has the form that ExtentLoss describes.

@@ -27,7 +27,6 @@ inline constexpr std::uint8_t kObjectVersion = 2;
 // A segment object is a finished segment file of the write-ahead log, followed by an index and a
 // footer. It has no header, each batch is a block, and the index gives each block's position.
 inline constexpr std::uint8_t kSegmentObjectVersion = 3;
-inline constexpr std::uint32_t kSegmentObjectFormat = 10;  // The format level that allows them.
 
 inline constexpr std::string_view kObjectHeaderMagic = "CLDRDATA";
 inline constexpr std::string_view kObjectFooterMagic = "CLDRFOOT";

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "streams/model/features.h"
+
 namespace stream {
 namespace {
 
@@ -17,7 +19,7 @@ void add_pieces(const View& view, const AdoptLife& whole, std::vector<Command>& 
 }  // namespace
 
 std::vector<Command> plan_adoption(const View& view, core::Life self, bool is_log_shared) {
-  const bool has_pieces = is_log_shared && view.nodes.cluster.format_level >= kAdoptionFormat;
+  const bool has_pieces = is_log_shared && view.nodes.cluster.supports(feature::kBatchedAdoption);
   std::vector<Command> plan;
   for (const auto& [life, owned] : view.owned) {
     if (life.node != self.node || life == self) continue;

@@ -17,7 +17,7 @@ constexpr std::uint8_t kVersion = 2;
 // What the bytes are.
 constexpr std::uint8_t kWhole = 1;    // All there is to know.
 constexpr std::uint8_t kPartial = 2;  // All that is known since something was lost.
-// Added to either: transactions that are open follow. Since the log's kTransactionsFormat.
+// Added to either: transactions that are open follow. Since the log's kTransactions.
 constexpr std::uint8_t kWithOpen = 2;
 
 // No producer has this name: among those of a partial table it stands for the ones that were lost.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "streams/model/features.h"
 #include "streams/model/loss/lost_records.h"
 #include "streams/model/rewind/rewinds.h"
 
@@ -38,7 +39,8 @@ core::Result<void> mark_backup_losses(View& view, const BackupManifest& manifest
     const StreamRow& row = *view.find(id);
     mark_loss(view, id, Loss{row.owner, row.end, manifest.summary.began_ms});
   }
-  view.nodes.cluster.format_level = std::max(view.nodes.cluster.format_level, kLossFormat);
+  view.nodes.cluster.format_level =
+      std::max(view.nodes.cluster.format_level, feature::kRecordedLoss.level);
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "streams/model/features.h"
 #include "streams/model/rewind/rewinds.h"
 #include "streams/model/topic.h"
 
@@ -28,7 +29,7 @@ bool lower_to(StoredOffset& offset, std::optional<core::Offset> end) {
 }  // namespace
 
 StoredOpening opening_of(const View& view, core::NodeId node, std::size_t rewinds) {
-  if (rewinds == 0 && view.nodes.cluster.format_level < kLossFormat) return {raw(node)};
+  if (rewinds == 0 && !view.nodes.cluster.supports(feature::kRecordedLoss)) return {raw(node)};
   return {(std::uint64_t{rewinds + 1} << kNodeIdBits) | raw(node)};
 }
 

@@ -12,7 +12,7 @@ namespace stream {
 
 /// The record with which a coordinator begins to write, or begins a snapshot. It states that the
 /// records after it take the first `rewinds` rewinds into account (see rewinds.h). Below
-/// kLossFormat, it does so only after a rewind.
+/// kRecordedLoss, it does so only after a rewind.
 StoredOpening opening_of(const View& view, core::NodeId node, std::size_t rewinds);
 
 /// Lowers an offset that a client commits if its leader epoch shows that it covers lost records.

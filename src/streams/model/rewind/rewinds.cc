@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/model/state/participation.h"
 
 namespace stream {
@@ -28,7 +29,7 @@ std::size_t count_abandoned_wals(const View& view) {
 
 void mark_loss(View& view, core::StreamId id, const Loss& loss) {
   Loss mark = loss;
-  if (view.nodes.cluster.format_level >= kLossFormat) {
+  if (view.nodes.cluster.supports(feature::kRecordedLoss)) {
     // The level was raised only after all WALs of earlier releases were uploaded or abandoned.
     const core::Rare<Loss>& earlier = view.find(id)->loss;
     mark.has_exact_producers = !earlier || earlier->has_exact_producers;

@@ -23,8 +23,8 @@ inline bool is_cluster_rewind(core::Life entry) {
 
 std::size_t count_abandoned_wals(const View& view);
 
-/// Sets the stream's loss mark. From kLossFormat, also keeps the earlier marks and aborts the open
-/// transactions that include the stream, because their records may be among the lost ones.
+/// Sets the stream's loss mark. From kRecordedLoss, also keeps the earlier marks and aborts the
+/// open transactions that include the stream, because their records may be among the lost ones.
 void mark_loss(View& view, core::StreamId id, const Loss& loss);
 
 /// The loss marks of a stream, oldest first.

@@ -36,22 +36,6 @@ inline constexpr core::Epoch kLastStreamEpoch{(std::uint64_t{1} << 31) - 1};  //
 inline constexpr std::size_t kMaxTopicSettings = 100;
 inline constexpr std::size_t kMaxSettingBytes = 1024;  // Of a name, and of a value.
 
-/// The cluster's format level from which on settings of topics are written: an older build reads
-/// none of the fields and commands that came with them. Whoever proposes them looks (P10).
-inline constexpr std::uint32_t kTopicsFormat = 3;
-
-/// The same for transactions.
-inline constexpr std::uint32_t kTransactionsFormat = 4;
-
-/// The same for an AdoptLife that names its streams.
-inline constexpr std::uint32_t kAdoptionFormat = 6;
-
-/// The same for a PlaceStreams with a slack. Builds that read it keep to one in a cluster, too.
-inline constexpr std::uint32_t kSlackFormat = 7;
-
-/// The format level from which the command log can record lost data.
-inline constexpr std::uint32_t kLossFormat = 11;
-
 inline constexpr std::uint32_t kLastProducerEpoch = 32'766;  // That a producer gets; an i16.
 inline constexpr std::size_t kMaxParticipations = 10'000;    // Streams of one transaction.
 
@@ -92,7 +76,7 @@ struct CreateStream {
   bool awaits_content = false;  // The creator goes on to append its body; see StreamRow.
   core::WallMs at_ms = 0;
   bool placed = false;    // It becomes the least loaded node's, whoever asked.
-  TopicSettings topic{};  // Of the topic whose first stream it is. Since kTopicsFormat.
+  TopicSettings topic{};  // Of the topic whose first stream it is. Since kTopicConfigs.
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const CreateStream&) const = default;
 };
@@ -115,7 +99,7 @@ struct AdoptLife {
   core::Life from;
   core::Life to;
   /// Only these, as far as they are `from`'s; empty: all. invalid: they do not ascend. Since
-  /// kAdoptionFormat.
+  /// kBatchedAdoption.
   std::vector<core::StreamId> streams{};
   static constexpr std::size_t kFieldsAtFirst = 2;
   bool operator==(const AdoptLife&) const = default;
@@ -268,7 +252,7 @@ struct ReleaseStreams {
 /// Closed streams of a node that is fenced, `of` being its last life, go to live nodes: to the
 /// target of their transfer, else each to the node with the fewest streams for its slots, those
 /// that this command placed before included. They are open there at once, at a higher epoch (before
-/// kLossFormat, only if they were ever open). Others are passed over; outcome.value says how many
+/// kRecordedLoss, only if they were ever open). Others are passed over; outcome.value says how many
 /// went. changed_since: the node registered again. not_found: there is no live node.
 struct PlaceStreams {
   core::Life life;
@@ -276,7 +260,7 @@ struct PlaceStreams {
   std::vector<core::StreamId> streams;
   core::WallMs at_ms = 0;  // Uses until then may be unknown, unless the node left in order.
   /// Not 0: only those within a slack of what the log knows (streams/model/state/lifetime.h). Since
-  /// kSlackFormat.
+  /// kPlacementSlack.
   std::uint32_t least_slack_ms = 0;
   static constexpr std::size_t kFieldsAtFirst = 4;
   bool operator==(const PlaceStreams&) const = default;
@@ -295,7 +279,7 @@ struct TransferStream {
 
 /// The topic whose first stream this is has the settings `wanted` from now on. Any node may say it.
 /// changed_since: they are not, or no longer, what the proposer saw. not_found: the stream is gone.
-/// invalid: there is too much in `wanted`. Since kTopicsFormat.
+/// invalid: there is too much in `wanted`. Since kTopicConfigs.
 struct ConfigureTopic {
   core::Life life;
   core::StreamId stream{};
@@ -306,7 +290,7 @@ struct ConfigureTopic {
 
 /// What these streams have in data objects was appended by `at_ms`: the owner says so now and then
 /// of partitions whose records are kept for some time only (docs/internals/decisions/0028). Streams
-/// that are gone, have another owner, or nothing new are passed over. Since kTopicsFormat.
+/// that are gone, have another owner, or nothing new are passed over. Since kTopicConfigs.
 struct DateStreams {
   core::Life life;
   std::vector<core::StreamId> streams;
@@ -318,7 +302,7 @@ struct DateStreams {
 /// Its epoch is the one after `epoch`, or 0 if it has another id than `producer`.
 /// changed_since: `producer` and `epoch` are not, or no longer, what there is of that name (0:
 /// there was none), or its transaction is not over. invalid: no name, or one of more than
-/// kMaxNameBytes. Since kTransactionsFormat, as the next ones.
+/// kMaxNameBytes. Since kTransactions, as the next ones.
 struct BeginProducer {
   core::Life life;
   std::string name;

@@ -19,7 +19,7 @@ struct Extent {
   bool operator==(const Extent&) const = default;
 
   /// Whether the records were abandoned (AbandonRecords). The extent still keeps its object from
-  /// being deleted, but must not be read. Since kLossFormat.
+  /// being deleted, but must not be read. Since kRecordedLoss.
   bool is_lost() const { return bytes == 0; }
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/core/check.h"
 #include "streams/model/archive/archive_format.h"
+#include "streams/model/features.h"
 #include "streams/model/leadership/opening.h"
 
 namespace stream {
@@ -223,7 +224,7 @@ std::string RollbackAudit::why_ahead(const View& view, const Uncommitted& uncomm
   // A merge is archived before its sources are deleted, so the archive shows such a rollback.
   // Without that evidence, the merge was interrupted and the store has lost a source.
   const bool has_archive =
-      view.nodes.cluster.format_level >= kArchiveFormat && view.archive.has_base();
+      view.nodes.cluster.supports(feature::kLogArchive) && view.archive.has_base();
   if (row == nullptr || has_archive) return {};
   for (const core::ObjectId copy : committed_copies(view, uncommitted.runs)) {
     if (!uncommitted.missing.contains(copy) || !view.objects.find(copy)->is_needed()) continue;

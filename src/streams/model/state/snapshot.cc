@@ -15,8 +15,8 @@ namespace {
 // Kinds of parts. Stored.
 constexpr std::uint8_t kStreams = 1;
 constexpr std::uint8_t kObjects = 2;
-constexpr std::uint8_t kTransactions = 3;  // Since kTransactionsFormat.
-constexpr std::uint8_t kGroupConfigs = 4;  // Since kCleanerFormat.
+constexpr std::uint8_t kTransactions = 3;  // Since kTransactions.
+constexpr std::uint8_t kGroupConfigs = 4;  // Since kKeyCompaction.
 
 /// What the first part says; the others must add up to it.
 struct Head {

@@ -22,7 +22,7 @@ struct Loss {
   core::Offset offset = 0;  // What was acknowledged from here on, if anything, is gone.
   core::WallMs at_ms = 0;
   /// Whether the stored producer state is known to cover no lost record. Releases before
-  /// kLossFormat could store state beyond an object's records.
+  /// kRecordedLoss could store state beyond an object's records.
   bool has_exact_producers = false;
   static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const Loss&) const = default;
@@ -70,12 +70,12 @@ struct StreamRow {
   // Epochs that may have records, both ascending; those that have none any more are dropped.
   std::vector<EpochStart> epochs{};
   core::Rare<core::NodeId> transfer{};  // The node that it is to belong to, once it is closed.
-  // Since kTopicsFormat; never empty if there:
+  // Since kTopicConfigs; never empty if there:
   core::Rare<TopicSettings> topic{};          // Of the topic whose first stream this is.
   core::Rare<std::vector<StreamAge>> ages{};  // Both ascending.
-  std::optional<core::NodeId> pinned_to{};    // See PinStream. Since kArchiveFormat.
-  core::Rare<CleanerRow> cleaner{};           // Since kCleanerFormat.
-  // Marks before `loss` with lower offsets, oldest first; never empty. Since kLossFormat.
+  std::optional<core::NodeId> pinned_to{};    // See PinStream. Since kLogArchive.
+  core::Rare<CleanerRow> cleaner{};           // Since kKeyCompaction.
+  // Marks before `loss` with lower offsets, oldest first; never empty. Since kRecordedLoss.
   core::Rare<std::vector<Loss>> earlier_losses{};
   static constexpr std::size_t kFieldsAtFirst = 20;
   bool operator==(const StreamRow&) const = default;
@@ -135,7 +135,7 @@ struct View {
   BalanceState balance;
   CleanerState cleaner;
   core::Table<std::string, GroupSettings> group_configs;  // By group; no row is empty.
-  std::vector<StandIn> stand_ins;                         // Since kLossFormat.
+  std::vector<StandIn> stand_ins;                         // Since kRecordedLoss.
   // These follow from the rows, and are not in snapshots:
   core::Table<Inheritance, Nothing> inheritances;
   core::Table<core::StreamId, Nothing> transfers;     // Pending ones.

@@ -50,7 +50,7 @@ class WalBatchBuilder {
   void add(const WalEntry& entry);
 
   /// Adds an encoded LogSegment: command log entries that the records may depend on. Call it at
-  /// most once, after the last `add`. Needs kArchiveFormat.
+  /// most once, after the last `add`. Needs kLogArchive.
   void add_log_segment(std::string segment);
 
   std::size_t count() const { return batches_.size(); }

@@ -8,6 +8,7 @@
 
 #include "base/core/marker.h"
 #include "base/ports/concurrency.h"
+#include "streams/model/features.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/node/archive/archive_store.h"
 #include "streams/ports/generation.h"
@@ -53,7 +54,7 @@ LogArchive::LogArchive(ports::asio::any_io_executor executor, Proposer& proposer
 
 void LogArchive::on_entry(const Proposer::AppliedEntry& entry) {
   const stream::View& state = entry.state;
-  is_enabled_ = state.nodes.cluster.format_level >= stream::kArchiveFormat;
+  is_enabled_ = state.nodes.cluster.supports(stream::feature::kLogArchive);
   if (!is_enabled_ || state.applied <= state.archive.begins) {
     tail_.reset(state.applied, entry.checksum);
     return;
@@ -65,7 +66,7 @@ void LogArchive::on_entry(const Proposer::AppliedEntry& entry) {
 }
 
 void LogArchive::on_view(const stream::View& view) {
-  is_enabled_ = view.nodes.cluster.format_level >= stream::kArchiveFormat;
+  is_enabled_ = view.nodes.cluster.supports(stream::feature::kLogArchive);
   log_ = log_identity(view);
   if (view.applied == tail_.end()) return;
   // A snapshot was installed. It was stored only after its entries had been archived.

@@ -13,7 +13,7 @@ namespace drivers {
 
 /// Keeps the stores sufficient to rebuild the command log (docs/internals/recovery.md). It holds
 /// the applied entries until they are archived, supplies them to the WAL, and tells callers when
-/// they may acknowledge a command or delete data. Below kArchiveFormat every wait succeeds at once.
+/// they may acknowledge a command or delete data. Below kLogArchive every wait succeeds at once.
 ///
 /// Create it before the proposer starts. Lives on the logic thread.
 class LogArchive final : public LogCarrier {

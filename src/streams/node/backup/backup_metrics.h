@@ -9,7 +9,7 @@
 namespace drivers {
 
 /// Appends the metrics of backups and of the log archive. An age is absent if there is no such
-/// backup, and the archive's metrics are absent below kArchiveFormat.
+/// backup, and the archive's metrics are absent below kLogArchive.
 void add_backup_samples(std::vector<Sample>& samples, const stream::View& view,
                         const LogArchive& archive, core::WallMs now_ms);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "streams/model/backup/backup_rules.h"
+#include "streams/model/features.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/rejection_text.h"
 #include "streams/node/backup/backup_coordinator.h"
@@ -60,17 +61,12 @@ core::Errc backup_failure_code(const std::string& reason) {
 }  // namespace
 
 ports::Task<core::Result<void>> BackupCoordinator::check_format() {
-  if (view()->nodes.cluster.format_level < stream::kArchiveFormat) {
+  if (!view()->nodes.cluster.supports(stream::feature::kBackups)) {
     // The upgrade may have been finalized through another node a moment ago.
     const auto synced = co_await context_.ports.proposer.sync();
     if (!synced) co_return core::fail(core::Errc::unavailable, synced.error().context);
   }
-  const std::uint32_t level = view()->nodes.cluster.format_level;
-  if (level >= stream::kArchiveFormat) co_return core::Result<void>{};
-  co_return core::fail(core::Errc::conflict,
-                       fmt::format("backups need format level {}, but the cluster is at level {}; "
-                                   "upgrade all nodes and run `clouduler admin finalize-upgrade`",
-                                   stream::kArchiveFormat, level));
+  co_return view()->nodes.cluster.require(stream::feature::kBackups);
 }
 
 ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string location,

@@ -9,6 +9,7 @@
 #include "base/drivers/slice.h"
 #include "base/ports/concurrency.h"
 #include "streams/model/balance/node_status.h"
+#include "streams/model/features.h"
 #include "streams/protocol/http/stored_name.h"
 
 namespace drivers {
@@ -21,10 +22,7 @@ constexpr core::Time kTransferWait = std::chrono::seconds(2);
 constexpr core::Beats kMissedHeartbeats = 2;
 
 std::string format_level_refusal(const stream::View& view) {
-  return fmt::format(
-      "balancing, draining, removing nodes and pins need format level {}, but this cluster is at "
-      "level {}. Run `clouduler admin finalize-upgrade` once every node runs this release",
-      stream::kArchiveFormat, view.nodes.cluster.format_level);
+  return stream::feature::kBalancing.refusal(view.nodes.cluster.format_level);
 }
 
 std::string mode_refusal(const stream::View& view, core::NodeId node, stream::NodeMode mode) {

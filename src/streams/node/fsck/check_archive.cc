@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/archive/archive_store.h"
 #include "streams/node/fsck/checker.h"
@@ -57,7 +58,7 @@ Task<core::Result<void>> Checker::check_archive(ports::ObjectStore& store) {
          fmt::format("{} objects are not part of the current generation {}", unused,
                      log.generation));
   }
-  if (view().nodes.cluster.format_level < stream::kArchiveFormat) co_return core::Result<void>();
+  if (!view().nodes.cluster.supports(stream::feature::kLogArchive)) co_return core::Result<void>();
   std::ranges::stable_partition(names, &stream::ArchiveName::is_snapshot);
   ArchiveAudit archive(log, view().archive);
   for (const stream::ArchiveName& name : names) {

@@ -8,6 +8,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/engine/context.h"
+#include "streams/model/features.h"
 #include "streams/model/rejection_text.h"
 #include "streams/node/loss/object_inspection.h"
 
@@ -48,12 +49,7 @@ bool has_extent(const stream::View& view, core::StreamId id, const stream::Exten
 }
 
 core::Result<void> check_loss_format(const stream::View& view) {
-  const std::uint32_t level = view.nodes.cluster.format_level;
-  if (level >= stream::kLossFormat) return {};
-  return core::fail(core::Errc::conflict,
-                    fmt::format("abandoning objects needs format level {}, but the cluster is at "
-                                "level {}; run `clouduler admin finalize-upgrade` first",
-                                stream::kLossFormat, level));
+  return view.nodes.cluster.require(stream::feature::kRecordedLoss);
 }
 
 /// Returns the ranges that are abandoned now.

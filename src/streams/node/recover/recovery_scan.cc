@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/node/fsck/findings.h"
 #include "streams/node/object_index.h"
 #include "streams/node/recover/generation_markers.h"
@@ -101,7 +102,7 @@ core::Result<void> RecoveryScan::check_archive() const {
   const stream::View& view = log_.state.view;
   const bool has_snapshot = archive_.base().view.applied != core::Index{};
   const bool has_level = view.nodes.cluster.identity == cluster_ &&
-                         view.nodes.cluster.format_level >= stream::kArchiveFormat;
+                         view.nodes.cluster.supports(stream::feature::kLogArchive);
   if (has_level && (has_snapshot || view.archive.has_base())) return {};
   if (!archive_.unreadable().empty()) {
     return core::fail(core::Errc::corrupt,
@@ -115,7 +116,7 @@ core::Result<void> RecoveryScan::check_archive() const {
                   "has one from format level {}, about a second after `clouduler admin "
                   "finalize-upgrade`. Check --storage, or restore the database from a backup",
                   core::text_of(cluster_), stream::archive_prefix(cluster_),
-                  stream::kArchiveFormat));
+                  stream::feature::kLogArchive.level));
 }
 
 ports::Task<core::Result<void>> RecoveryScan::read_uncommitted_objects() {

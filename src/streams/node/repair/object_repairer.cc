@@ -8,6 +8,7 @@
 #include "base/drivers/slice.h"
 #include "streams/engine/storage/object_writer.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/features.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/whole_object.h"
 #include "streams/node/loss/object_inspection.h"
@@ -207,10 +208,8 @@ Task<core::Result<void>> ObjectRepairer::put_back(Inspection found, core::Bytes 
 Task<core::Result<std::vector<stream::LostRange>>> ObjectRepairer::rebuild(Inspection found,
                                                                            core::Bytes bytes,
                                                                            bool accepts_loss) {
-  if (accepts_loss && context_.view()->nodes.cluster.format_level < stream::kLossFormat) {
-    co_return core::fail(Errc::conflict, fmt::format("abandoning records needs format level {}; "
-                                                     "run `clouduler admin finalize-upgrade` first",
-                                                     stream::kLossFormat));
+  if (accepts_loss) {
+    CO_TRY_VOID(context_.view()->nodes.cluster.require(stream::feature::kRecordedLoss));
   }
   ObjectWriter writer(context_);
   CO_TRY(const core::ObjectId id, co_await writer.reserve());

@@ -6,6 +6,7 @@
 #include "containers/model/drives/fence_plan.h"
 #include "containers/model/handover/handover.h"
 #include "containers/model/handover/reclaim.h"
+#include "containers/model/state/features.h"
 #include "tests/base/support/golden.h"
 #include "tests/containers/model/state/stored_files.h"
 #include "tests/containers/support/container_world.h"
@@ -20,7 +21,7 @@ using core::NodeId;
 class MountsTest : public testing::Test {
  protected:
   MountsTest() {
-    world_.upgrade(kFormatOfStorageFencing);
+    world_.upgrade(feature::kStorageFencing.level);
     world_.apply(attach("first"));
     world_.apply(describe("first"));
     world_.deploy("shop", tests::stack({tests::writer("db", "db")}));
@@ -33,7 +34,7 @@ class MountsTest : public testing::Test {
   }
   DescribeNode describe(const std::string& client) const {
     NodeFacts facts = tests::ContainerWorld::facts(2);
-    facts.newest_format = kFormatOfStorageFencing;
+    facts.newest_format = feature::kStorageFencing.level;
     facts.drives.at("shared").client = client;
     return {world_.life(2), facts};
   }
@@ -174,7 +175,7 @@ TEST_F(MountsTest, ASnapshotOfLevel8KeepsItsEncoding) {
   world_.apply(RequestFence{world_.life(3), "shared"});
   State state = world_.state();
   state.events.clear();  // Their texts may be reworded.
-  for (auto& [id, node] : state.nodes) node.facts.newest_format = kFormatOfStorageFencing;
+  for (auto& [id, node] : state.nodes) node.facts.newest_format = feature::kStorageFencing.level;
   const std::string written = tests::file_of(tests::snapshot_of(state));
   const std::string kept = tests::golden("containers/container_snapshot_8.bin", written);
   EXPECT_EQ(written, kept);

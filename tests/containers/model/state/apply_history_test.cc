@@ -8,7 +8,7 @@
 #include "containers/model/apply/check_state.h"
 #include "containers/model/apply/generation.h"
 #include "containers/model/apply/machine.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "tests/containers/model/state/random_commands.h"
 
 namespace container {
@@ -71,7 +71,7 @@ class Writers {
 };
 
 bool is_below_level_7(const State& state) {
-  return state.cluster.format_level < kFormatOfOperations;
+  return !state.cluster.supports(feature::kOperations);
 }
 
 /// Whether a snapshot would have a field that releases before level 7 cannot read.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
 #include "tests/containers/support/container_world.h"
 
@@ -69,7 +70,7 @@ TEST_F(DrivesTest, ADriveThatNodesHaveForThemselvesIsNotTakenFromThem) {
 
 // Q30.
 TEST_F(DrivesTest, WhoCannotFenceADriveThatOthersCanIsKnown) {
-  world_.upgrade(kFormatOfStorageFencing - 1);
+  world_.upgrade(feature::kStorageFencing.level - 1);
   EXPECT_EQ(find_missing_fence(world_.state(), NodeId{1}), nullptr);
   DescribeNode able = with_drive(2, "7");
   able.facts.fences = {"shared"};

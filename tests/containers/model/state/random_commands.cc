@@ -3,6 +3,7 @@
 #include <iterator>
 #include <string>
 
+#include "containers/model/state/features.h"
 #include "tests/containers/model/state/random_mount_commands.h"
 #include "tests/containers/support/container_world.h"
 
@@ -24,7 +25,7 @@ class Proposer {
 
   Command draw() {
     if (!state_.cluster.identity.is_known()) return found();
-    if (state_.cluster.format_level >= container::kFormatOfStorageFencing && random_.chance(15)) {
+    if (state_.cluster.supports(container::feature::kStorageFencing) && random_.chance(15)) {
       return random_mount_command(random_, state_);
     }
     if (has_operations() && random_.chance(20)) return operations_command();
@@ -91,9 +92,7 @@ class Proposer {
     return found;
   }
 
-  bool has_operations() const {
-    return state_.cluster.format_level >= container::kFormatOfOperations;
-  }
+  bool has_operations() const { return state_.cluster.supports(container::feature::kOperations); }
 
   /// The next step towards a serving run and its release, which random commands rarely reach.
   Command start_first_step() {

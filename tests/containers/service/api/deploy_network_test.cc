@@ -5,6 +5,7 @@
 #include "base/core/encoding/codec.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/network/network_settings.h"
+#include "containers/model/state/features.h"
 #include "tests/containers/service/api/api_fixture.h"
 
 namespace drivers {
@@ -85,7 +86,7 @@ class DeployNetworkTest : public ContainerApiTest {
     EXPECT_TRUE(web_still_runs());
     const container::DeployStack command{
         .name = "shop", .spec = spec(), .source = {}, .variables = {}};
-    EXPECT_LT(format_of(command), container::kFormatOfClusterNetwork);
+    EXPECT_LT(format_of(command), container::feature::kClusterNetwork.level);
   }
 };
 

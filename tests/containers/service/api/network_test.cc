@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "containers/model/network/ipv4.h"
+#include "containers/model/state/features.h"
 #include "tests/containers/service/api/api_fixture.h"
 
 namespace drivers {
@@ -66,7 +67,7 @@ class NetworkApiTest : public ContainerApiTest {
 };
 
 TEST_F(ContainerApiTest, NetworkChangesNeedAFinalizedUpgrade) {
-  service.world.upgrade(container::kFormatOfClusterNetwork - 1);
+  service.world.upgrade(container::feature::kClusterNetwork.level - 1);
   for (const char* target : {"/v1/settings/network", "/v1/networks/edge"}) {
     EXPECT_THAT(refusal(HttpMethod::put, target),
                 AllOf(StartsWith("409 "), HasSubstr("clouduler node finalize-upgrade")));

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "containers/model/state/features.h"
 #include "tests/containers/service/api/api_fixture.h"
 
 namespace drivers {
@@ -52,7 +53,8 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
 
 TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30
   upgrade_nodes();
-  service.world.apply(container::SetFormatLevel{.level = container::kFormatOfStorageFencing - 1});
+  service.world.apply(
+      container::SetFormatLevel{.level = container::feature::kStorageFencing.level - 1});
   EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), R"(["shared"])");
   EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr);
   container::NodeFacts facts = service.view()->nodes.at(core::NodeId{2}).facts;
@@ -62,7 +64,8 @@ TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q
               HasSubstr("no fence_command for drive shared"));
   EXPECT_EQ(get("/v1/nodes/b")["problem"], nullptr);
   EXPECT_EQ(get("/v1/settings/failover")["unfenced_drives"].dump(), "[]");
-  service.world.apply(container::SetFormatLevel{.level = container::kFormatOfStorageFencing});
+  service.world.apply(
+      container::SetFormatLevel{.level = container::feature::kStorageFencing.level});
   EXPECT_EQ(get("/v1/nodes/a")["problem"], nullptr) << "it can delegate the fence";
 }
 

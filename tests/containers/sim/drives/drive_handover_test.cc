@@ -2,6 +2,7 @@
 
 #include "containers/model/apply/check_state.h"
 #include "containers/model/drives/mounts.h"
+#include "containers/model/state/features.h"
 #include "tests/containers/sim/container_node_world.h"
 
 namespace sim::drive_handover_test {
@@ -352,13 +353,13 @@ TEST_F(DriveHandoverTest, ARestartWithAnUndatedHungDriveEndsOnlyItsWriters) {
 }
 
 TEST_F(DriveHandoverTest, BeforeTheUpgradeIsFinalizedAnUnflushedWriterWaits) {
-  founding_level_ = container::kFormatOfStorageFencing - 1;
+  founding_level_ = container::feature::kStorageFencing.level - 1;
   make_host(1);
   start(FenceKind::command);
   hang(2);
   EXPECT_FALSE(fails_over());
   EXPECT_TRUE(view()->nodes.at(NodeId{2}).mounts.empty());
-  propose(container::SetFormatLevel{.level = container::kFormatOfStorageFencing});
+  propose(container::SetFormatLevel{.level = container::feature::kStorageFencing.level});
   EXPECT_TRUE(fails_over());
 }
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "streams/kafka/admin/quorum_report.h"
+#include "streams/model/features.h"
 #include "streams/model/state/check_view.h"
 #include "tests/streams/model/balance/balance_world.h"
 
@@ -19,7 +20,8 @@ using Replicas = std::optional<std::vector<std::int32_t>>;
 /// Three nodes. Node 2 owns both partitions of topic `t`, and the tests move partition 1.
 class TransferPlanTest : public testing::Test, public stream::BalanceWorld {
  protected:
-  explicit TransferPlanTest(std::uint32_t level = stream::kArchiveFormat) : BalanceWorld(3, level) {
+  explicit TransferPlanTest(std::uint32_t level = stream::feature::kLogArchive.level)
+      : BalanceWorld(3, level) {
     for (auto& [id, node] : view.nodes.rows) node.kafka = "host:9092";
     run(stream::CreateStream{.life = life(2), .name = "t/0"});
     run(stream::CreateStream{.life = life(2), .name = "t/1"});
@@ -150,7 +152,7 @@ TEST_F(TransferPlanTest, TheQuorumHasTheLiveNodesAndTheRespondingNodeLeads) {
 
 class TransferPlanBeforePinsTest : public TransferPlanTest {
  protected:
-  TransferPlanBeforePinsTest() : TransferPlanTest(stream::kArchiveFormat - 1) {}
+  TransferPlanBeforePinsTest() : TransferPlanTest(stream::feature::kLogArchive.level - 1) {}
 };
 
 TEST_F(TransferPlanBeforePinsTest, AReassignmentWritesNoPin) {

@@ -3,6 +3,7 @@
 
 #include "streams/model/backup/backup_cut.h"
 #include "streams/model/backup/backup_rules.h"
+#include "streams/model/features.h"
 #include "tests/streams/model/state/apply_world.h"
 
 namespace stream {
@@ -11,7 +12,7 @@ namespace {
 
 class BackupApplyTest : public ApplyTest {
  protected:
-  BackupApplyTest() { state.nodes.cluster.format_level = kArchiveFormat; }
+  BackupApplyTest() { state.nodes.cluster.format_level = feature::kBackups.level; }
 
   /// Applies the command as the next entry, and passes it to the cut.
   Outcome entry(const Command& command) {
@@ -48,7 +49,7 @@ class BackupApplyTest : public ApplyTest {
 };
 
 TEST_F(BackupApplyTest, TheCommandsNeedTheArchiveFormat) {
-  state.nodes.cluster.format_level = kArchiveFormat - 1;
+  state.nodes.cluster.format_level = feature::kBackups.level - 1;
   EXPECT_EQ(refused(BeginBackup{kLife}), Verdict::invalid);
   EXPECT_EQ(refused(ReportBackupCut{kLife}), Verdict::invalid);
   EXPECT_EQ(refused(EndBackup{kLife}), Verdict::invalid);
@@ -66,7 +67,7 @@ TEST_F(BackupApplyTest, SkippedWalsAndCorruptStreamsNeedTheLossFormat) {
   EXPECT_EQ(refused(BeginBackup{kLife, 0, {kOther}}), Verdict::invalid);
   EXPECT_EQ(refused(ReportBackupCut{kLife, {}, "", {core::StreamId{1}}}), Verdict::invalid);
 
-  state.nodes.cluster.format_level = kLossFormat;
+  state.nodes.cluster.format_level = feature::kPartialBackups.level;
   EXPECT_EQ(refused(BeginBackup{kLife, 0, plan_skipped_wals(state, false)}),
             Verdict::changed_since);
   const core::Index backup{entry(BeginBackup{kLife, 0, plan_skipped_wals(state, true)}).value};

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "streams/model/features.h"
 #include "streams/model/plan/route.h"
 #include "streams/model/state/check_view.h"
 #include "tests/streams/model/balance/balance_world.h"
@@ -29,7 +30,7 @@ class ApplyBalanceTest : public testing::Test, public BalanceWorld {
 };
 
 TEST(BalanceFormatTest, NoCommandAppliesBelowLevel8) {
-  BalanceWorld old(2, kArchiveFormat - 1);
+  BalanceWorld old(2, feature::kBalancing.level - 1);
   const StreamId id = old.create(1, 1)[0];
   const core::Life life = old.life(1);
   const View before = old.view;

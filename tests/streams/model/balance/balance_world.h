@@ -10,6 +10,7 @@
 
 #include "streams/model/balance/balance_plan.h"
 #include "streams/model/balance/node_status.h"
+#include "streams/model/features.h"
 #include "streams/model/state/apply.h"
 #include "tests/streams/support/founding.h"
 
@@ -18,7 +19,7 @@ namespace stream {
 /// A view that changes only through commands, with nodes that hand streams over at once.
 class BalanceWorld {
  public:
-  explicit BalanceWorld(std::uint32_t nodes, std::uint32_t level = kArchiveFormat) {
+  explicit BalanceWorld(std::uint32_t nodes, std::uint32_t level = feature::kBalancing.level) {
     cluster::FoundCluster founding = tests::founding();
     founding.format_level = level;
     run(founding);

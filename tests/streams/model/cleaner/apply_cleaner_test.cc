@@ -1,5 +1,6 @@
 #include <set>
 
+#include "streams/model/features.h"
 #include "tests/streams/model/cleaner/cleaner_world.h"
 #include "tests/streams/support/random_cleaning.h"
 
@@ -18,7 +19,7 @@ class ApplyCleanerTest : public CleanerWorld {
 
 TEST_F(ApplyCleanerTest, NoCommandOfLevel9AppliesBelowThatLevel) {
   reserve();
-  state.nodes.cluster.format_level = kCleanerFormat - 1;
+  state.nodes.cluster.format_level = feature::kKeyCompaction.level - 1;
   core::Random random(1);
   std::set<std::size_t> kinds;
   for (int i = 0; i < 200; ++i) {

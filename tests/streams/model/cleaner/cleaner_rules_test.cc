@@ -1,5 +1,6 @@
 #include <limits>
 
+#include "streams/model/features.h"
 #include "tests/streams/model/cleaner/cleaner_world.h"
 
 namespace stream {
@@ -8,10 +9,11 @@ namespace cleaner_rules_test {
 
 class CleanerRulesTest : public CleanerWorld {
  protected:
-  void downgrade() { state.nodes.cluster.format_level = kCleanerFormat - 1; }
+  void downgrade() { state.nodes.cluster.format_level = feature::kKeyCompaction.level - 1; }
   void upgrade() {
-    EXPECT_EQ(run(cluster::SetFormatLevel{.by = kLife, .level = kCleanerFormat}).verdict,
-              Verdict::applied);
+    EXPECT_EQ(
+        run(cluster::SetFormatLevel{.by = kLife, .level = feature::kKeyCompaction.level}).verdict,
+        Verdict::applied);
   }
 };
 

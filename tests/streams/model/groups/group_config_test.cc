@@ -1,5 +1,6 @@
 #include <memory>
 
+#include "streams/model/features.h"
 #include "streams/model/state/snapshot.h"
 #include "tests/streams/model/state/apply_world.h"
 
@@ -17,7 +18,7 @@ ConfigureGroup configure(std::string group, GroupSettings seen, GroupSettings wa
 
 class GroupConfigTest : public ApplyTest {
  protected:
-  GroupConfigTest() { state.nodes.cluster.format_level = kCleanerFormat; }
+  GroupConfigTest() { state.nodes.cluster.format_level = feature::kGroupConfigs.level; }
 
   std::vector<std::string> snapshot(std::size_t part_bytes) const {
     SnapshotWriter writer(std::make_shared<const View>(state), part_bytes);
@@ -40,7 +41,7 @@ TEST_F(GroupConfigTest, AConfigurationChangesOnlyFromTheStateThatTheProposerSaw)
 
 TEST_F(GroupConfigTest, AnOlderFormatLevelAndAnEndedIncarnationAreRefused) {
   EXPECT_EQ(refused(ConfigureGroup{kEnded, "g", {}, session_of("50000")}), Verdict::not_live);
-  state.nodes.cluster.format_level = kCleanerFormat - 1;
+  state.nodes.cluster.format_level = feature::kGroupConfigs.level - 1;
   EXPECT_EQ(refused(configure("g", {}, session_of("50000"))), Verdict::invalid);
 }
 

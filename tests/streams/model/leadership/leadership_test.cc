@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "streams/model/features.h"
 #include "streams/model/leadership/leaders.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/model/state/snapshot.h"
@@ -26,7 +27,7 @@ constexpr core::StreamId kStream{1};
 /// Three brokers. Node 3 owns the only stream.
 class LeadershipTest : public testing::Test, public BalanceWorld {
  protected:
-  LeadershipTest() : BalanceWorld(0, kLossFormat) {
+  LeadershipTest() : BalanceWorld(0, feature::kOpeningAhead.level) {
     for (const std::uint32_t id : {1u, 2u, 3u}) {
       register_broker(id);
       run(tests::open_wal(life(id)));
@@ -37,7 +38,7 @@ class LeadershipTest : public testing::Test, public BalanceWorld {
   void register_broker(std::uint32_t id) {
     run(cluster::RegisterNode{.node = NodeId{id},
                               .address = "http://n",
-                              .newest_format = kLossFormat,
+                              .newest_format = feature::kOpeningAhead.level,
                               .kafka = "n:9092"});
   }
   void restart_owner() {
@@ -71,7 +72,7 @@ TEST_F(LeadershipTest, ANewStreamIsOpenUnlessItHasEndedOrItsOwnerHasNoWal) {
 }
 
 TEST_F(LeadershipTest, AnEarlierFormatLevelOpensNothingAheadAndStoresNoStandIn) {
-  view.nodes.cluster.format_level = kLossFormat - 1;
+  view.nodes.cluster.format_level = feature::kOpeningAhead.level - 1;
   EXPECT_FALSE(view.find(create(3, 1).at(0))->open);
   EXPECT_EQ(open(3, 2), Verdict::invalid);
   fence(3);

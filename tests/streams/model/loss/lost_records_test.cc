@@ -1,5 +1,6 @@
 #include "streams/model/loss/lost_records.h"
 
+#include "streams/model/features.h"
 #include "streams/model/groups/group_record.h"
 #include "streams/model/loss/lost_commits.h"
 #include "streams/model/plan/compaction_plan.h"
@@ -14,7 +15,7 @@ namespace {
 class LostRecordsTest : public ApplyTest {
  protected:
   LostRecordsTest() : id(create_open("a")), object(write(id, 30)) {
-    state.nodes.cluster.format_level = kLossFormat;
+    state.nodes.cluster.format_level = feature::kRecordedLoss.level;
   }
 
   AbandonRecords lose_all() { return {kLife, whole_losses(live_extents(state).at(object))}; }
@@ -47,7 +48,7 @@ TEST_F(LostRecordsTest, MalformedLossesAndLowerLevelsAreRefused) {
   commands[3].losses[0].to[2].bytes = 8;
   commands[4].losses[0].to[2].object = ObjectId{9};
   for (const AbandonRecords& command : commands) EXPECT_EQ(refused(command), Verdict::invalid);
-  state.nodes.cluster.format_level = kLossFormat - 1;
+  state.nodes.cluster.format_level = feature::kRecordedLoss.level - 1;
   EXPECT_EQ(refused(lose_all()), Verdict::invalid);
 }
 

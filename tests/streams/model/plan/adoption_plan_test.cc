@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "streams/model/features.h"
 #include "streams/model/state/apply.h"
 #include "streams/model/state/ownership.h"
 
@@ -20,7 +21,7 @@ constexpr Life kOther{.node = NodeId{2}, .epoch = Epoch{1}};
 const std::vector<Command> kWhole{AdoptLife{.from = kBefore, .to = kSelf}};
 
 /// Those with odd ids are of the earlier life.
-View view_with(std::uint64_t streams, std::uint32_t level = kAdoptionFormat) {
+View view_with(std::uint64_t streams, std::uint32_t level = feature::kBatchedAdoption.level) {
   View view;
   view.nodes.cluster = {.identity = {1, 2}, .label = "", .format_level = level};
   for (const Life life : {kSelf, kOther}) view.nodes.rows[life.node].epoch = life.epoch;
@@ -43,7 +44,7 @@ TEST(AdoptionPlanTest, ANodeThatIsAloneSaysItOnce) {
 
 // P10
 TEST(AdoptionPlanTest, NoPiecesAreWrittenWhileAnOlderBuildMayHaveToReadThem) {
-  EXPECT_EQ(plan_adoption(view_with(5, kAdoptionFormat - 1), kSelf, true), kWhole);
+  EXPECT_EQ(plan_adoption(view_with(5, feature::kBatchedAdoption.level - 1), kSelf, true), kWhole);
 }
 
 TEST(AdoptionPlanTest, WhatOtherNodesOwnedIsNotAdopted) {

@@ -2,6 +2,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/core/random.h"
+#include "streams/model/features.h"
 #include "streams/model/recover/recovered_view.h"
 #include "streams/model/repository/restored_view.h"
 #include "streams/model/rewind/group_replay.h"
@@ -124,24 +125,24 @@ TEST_F(RewindTest, OnlyALossFencesTransactionalProducers) {
 TEST_F(RewindTest, AnAbandonedWalAbortsTheTransactionsOfItsStreamsFromLevel11) {
   const std::uint64_t affected = begin_transaction("affected", kOrders);
   const std::uint64_t other = begin_transaction("other", shard);
-  view.nodes.cluster.format_level = kLossFormat - 1;
+  view.nodes.cluster.format_level = feature::kRecordedLoss.level - 1;
   abandon(kOrders);
   EXPECT_EQ(view.transactions.find(affected)->state, TransactionState::ongoing);
-  view.nodes.cluster.format_level = kLossFormat;
+  view.nodes.cluster.format_level = feature::kRecordedLoss.level;
   abandon(kOrders);
   EXPECT_EQ(view.transactions.find(affected)->state, TransactionState::aborting);
   EXPECT_EQ(view.transactions.find(other)->state, TransactionState::ongoing);
 }
 
 TEST_F(RewindTest, AnOlderReleasesCommitIsLoweredToTheFirstRestoredEnd) {
-  view.nodes.cluster.format_level = kArchiveFormat;
+  view.nodes.cluster.format_level = feature::kLogArchive.level;
   fill_to(30);
   write(commit_of(190));
   restore(view);
   fill_to(500);
   restore(view);
   EXPECT_EQ(committed(), 30);
-  EXPECT_EQ(view.nodes.cluster.format_level, kArchiveFormat);
+  EXPECT_EQ(view.nodes.cluster.format_level, feature::kLogArchive.level);
   commit(900);
   recover();
   EXPECT_EQ(committed(), 900);
@@ -253,7 +254,7 @@ TEST_F(RewindTest, EarlierLossesAreStoredOnlyFromLevel11) {
     view.nodes.cluster.format_level = level;
     fill_to(orders().end + 10);
     abandon(kOrders);
-    EXPECT_EQ(orders().earlier_losses.has_value(), level == kLossFormat);
+    EXPECT_EQ(orders().earlier_losses.has_value(), level == feature::kRecordedLoss.level);
   }
   const std::string stored =
       tests::golden("streams/stream_row_11_losses.bin", core::encoded(orders()));
@@ -262,7 +263,7 @@ TEST_F(RewindTest, EarlierLossesAreStoredOnlyFromLevel11) {
 }
 
 TEST_F(RewindTest, BelowLevel11OnlyARewindChangesTheStoredValues) {
-  view.nodes.cluster.format_level = kLossFormat - 1;
+  view.nodes.cluster.format_level = feature::kRecordedLoss.level - 1;
   EXPECT_EQ(opening_of(view, kFirst.node, 0), StoredOpening{1});
   restore(view);
   const std::string opening = encode_group_record(opening_of(view, kFirst.node, 1));

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "streams/model/features.h"
 #include "tests/streams/model/state/apply_world.h"
 #include "tests/streams/support/random_operations.h"
 
@@ -47,11 +48,12 @@ TEST_F(ApplyArchiveTest, AReportOfFutureEntriesOrFromAnEndedIncarnationIsRejecte
 }
 
 TEST_F(ApplyArchiveTest, TheArchiveOfAnUpgradedClusterBeginsAtTheUpgrade) {
-  state.nodes.cluster.format_level = kArchiveFormat - 2;
-  EXPECT_TRUE(run(cluster::SetFormatLevel{.by = kLife, .level = kArchiveFormat - 1}).holds());
+  state.nodes.cluster.format_level = feature::kLogArchive.level - 2;
+  EXPECT_TRUE(
+      run(cluster::SetFormatLevel{.by = kLife, .level = feature::kLogArchive.level - 1}).holds());
   EXPECT_TRUE(state.archive == ArchiveState());
-  const cluster::SetFormatLevel upgrade{.by = kLife, .level = kArchiveFormat};
-  EXPECT_EQ(refused(cluster::SetFormatLevel{.by = kEnded, .level = kArchiveFormat}),
+  const cluster::SetFormatLevel upgrade{.by = kLife, .level = feature::kLogArchive.level};
+  EXPECT_EQ(refused(cluster::SetFormatLevel{.by = kEnded, .level = feature::kLogArchive.level}),
             Verdict::not_live);
   EXPECT_EQ(run(upgrade).verdict, Verdict::applied);
   EXPECT_TRUE((state.archive == ArchiveState{.begins = Index{101}, .upto = Index{101}}));
@@ -65,7 +67,7 @@ TEST_F(ApplyArchiveTest, TheArchiveOfAnUpgradedClusterBeginsAtTheUpgrade) {
 
 TEST_F(ApplyArchiveTest, NoCommandOfLevel8AppliesBelowThatLevel) {  // P10
   const StreamId id = create("a");
-  state.nodes.cluster.format_level = kArchiveFormat - 1;
+  state.nodes.cluster.format_level = feature::kLogArchive.level - 1;
   state.backups.running[Index{5}] = {.coordinator = kLife, .pending = {kLife}};
   core::Random random(1);
   std::set<std::size_t> kinds;

@@ -1,3 +1,4 @@
+#include "streams/model/features.h"
 #include "streams/model/state/ownership.h"
 #include "streams/model/state/retention.h"
 #include "tests/streams/model/state/apply_world.h"
@@ -126,7 +127,8 @@ TEST_F(ApplyClusterTest, ACommitGoesOnWithoutTheStreamsThatMoved) {
 
 // S17, P05
 TEST_F(ApplyClusterTest, ClosedStreamsOfADeadNodeGoToTheLeastLoadedOnes) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   std::vector<StreamId> ids;
   for (const char* name : {"a", "b", "c", "d", "e"}) ids.push_back(create(name));
   run(cluster::SetSlots{.by = kOther, .node = kThird.node, .slots = 4});
@@ -142,7 +144,8 @@ TEST_F(ApplyClusterTest, ClosedStreamsOfADeadNodeGoToTheLeastLoadedOnes) {
 
 // S23, P03, P05
 TEST_F(ApplyClusterTest, WhatWasOpenIsOpenAtItsNewOwnerAtTheNextEpoch) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId used = create_open("used");
   write(used, 10);
   const StreamId unused = create("unused");
@@ -163,7 +166,8 @@ TEST_F(ApplyClusterTest, WhatWasOpenIsOpenAtItsNewOwnerAtTheNextEpoch) {
 
 // S19: what only its forks keep moves with them, and is destroyed with the last one.
 TEST_F(ApplyClusterTest, ADeletedStreamOfADeadNodeGoesWithItsLastFork) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId parent = create_open("parent");
   const ObjectId object = write(parent, 10);
   const StreamId child = fork("child", parent, 5);
@@ -204,7 +208,8 @@ TEST_F(ApplyClusterTest, AnOpenStreamIsNotPlaced) {
 }
 
 TEST_F(ApplyClusterTest, WithoutALiveNodeNothingIsPlaced) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId id = create("a");
   fence(kLife);
   PlaceStreams command = place({id}, kLife);
@@ -216,7 +221,8 @@ TEST_F(ApplyClusterTest, WithoutALiveNodeNothingIsPlaced) {
 }
 
 TEST_F(ApplyClusterTest, ANodeThatKeptToASlackLeftNoLaterUseUnknown) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   std::vector<StreamId> ids;
   for (const std::uint64_t ttl_s : {5u, 50u, 500u}) {
     const CreateStream command{
@@ -233,7 +239,8 @@ TEST_F(ApplyClusterTest, ANodeThatKeptToASlackLeftNoLaterUseUnknown) {
 }
 
 TEST_F(ApplyClusterTest, UsesThatADeadNodeDidNotTellDoNotShortenATtl) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   CreateStream command{.life = kLife, .name = "", .config = {.content_type = "", .ttl_s = 60}};
   const StreamId crashed = create("crashed", command);
   command.life = kThird;
@@ -251,7 +258,8 @@ TEST_F(ApplyClusterTest, UsesThatADeadNodeDidNotTellDoNotShortenATtl) {
 
 // Its owner may have readers at its end, and knows when it was used last.
 TEST_F(ApplyClusterTest, AClosedStreamIsItsTargetsOnceItsOwnerReleasesIt) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId id = create("a");
   EXPECT_EQ(run(TransferStream{.life = kThird, .stream = id, .to = kOther.node}).verdict,
             Verdict::applied);

@@ -1,3 +1,4 @@
+#include "streams/model/features.h"
 #include "streams/model/state/retention.h"
 #include "tests/streams/model/state/apply_world.h"
 
@@ -7,7 +8,8 @@ namespace {
 // ---- CreateStream ----------------------------------------------------------------------------
 
 TEST_F(ApplyTest, ANewStreamBelongsToItsCreator) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const CreateStream command{.life = kLife,
                              .name = "orders",
                              .config = {.content_type = "text/plain", .ttl_s = 60},
@@ -92,7 +94,8 @@ TEST_F(ApplyTest, WhoIsNotLiveSaysNothing) {
 // ---- OpenStream, ReleaseStream, AdoptLife ------------------------------------------------------
 
 TEST_F(ApplyTest, OpeningRaisesTheEpoch) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId id = create("a");
   EXPECT_EQ(run(OpenStream{.life = kLife, .stream = id}), (Outcome{Verdict::applied, 1}));
   EXPECT_TRUE(row(id).open);
@@ -197,7 +200,8 @@ TEST_F(ApplyTest, EpochsWhoseRecordsAreTrimmedAreForgotten) {
 }
 
 TEST_F(ApplyTest, AStreamIsNotOpenedBeyondTheLastEpoch) {
-  state.nodes.cluster.format_level = kLossFormat - 1;  // New streams are not open yet.
+  state.nodes.cluster.format_level =
+      feature::kRecordedLoss.level - 1;  // New streams are not open yet.
   const StreamId id = create("a");
   state.streams.mutate(id).epoch = Epoch{(std::uint64_t{1} << 31) - 2};
   EXPECT_EQ(run(OpenStream{.life = kLife, .stream = id}).value, (std::uint64_t{1} << 31) - 1);

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "streams/model/features.h"
 #include "streams/node/archive/archive_store.h"
 #include "streams/ports/generation.h"
 #include "tests/streams/sim/stream_cluster_world.h"
@@ -192,19 +193,19 @@ TEST_F(LogArchiveTest, TheArchiveStaysBounded) {
 }
 
 TEST_F(LogArchiveTest, AnUpgradedClusterArchivesNothingUntilItIsFinalized) {
-  node(kFirst).options().newest_format = stream::kArchiveFormat - 1;
+  node(kFirst).options().newest_format = stream::feature::kLogArchive.level - 1;
   start(kFirst);
   node(kFirst).stop();
   ASSERT_TRUE(world.run_until([&] { return node(kFirst).state() == StreamNode::State::down; }));
-  node(kFirst).options().newest_format = stream::kArchiveFormat;
+  node(kFirst).options().newest_format = stream::feature::kLogArchive.level;
   start(kFirst);
   write("/before");
   world.run_for(seconds(3));
   EXPECT_TRUE(names("log/").empty());
   EXPECT_FALSE(is_stored("wal/", "/before"));
 
-  const stream::Command finalize =
-      cluster::SetFormatLevel{.by = node(kFirst).life(), .level = stream::kArchiveFormat};
+  const stream::Command finalize = cluster::SetFormatLevel{
+      .by = node(kFirst).life(), .level = stream::feature::kLogArchive.level};
   ASSERT_TRUE(world.run(kFirst, node(kFirst).proposer()->propose(finalize)));
   EXPECT_FALSE(view(kFirst).archive.has_base());
   world.run_for(seconds(3));

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "streams/model/features.h"
 #include "tests/streams/sim/backup/backup_site.h"
 
 namespace sim {
@@ -108,7 +109,7 @@ TEST_F(BackupAttemptsTest, OfTwoBackupsToOnePlaceTheNewerFinishesOnAnyCoordinato
 }
 
 TEST_F(BackupAttemptsTest, BelowTheLossFormatABackupStartsTheUploadOfACrashedNode) {
-  start_cluster(stream::kLossFormat - 1);
+  start_cluster(stream::feature::kPartialBackups.level - 1);
   node(kSecond).crash();
   start(kSecond);
   ASSERT_TRUE(site.back_up());
@@ -117,7 +118,7 @@ TEST_F(BackupAttemptsTest, BelowTheLossFormatABackupStartsTheUploadOfACrashedNod
 }
 
 TEST_F(BackupAttemptsTest, BelowTheLossFormatACorruptWalFailsTheBackupAndNamesTheRemedy) {
-  start_cluster(stream::kLossFormat - 1);
+  start_cluster(stream::feature::kPartialBackups.level - 1);
   corrupt_wal_of("a");
   const std::string failure = failure_within(seconds(25), site);
   EXPECT_THAT(failure, HasSubstr("node 2: bad checksum"));

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "streams/engine/topic_streams.h"
+#include "streams/model/features.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
 // Appends to idle streams while the command log is unavailable.
@@ -101,10 +102,10 @@ TEST_F(IdleStreamsTest, AppendsNeedNoCommandLogAfterATransferWhoseTargetDied) {
 }
 
 TEST_F(IdleStreamsTest, AppendsNeedTheCommandLogUntilTheUpgradeIsFinalized) {
-  node(kFirst).options().newest_format = stream::kLossFormat - 1;
+  node(kFirst).options().newest_format = stream::feature::kRecordedLoss.level - 1;
   prepare();
   stop_first();
-  node(kFirst).options().newest_format = stream::kLossFormat;
+  node(kFirst).options().newest_format = stream::feature::kRecordedLoss.level;
   start(kFirst);
   node(kFirst).set_log_faults({.is_cut = true});
   const auto refused = client(kFirst).append("empty", "refused");
@@ -112,7 +113,7 @@ TEST_F(IdleStreamsTest, AppendsNeedTheCommandLogUntilTheUpgradeIsFinalized) {
   EXPECT_THAT(refused.error().context, testing::HasSubstr("admin finalize-upgrade"));
   node(kFirst).set_log_faults({});
   const stream::Command finalize =
-      cluster::SetFormatLevel{node(kFirst).life(), stream::kLossFormat};
+      cluster::SetFormatLevel{node(kFirst).life(), stream::feature::kRecordedLoss.level};
   ASSERT_TRUE(world.run(kFirst, node(kFirst).proposer()->propose_until_known(finalize)));
   world.run_for(milliseconds(100));
   expect_appends_in_outage(kFirst);

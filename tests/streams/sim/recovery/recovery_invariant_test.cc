@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/log/entry.h"
+#include "streams/model/features.h"
 #include "streams/model/wal/batch.h"
 #include "streams/ports/shared_wal.h"
 #include "tests/base/sim/setting.h"
@@ -241,11 +242,11 @@ TEST_F(RecoveryInvariantTest, NothingOfLevel8IsWrittenBeforeTheUpgradeIsFinalize
   log.on_entry = [&](const ports::LogEntry& entry) {
     EXPECT_LT(command_of(entry).index(), first_new_command) << "entry " << raw(entry.index);
   };
-  node(0).options().newest_format = stream::kArchiveFormat - 1;
+  node(0).options().newest_format = stream::feature::kLogArchive.level - 1;
   ASSERT_TRUE(start(0));
   node(0).crash();
   for (std::size_t i = 0; i < 2; ++i) {
-    node(i).options().newest_format = stream::kArchiveFormat;
+    node(i).options().newest_format = stream::feature::kLogArchive.level;
     node(i).options().proposer.snapshot_entries = 30;
     ASSERT_TRUE(start(i));
   }
@@ -260,7 +261,7 @@ TEST_F(RecoveryInvariantTest, NothingOfLevel8IsWrittenBeforeTheUpgradeIsFinalize
     world.run_for(seconds(15));
   }
   ASSERT_TRUE(world.run(kClient, cluster.remove("/c")));
-  ASSERT_EQ(view()->nodes.cluster.format_level, stream::kArchiveFormat - 1);
+  ASSERT_EQ(view()->nodes.cluster.format_level, stream::feature::kLogArchive.level - 1);
   EXPECT_TRUE(log.snapshot().has_value());
   EXPECT_TRUE(view()->archive == stream::ArchiveState());
   EXPECT_TRUE(view()->backups == stream::BackupState());
@@ -273,7 +274,7 @@ TEST_F(RecoveryInvariantTest, NothingOfLevel8IsWrittenBeforeTheUpgradeIsFinalize
 
   log.on_entry = [](const ports::LogEntry&) {};
   const stream::Command finalize =
-      cluster::SetFormatLevel{.by = node(0).life(), .level = stream::kArchiveFormat};
+      cluster::SetFormatLevel{.by = node(0).life(), .level = stream::feature::kLogArchive.level};
   ASSERT_TRUE(world.run(node(0).id(), node(0).proposer()->propose(finalize))->holds());
   ASSERT_TRUE(world.run_until([this] { return view()->archive.has_base(); }, seconds(5)));
   ASSERT_TRUE(client.append("/a", "two"));

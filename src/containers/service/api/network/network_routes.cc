@@ -6,7 +6,7 @@
 
 #include "base/http/target.h"
 #include "containers/model/network/allocation.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/discovery/discovery.h"
 #include "containers/service/api/network/network_json.h"
@@ -38,19 +38,10 @@ core::Result<ApiJson> read_discovery(const container::State& state, const std::s
   return format == "traefik" ? traefik_config(state, network) : prometheus_targets(state, network);
 }
 
-core::Result<void> check_network_format(const container::State& state) {
-  if (state.cluster.format_level >= container::kFormatOfClusterNetwork) return {};
-  return fail(Errc::conflict,
-              fmt::format("the cluster network needs command log format {}, but the cluster uses "
-                          "format {}; upgrade all nodes, then run `clouduler node "
-                          "finalize-upgrade`",
-                          container::kFormatOfClusterNetwork, state.cluster.format_level));
-}
-
 /// A verdict has no text, so this finds the reason why CreateNetwork would be rejected.
 core::Result<void> check_create(const container::State& state, const std::string& name,
                                 bool is_internal) {
-  TRY_VOID(check_network_format(state));
+  TRY_VOID(state.cluster.require(container::feature::kClusterNetwork));
   if (!state.network.settings.is_enabled) {
     return fail(Errc::conflict,
                 "the cluster network is off; turn it on with `clouduler settings set "
@@ -121,7 +112,7 @@ std::optional<core::Result<ApiJson>> read_network_route(const container::State& 
 NetworkChanges::Response NetworkChanges::set_settings(ApiJson request) {
   for (int attempt = 1;; ++attempt) {
     const container::StatePtr view = service_.view();
-    CO_TRY_VOID(check_network_format(*view));
+    CO_TRY_VOID(view->cluster.require(container::feature::kClusterNetwork));
     CO_TRY(const auto settings, read_network_settings(*view, request));
     const container::SetNetworkSettings command{
         .settings = settings, .seen = view->network.settings_version, .at_ms = timers_.wall_now()};

@@ -11,7 +11,7 @@
 #include "containers/model/release/scale.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/secret/environment.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/image_pins.h"
 #include "containers/service/api/image_pulls.h"
@@ -23,8 +23,7 @@ namespace {
 using container::DeployStack;
 using container::Words;
 
-constexpr std::uint32_t kPinsFormat = 2;  // The first that stores digests and inputs.
-constexpr int kMaxScaleAttempts = 5;      // Concurrent changes of the stack make one fail.
+constexpr int kMaxScaleAttempts = 5;  // Concurrent changes of the stack make one fail.
 // Below the request timeouts of the web UI and of earlier clients.
 constexpr core::Time kDefaultPullWait = std::chrono::seconds(40);
 
@@ -58,18 +57,14 @@ void keep_deployed_image(const container::StackSpec& deployed, const std::string
 }
 
 core::Result<void> require_operations_format(const container::State& state, const char* operation) {
-  if (state.cluster.format_level >= container::kFormatOfOperations) return {};
-  return core::fail(core::Errc::conflict,
-                    fmt::format("{} needs a newer command log format; upgrade all nodes, then run "
-                                "`clouduler node finalize-upgrade`",
-                                operation));
+  return state.cluster.require(container::feature::kOperations.named(operation));
 }
 
 }  // namespace
 
 void StackChanges::encrypt_environments(DeployStack& command) const {
   const container::StatePtr view = service_.view();
-  if (view->cluster.format_level < container::kFormatOfSealedEnvironments) return;
+  if (!view->cluster.supports(container::feature::kSealedEnvironments)) return;
   const auto before = view->stacks.find(command.name);
   seal_environments(secrets_, before == view->stacks.end() ? nullptr : &before->second, command);
 }
@@ -78,7 +73,7 @@ void StackChanges::encrypt_environments(DeployStack& command) const {
 ports::Task<StackChanges::Draft> StackChanges::resolve_images(Draft draft, Words skipped) {
   DeployStack& command = draft.command;
   const container::StatePtr view = service_.view();
-  if (view->cluster.format_level < kPinsFormat) {
+  if (!view->cluster.supports(container::feature::kImagePins)) {
     if (command.inputs) command.variables = std::move(command.inputs->variables);
     command.inputs.reset();
     co_return draft;

@@ -8,7 +8,7 @@
 
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
-#include "containers/model/state/format.h"
+#include "containers/model/state/features.h"
 #include "containers/service/api/names.h"
 
 namespace drivers {
@@ -46,11 +46,8 @@ Task<Result<ApiJson>> ImageUploads::begin(std::string id, std::uint64_t size) {
     co_return core::fail(Errc::invalid, fmt::format("size {} must be from 1 to {} bytes (32 GiB)",
                                                     size, container::kMaxImageArchiveBytes));
   }
-  if (context_.service.view()->cluster.format_level < container::kFormatOfOperations) {
-    co_return core::fail(Errc::conflict,
-                         "sending images needs a newer command log format; upgrade all nodes, then "
-                         "run `clouduler node finalize-upgrade`");
-  }
+  CO_TRY_VOID(context_.service.view()->cluster.require(
+      container::feature::kOperations.named("sending an image")));
   CO_TRY(ports::ImageArchivePtr archive, co_await archives_.create(size));
   if (uploads_.size() >= kMaxUploads) {
     co_return core::fail(

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
 #include "containers/service/api/deploy_request.h"
 
@@ -14,7 +15,7 @@ using testing::HasSubstr;
 
 class DeployOptionsTest : public testing::Test {
  protected:
-  DeployOptionsTest() { state.cluster.format_level = container::kFormatOfOperations; }
+  DeployOptionsTest() { state.cluster.format_level = container::feature::kOperations.level; }
 
   core::Result<DeployRequest> read(const std::string& compose, ApiJson body = ApiJson::object()) {
     body["compose"] = compose;
@@ -40,10 +41,10 @@ TEST_F(DeployOptionsTest, ARequestWithoutAnImageIdKeepsTheDeployedOne) {
 }
 
 TEST_F(DeployOptionsTest, UpdateOptionsAreDroppedWithAWarningBeforeTheUpgradeIsFinal) {
-  state.cluster.format_level = container::kFormatOfOperations - 1;
+  state.cluster.format_level = container::feature::kOperations.level - 1;
   const auto request = read("services: {app: {image: x, deploy: {update_config: {delay: 1s}}}}");
   ASSERT_TRUE(request.has_value());
-  EXPECT_LT(format_of(container::Command(request->command)), container::kFormatOfOperations);
+  EXPECT_LT(format_of(container::Command(request->command)), container::feature::kOperations.level);
   EXPECT_THAT(request->warnings, Contains(HasSubstr("finalize-upgrade")));
 }
 

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "base/cluster/feature.h"
+
+// Every feature of the container service that needs a format level.
+// docs/internals/formats/README.md lists what each level adds to the stored data.
+
+namespace container::feature {
+
+constexpr cluster::Feature since(std::uint32_t level, std::string_view name) {
+  return {level, name, "clouduler node finalize-upgrade"};
+}
+
+inline constexpr auto kImagePins = since(2, "storing image digests and deploy inputs");
+inline constexpr auto kDriveIds = since(3, "identifying drives");
+inline constexpr auto kSealedEnvironments = since(3, "an encrypted environment");
+inline constexpr auto kKeptHomes = since(3, "remembering a removed instance's node");
+/// Before it, what an outdated run completes counts for the version that replaces it.
+inline constexpr auto kOutdatedEnds = since(3, "ignoring the completion of an outdated run");
+inline constexpr auto kInheritedHomes = since(4, "inheriting another instance's node");
+/// NodeFacts::lacked_images.
+inline constexpr auto kLackedImages = since(4, "reporting missing images");
+/// Beat::handovers and ProbeNews::is_unheard.
+inline constexpr auto kFullNews = since(4, "reporting handovers in heartbeats");
+/// SetDefaultDrive and DeployStack::is_new.
+inline constexpr auto kDefaultDrive = since(4, "the default drive");
+inline constexpr auto kExposedPorts = since(4, "`expose` or `nocopy`");
+/// InstanceRow::arrived and has_moved, NodeFacts::volumes, Mount::creates_source, and
+/// Mount::is_uncopied of a drive.
+inline constexpr auto kInstanceVolumes = since(5, "preparing a mount at the first start");
+/// State::network, NodeFacts::network, the addresses of runs, and what choose_network() sets.
+inline constexpr auto kClusterNetwork = since(6, "the cluster network");
+/// Stack history, UpdateRow, State::logins, Mount::upload, network_mode service:NAME, and the
+/// fields of ServiceSpec from `update` on.
+inline constexpr auto kOperations = since(7, "this operation");
+/// MountRow and its commands, Drive::client, and the drive timeout.
+inline constexpr auto kStorageFencing = since(8, "storage fencing of a reachable node");
+
+}  // namespace container::feature
