@@ -1,4 +1,5 @@
 """The rules of the source layout (ARCHITECTURE.md, "Folders"). tools/tidy.py applies them."""
+import graphlib
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -50,12 +51,19 @@ RESTRICTED = {
     "src/streams/adapters": ["src/base", "src/streams/ports", "src/streams/protocol/kafka"],
     "src/containers/adapters": ["src/base", "src/containers/ports", "src/containers/guard"],
 }
+# Headers that no other folder of src/ may include.
+PRIVATE = {"src/streams/engine/engine_context.h": "src/streams/engine"}
 CODE = {".h", ".cc", ".py", ".sh", ".mjs", ".ts", ".tsx"}
 MOST_FILES = 32
 
 
 def service_of(file: Path) -> str:
     return file.parts[1]
+
+
+def unit_of(file: Path) -> Path:
+    """The folder of the architecture that contains the file, such as src/streams/engine."""
+    return Path(*file.parent.parts[:3])
 
 
 def layer_of(file: Path) -> str | None:
@@ -73,6 +81,9 @@ def broken_include_rule(file: Path, included: Path) -> str | None:
     own, other = service_of(file), service_of(included)
     if own != "main" and other not in (own, "base"):
         return f"{own} may not include {other}"
+    for header, folder in PRIVATE.items():
+        if included == Path(header) and file.parts[0] == "src" and not file.is_relative_to(folder):
+            return f"this header is private to {folder}"
     if any(file.is_relative_to(who) and included.is_relative_to(what) for who, what in EXCEPTIONS):
         return None
     layer, below = layer_of(file), layer_of(included)
@@ -86,6 +97,22 @@ def broken_include_rule(file: Path, included: Path) -> str | None:
         if file.is_relative_to(folder) and not any(included.is_relative_to(one) for one in (folder, *allowed)):
             return f"{folder} may include only {', '.join((folder, *allowed))}"
     return None
+
+
+def include_cycles(texts: dict[Path, str]) -> Iterator[str]:
+    """Folders of src/ must not include each other, directly or through others."""
+    includers: dict[Path, dict[Path, Path]] = defaultdict(dict)
+    for file, text in texts.items():
+        if file.parts[0] == "src":
+            for name in re.findall(r'^#include "([^"]+)"', text, re.M):
+                if (included := unit_of(Path("src", name))) != unit_of(file):
+                    includers[included][unit_of(file)] = file
+    try:
+        graphlib.TopologicalSorter(includers).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1]
+        steps = (f"{includers[to][source]} includes {to}" for source, to in zip(cycle, cycle[1:], strict=False))
+        yield f"folders include each other: {'; '.join(steps)}"
 
 
 def crowded_folders(files: list[Path]) -> Iterator[str]:
@@ -104,12 +131,12 @@ def private_names(text: str) -> set[str]:
 
 
 def name_clashes(texts: dict[Path, str]) -> Iterator[str]:
-    """The files of a folder are compiled together, where two functions of one name would silently overload each other."""
+    """A folder is compiled with its subfolders, so two functions of one name would silently overload each other."""
     owners: dict[tuple[Path, str], list[str]] = defaultdict(list)
     for file, text in texts.items():
         if file.suffix == ".cc" and file.parts[0] in ("src", "sim", "tests"):
             for name in sorted(private_names(text)):
-                owners[file.parent, name].append(file.name)
+                owners[unit_of(file), name].append(str(file.relative_to(unit_of(file))))
     for (folder, name), files in owners.items():
         if len(files) > 1:
             yield f"{folder}: {' and '.join(files)} each define '{name}': rename one, or share it in a header"

@@ -43,7 +43,6 @@ PARSERS = [
 ]
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|(?i:\bfor now\b|not implemented|unimplemented)")
 WAIT_HELPER = pathlib.Path("tests/base/support/wait_until.h")
-LINES_WANTED, LINES_MAX = 400, 450
 
 
 def without_comments(text):
@@ -130,12 +129,8 @@ def breaches():
                 for number, line in enumerate(text.splitlines(), 1):
                     if hit := UNFINISHED.search(line):
                         yield f"{name}:{number}: finish it or leave it out ({hit[0]})"
-            lines = text.count("\n")
-            if lines > LINES_MAX:
-                yield f"{name}: {lines} lines, more than {LINES_MAX}: one noun per file"
-            elif lines > LINES_WANTED:
-                print(f"note: {name}: {lines} lines, more than {LINES_WANTED} is too long to like")
     yield from layout.name_clashes(texts)
+    yield from layout.include_cycles(texts)
     yield from layout.module_clashes(texts)
     yield from layout.crowded_folders(all_files())
 

@@ -36,12 +36,22 @@ Task<void> store_result(Task<T> task, std::optional<T>& result) {
   result.emplace(co_await std::move(task));
 }
 
+template <class T>
+Task<void> drop_result(Task<T> task) {
+  co_await std::move(task);
+}
+
 inline Task<void> store_result(Task<void> task, std::optional<std::monostate>& result) {
   result.emplace();
   return task;
 }
 
 }  // namespace detail
+
+template <class T>
+void spawn(const asio::any_io_executor& executor, Task<T> task) {
+  spawn(executor, detail::drop_result(std::move(task)));
+}
 
 template <class T>
 Task<T> run_on(asio::any_io_executor executor, Task<T> task) {
