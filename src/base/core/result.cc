@@ -2,6 +2,66 @@
 
 namespace core {
 
+constexpr std::string_view kRemedySeparator = "; ";
+
+// Every Result on the append path has at least this size.
+static_assert(sizeof(Error) <= sizeof(std::string) + 16);
+
+Error::Error() = default;
+Error::Error(Errc errc, std::string text, Cause why)
+    : code(errc), cause(why), context(std::move(text)) {}
+Error::Error(const Error& other) = default;
+Error::Error(Error&& other) noexcept = default;
+Error& Error::operator=(const Error& other) = default;
+Error& Error::operator=(Error&& other) noexcept = default;
+Error::~Error() = default;
+
+bool Error::operator==(const Error& other) const {
+  return code == other.code && cause == other.cause && status == other.status &&
+         context == other.context && details_ == other.details_;
+}
+
+std::string_view Error::address() const {
+  return details_ ? std::string_view(details_->address) : std::string_view();
+}
+
+std::string Error::problem() const {
+  const std::size_t size = remedy().size();
+  return size == 0 ? context : context.substr(0, context.size() - size - kRemedySeparator.size());
+}
+
+std::string Error::remedy() const {
+  // A caller may have replaced the context or appended to it.
+  const bool is_intact =
+      details_ && context.ends_with(std::string(kRemedySeparator) + details_->remedy);
+  return is_intact ? details_->remedy : std::string();
+}
+
+tl::unexpected<Error> fail(Errc code, std::string context, Cause cause) {
+  return tl::unexpected<Error>(Error(code, std::move(context), cause));
+}
+
+tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy) {
+  Error error(code, std::move(problem));
+  if (!remedy.empty()) {
+    error.context.append(kRemedySeparator).append(remedy);
+    error.details_ = Error::Details{.address = {}, .remedy = std::move(remedy)};
+  }
+  return tl::unexpected<Error>(std::move(error));
+}
+
+tl::unexpected<Error> fail(const Error& error, std::string context) {
+  tl::unexpected<Error> reworded(error);
+  reworded.value().context = std::move(context);
+  return reworded;
+}
+
+tl::unexpected<Error> redirect(std::string address) {
+  Error error(Errc::elsewhere, "the node at " + address + " serves this request");
+  error.details_ = Error::Details{.address = std::move(address), .remedy = {}};
+  return tl::unexpected<Error>(std::move(error));
+}
+
 const char* name_of(Errc code) {
   switch (code) {
     case Errc::unavailable: return "unavailable";

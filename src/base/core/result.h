@@ -1,8 +1,12 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <utility>
+
+#include "base/core/rare.h"
 
 namespace core {
 
@@ -17,22 +21,70 @@ enum class Errc {
   corrupt,      // Stored bytes make no sense. Never skip them; tell a human where they are.
   limit,        // A bound of ours was reached. Nothing happened.
   full,         // The disk or the store has no room. Nothing happened; it may pass.
-  elsewhere,    // Another node does this: `context` is its address. Nothing happened.
+  elsewhere,    // Another node does this; see redirect(). Nothing happened.
 };
 
-struct Error {
-  Errc code;
-  std::string context;  // One line for a human: the value, the place and the rule.
-  bool operator==(const Error&) const = default;
+/// Refines an Errc for the few callers that treat one cause differently.
+enum class Cause : std::uint8_t {
+  unspecified,
+  access_refused,       // Credentials, permissions or client settings are missing or wrong.
+  bind_source_missing,  // The host path of a container's bind mount does not exist.
+  ownership_refused,    // The storage does not allow a change of a file's owner.
+};
+
+/// Programs branch on the typed members and never on the wording of `context`. Only `code` and
+/// `context` are sent to other nodes.
+class Error {
+ public:
+  // These are not inline, because every function that handles a Result would contain a copy.
+  Error();
+  Error(Errc errc, std::string text, Cause why = Cause::unspecified);
+  Error(const Error& other);
+  Error(Error&& other) noexcept;
+  Error& operator=(const Error& other);
+  Error& operator=(Error&& other) noexcept;
+  ~Error();
+  bool operator==(const Error& other) const;
+
+  /// The node to which redirect() points. Empty for other errors.
+  std::string_view address() const;
+
+  /// The two parts of a `context` that was built with a remedy. For other errors, problem() is the
+  /// whole `context` and remedy() is empty.
+  std::string problem() const;
+  std::string remedy() const;
+
+  Errc code = Errc::unavailable;
+  Cause cause = Cause::unspecified;
+  std::int16_t status = 0;  // The HTTP status or Kafka error code that a client received, or 0.
+  std::string context;      // One line for a human: the value, the place and the rule.
+
+ private:
+  friend tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
+  friend tl::unexpected<Error> redirect(std::string address);
+
+  struct Details {
+    std::string address;
+    std::string remedy;
+    bool operator==(const Details&) const = default;
+  };
+  Rare<Details> details_;
 };
 
 /// A value, or the reason there is none.
 template <class T>
 using Result = tl::expected<T, Error>;
 
-inline tl::unexpected<Error> fail(Errc code, std::string context) {
-  return tl::unexpected<Error>(Error{code, std::move(context)});
-}
+tl::unexpected<Error> fail(Errc code, std::string context, Cause cause = Cause::unspecified);
+
+/// The context is "problem; remedy". Use it where a caller shows or replaces the remedy.
+tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
+
+/// Rewords an error and keeps its typed members.
+tl::unexpected<Error> fail(const Error& error, std::string context);
+
+/// An `elsewhere` error with the address of the node that serves the request.
+tl::unexpected<Error> redirect(std::string address);
 
 const char* name_of(Errc code);
 

@@ -169,7 +169,8 @@ class ContainerEngine {
       std::vector<std::string> ids) = 0;
 
   /// Returns its id. conflict: the name is taken. not_found: there is no such image here. invalid:
-  /// it makes no sense as it is, with the engine's reason; a bind of a path that is not there, say.
+  /// the runtime rejects the configuration. Sets the causes `bind_source_missing` and
+  /// `ownership_refused`; the latter concerns the copy of an image's files into a volume.
   virtual Task<core::Result<std::string>> create(ContainerConfig config) = 0;
 
   /// Also fine if it runs. invalid: it cannot be started as it is, with the engine's reason.

@@ -34,9 +34,10 @@ bool is_passing(const core::Error& error) {
 }
 
 tl::unexpected<core::Error> unfit(std::string_view name, std::string_view what) {
-  return fail(Errc::invalid, fmt::format("the object store {}, so it cannot safely store data "
-                                         "objects or write-ahead logs (test object: {})",
-                                         what, name));
+  return fail(Errc::invalid, fmt::format("the object store {}", what),
+              fmt::format("use another store, because this one cannot safely store data objects or "
+                          "write-ahead logs (test object: {})",
+                          name));
 }
 
 /// Which of the two contents won; the error is passing if there is no telling.

@@ -105,7 +105,7 @@ tl::unexpected<core::Error> refusal(const Stores& stores, const core::Error& err
                            ? ""
                            : " Restore the file from a backup, or start the previous release and "
                              "delete the affected streams (see docs/how-to/upgrade.md).";
-  return core::fail(error.code,
+  return core::fail(error,
                     fmt::format("cannot convert {} from format 1: {}. The old data is unchanged.{}",
                                 stores.meta, error.context, remedy));
 }
@@ -113,7 +113,7 @@ tl::unexpected<core::Error> refusal(const Stores& stores, const core::Error& err
 core::Result<void> finish(const Options& options, const Journal& journal) {
   spdlog::info("format 1: the new command log is committed; deleting the old files");
   if (const auto deleted = delete_old_files(options, journal); !deleted) {
-    return core::fail(deleted.error().code,
+    return core::fail(deleted.error(),
                       "cannot delete the converted format-1 files: " + deleted.error().context);
   }
   spdlog::info("format 1: conversion finished");

@@ -213,6 +213,7 @@ TEST_P(ContainerEngineContract, WhatCannotBeIsRefusedWithTheReason) {
   absent.image = "clouduler/no-such-image:1";
   const auto no_image = run(engine().create(absent));
   EXPECT_EQ(no_image.error().code, Errc::not_found);
+  EXPECT_EQ(no_image.error().cause, core::Cause::unspecified);
   EXPECT_THAT(no_image.error().context, testing::HasSubstr("clouduler/no-such-image"));
 
   ContainerConfig unbound = config(Does::sleep);
@@ -220,6 +221,7 @@ TEST_P(ContainerEngineContract, WhatCannotBeIsRefusedWithTheReason) {
       {ContainerConfig::Mount::Kind::bind, "/is/not/there", "/data", false, 0});
   const auto no_path = run(engine().create(unbound));
   EXPECT_EQ(no_path.error().code, Errc::invalid);
+  EXPECT_EQ(no_path.error().cause, core::Cause::bind_source_missing);
   EXPECT_THAT(no_path.error().context, testing::HasSubstr("/is/not/there"));
 
   const auto broken = run(engine().create(config(Does::nothing_at_all)));

@@ -164,26 +164,30 @@ core::Result<std::vector<std::string>> list_directory(const std::string& path) {
 }
 
 core::Error disk_error(std::string_view what, const std::string& path, int error) {
-  const auto line = [&](std::string_view rule) {
-    return fmt::format("{} {}: {}{}{}", what, path, std::strerror(error), rule.empty() ? "" : "; ",
-                       rule);
+  using core::Errc;
+  const auto with_remedy = [&](Errc code, const char* remedy) {
+    core::Error made =
+        core::fail(code, fmt::format("{} {}: {}", what, path, std::strerror(error)), remedy)
+            .value();
+    if (error == EACCES || error == EPERM) made.cause = core::Cause::access_refused;
+    return made;
   };
   switch (error) {
     case ENOSPC:
     case EDQUOT:
-      return {core::Errc::full, line("free some disk space, and writes resume automatically")};
-    case EROFS: return {core::Errc::unavailable, line("the directory must be writable")};
+      return with_remedy(Errc::full, "free some disk space, and writes resume automatically");
+    case EROFS: return with_remedy(Errc::unavailable, "the directory must be writable");
     case EACCES:
     case EPERM:
-      return {core::Errc::unavailable,
-              line("this process needs read and write permission for that path")};
+      return with_remedy(Errc::unavailable,
+                         "this process needs read and write permission for that path");
     case ENOENT:
-      return {core::Errc::unavailable, line("the directory no longer exists and must be restored")};
+      return with_remedy(Errc::unavailable, "the directory no longer exists and must be restored");
     case ENOTDIR:
     case EISDIR:
-      return {core::Errc::invalid,
-              line("the same path cannot be both an object and a directory of objects")};
-    default: return {core::Errc::unavailable, line("")};
+      return with_remedy(Errc::invalid,
+                         "the same path cannot be both an object and a directory of objects");
+    default: return with_remedy(Errc::unavailable, "");
   }
 }
 

@@ -292,7 +292,7 @@ Task<Result<void>> DockerEngine::fetch(std::string image) {
   if (status != 200) {
     CO_TRY(const DockerAnswer answer, co_await call.finish());
     const core::Error error = error_of(answer);
-    co_return fail(error.code, fmt::format("cannot pull {}: {}", image, error.context));
+    co_return fail(error, fmt::format("cannot pull {}: {}", image, error.context));
   }
   std::string line;  // Of progress; an error comes as one, too.
   std::string error;

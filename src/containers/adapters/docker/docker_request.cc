@@ -11,6 +11,20 @@ namespace adapters::docker {
 
 using core::Errc;
 
+namespace {
+
+/// Docker's API has no error codes, so only the message distinguishes these causes.
+core::Cause cause_in(std::string_view message) {
+  const auto has = [message](const char* text) { return message.find(text) != std::string::npos; };
+  if (has("bind source path does not exist")) return core::Cause::bind_source_missing;
+  if (has("chown") && (has("not permitted") || has("not supported"))) {
+    return core::Cause::ownership_refused;
+  }
+  return core::Cause::unspecified;
+}
+
+}  // namespace
+
 std::string encoded(std::string_view text) {
   return core::percent_encode(text);
 }
@@ -33,7 +47,7 @@ core::Error error_of(const DockerAnswer& answer) {
       default: return Errc::unknown;
     }
   }();
-  return {code, "Docker: " + said};
+  return {code, "Docker: " + said, cause_in(said)};
 }
 
 }  // namespace adapters::docker

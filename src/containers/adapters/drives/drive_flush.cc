@@ -43,7 +43,7 @@ core::Result<void> sync_entries(const File& handle, const std::string& path,
         fmt::format("cannot sync {}: the limit is {} nested directories", path, depth));
   }
   const auto names = route.empty() ? list_directory(descriptor_path(file)) : std::vector{route[0]};
-  if (!names) return core::fail(names.error().code, path + ": " + names.error().context);
+  if (!names) return core::fail(names.error(), path + ": " + names.error().context);
   for (const std::string& name : *names) {
     const std::string below = fmt::format("{}/{}", path, name);
     // The probes of other nodes change these files all the time.

@@ -131,7 +131,10 @@ bool serve_next(int socket) {
   const auto request = core::decoded<DriveRequest>(bytes);
   if (!request) return false;
   DriveResponse response;
-  if (const auto done = serve_request(*request, response); !done) response.error = done.error();
+  if (const auto done = serve_request(*request, response); !done) {
+    response.error =
+        DriveResponse::Failure{done.error().code, done.error().problem(), done.error().remedy()};
+  }
   return write_all(socket, {core::Bytes(with_length_prefix(core::encoded(response)))}) == 0;
 }
 

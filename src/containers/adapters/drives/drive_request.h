@@ -68,10 +68,15 @@ struct ProbeResult {
 };
 
 struct DriveResponse {
+  struct Failure {
+    core::Errc code = core::Errc::unknown;
+    std::string problem = {};
+    std::string remedy = {};
+  };
   std::optional<std::string> text = {};  // A path, a drive ID, or why a mount was removed.
   ProbeResult probe = {};
   bool is_mounted = false;
-  std::optional<core::Error> error = {};
+  std::optional<Failure> error = {};
 };
 
 std::string with_length_prefix(const std::string& message);

@@ -98,7 +98,8 @@ ports::Task<void> DriveWorker::exchange(std::shared_ptr<Process> process, std::s
     const std::string line = last_line_of(process->output.fd());
     process->end("the drive worker process exited" + (line.empty() ? "" : ": " + line));
   } else if (response->error) {
-    outcome->emplace(tl::unexpected(*response->error));
+    const DriveResponse::Failure& failure = *response->error;
+    outcome->emplace(core::fail(failure.code, failure.problem, failure.remedy));
   } else {
     outcome->emplace(std::move(response));
   }

@@ -50,7 +50,7 @@ Result<std::string> EngineSteps::text_of_file(const container::State& view, cons
               : ports_.secrets.open(container::place_of(name, use.source),
                                     stack.secrets.at(use.source).sealed);
   if (text) return text;
-  return core::fail(text.error().code,
+  return core::fail(text.error(),
                     fmt::format("cannot decrypt secret {}: {}", use.source, text.error().context));
 }
 
@@ -142,8 +142,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     if (!parent && (is_needed || parent.error().code != Errc::unavailable)) {
       co_await forget(start);
       // Without the start's own name: what is told again and again must not differ.
-      co_return core::fail(parent.error().code,
-                           "this node's guard could not register the container");
+      co_return core::fail(parent.error(), "this node's guard could not register the container");
     }
     if (parent) place.cgroup_parent = std::move(*parent);
   }
@@ -165,7 +164,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
 
 Task<Result<std::string>> EngineSteps::create(ports::ContainerConfig config) {
   auto id = co_await ports_.engine.create(config);
-  if (!id && id.error().context.find("bind source path does not exist") != std::string::npos) {
+  if (!id && id.error().cause == core::Cause::bind_source_missing) {
     id.error().context += "; restore or mount that path on this node, or create it to start empty";
   }
   if (id || id.error().code != Errc::conflict) co_return id;

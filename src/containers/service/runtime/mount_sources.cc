@@ -31,14 +31,6 @@ std::vector<Mount> seeded_mounts(const container::ServiceSpec& service) {
   return mounts;
 }
 
-/// Storage such as NFS with root_squash does not let Docker set the owner of a copy.
-bool is_ownership_refused(const core::Error& error) {
-  const auto has = [&error](const char* text) {
-    return error.context.find(text) != std::string::npos;
-  };
-  return has("chown") && (has("not permitted") || has("not supported"));
-}
-
 }  // namespace
 
 Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr view,
@@ -112,8 +104,9 @@ Task<Result<void>> MountSources::seed(Seed from) {
   const std::string problem =
       fmt::format("cannot copy the image's {} to drive:{}/{}: {}", mount.target, mount.source,
                   mount.path, copied.error().context);
-  if (!is_ownership_refused(copied.error())) {
-    co_return core::fail(copied.error().code,
+  // Storage such as NFS with root_squash does not let Docker set the owner of a copy.
+  if (copied.error().cause != core::Cause::ownership_refused) {
+    co_return core::fail(copied.error(),
                          problem + "; mount it with nocopy to start with an empty directory");
   }
   log_(fmt::format("{}: {}; the directory stays empty", text_of(from.run.instance), problem));

@@ -45,8 +45,8 @@ ports::Task<core::Result<std::string>> provide_named_volume(ports::VolumeStore& 
     const std::string token = volume->labels.at(kSeedLabel);
     const auto seeded = co_await files.finish_volume_seed(token, volume->path, wanted.upload);
     if (!seeded) {
-      co_return core::fail(seeded.error().code, fmt::format("cannot seed the volume {}: {}",
-                                                            wanted.name, seeded.error().context));
+      co_return core::fail(seeded.error(), fmt::format("cannot seed the volume {}: {}", wanted.name,
+                                                       seeded.error().context));
     }
   }
   if (!holds_file) co_return std::string();

@@ -124,7 +124,7 @@ core::Result<core::WalPlace> FileWalStore::claim_now(core::ClusterIdentity clust
   core::Result<core::Marker> marker =
       bytes ? core::decode_marker(*bytes) : make_marker(cluster, fresh, may_be_new);
   if (!marker && bytes) {
-    return fail(marker.error().code, fmt::format("{}: {}", path, marker.error().context));
+    return fail(marker.error(), fmt::format("{}: {}", path, marker.error().context));
   }
   TRY(const core::Marker found, std::move(marker));
   if (found.kind != core::StoreKind::local_wal || found.cluster != cluster) {

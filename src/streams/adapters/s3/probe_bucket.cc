@@ -50,9 +50,7 @@ ports::Task<core::Result<BucketSupport>> probe_bucket(s3::Place place, s3::AwsSe
   if (probed) co_return support;
   // An outage that began during the probe is an error, not a missing feature.
   CO_TRY_VOID(co_await probe_store(whole, timers, random, usual.backoff, kFolder));
-  // The probe's conclusion about the whole store does not apply to this kind of upload.
-  const std::string& problem = probed.error().context;
-  support.multipart_problem = problem.substr(0, problem.find(", so it cannot safely"));
+  support.multipart_problem = probed.error().problem();
   co_return support;
 }
 

@@ -171,7 +171,8 @@ ports::Task<core::Result<void>> S3Store::check_bucket_exists() {
     if (!listed) listed.error().code = Errc::unavailable;
     co_return listed;
   }
-  co_return fail(Errc::unavailable, client_.error_of(reply, "").context);
+  const core::Error error = client_.error_of(reply, "");
+  co_return fail(Errc::unavailable, error.context, error.cause);
 }
 
 ports::Task<core::Result<ports::ObjectInfo>> S3Store::head(std::string name) {

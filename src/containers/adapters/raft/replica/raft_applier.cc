@@ -11,8 +11,8 @@ core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& ent
   if (entry.kind == kRaftCommand) {
     auto batch = decode_batch(entry.data);
     if (!batch) {
-      return core::fail(batch.error().code, fmt::format("entry {} of the Raft log: {}", index_ + 1,
-                                                        batch.error().context));
+      return core::fail(batch.error(), fmt::format("entry {} of the Raft log: {}", index_ + 1,
+                                                   batch.error().context));
     }
     bytes_since_snapshot_ += entry.data.size();
     first = log_.apply(std::move(*batch));
@@ -23,7 +23,7 @@ core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& ent
 
 core::Result<void> RaftApplier::restore(const RaftSnapshot& snapshot) {
   if (const auto restored = log_.restore(snapshot.bytes); !restored) {
-    return core::fail(restored.error().code,
+    return core::fail(restored.error(),
                       "cannot restore a Raft snapshot: " + restored.error().context);
   }
   index_ = snapshot.point.index;
