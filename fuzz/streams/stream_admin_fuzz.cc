@@ -1,7 +1,6 @@
 // Sends requests to the handlers of a stream node's admin listener. Each input gets a new simulated
 // cluster of two nodes. fuzz/base/api_script.h describes the input and the checks.
 
-#include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstdint>
 #include <string_view>
@@ -12,7 +11,7 @@
 #include "base/web/page_handler.h"
 #include "fuzz/base/api_script.h"
 #include "sim/streams/cluster.h"
-#include "streams/cli/server/node_admin.h"
+#include "streams/http/admin/node_admin.h"
 #include "streams/http/admin_handler.h"
 #include "streams/http/backup/backup_handler.h"
 #include "streams/http/balance/balance_handler.h"
@@ -41,13 +40,8 @@ void run_script(std::string_view script, sim::Cluster& cluster) {
   drivers::GroupHandler groups(streams, engine, coordinator, logic);
   drivers::CompactionOwnerHandler owner(groups, engine.context());
 
-  boost::asio::io_context unused_loop;
-  const adapters::HttpServer server(unused_loop);  // Only its statistics are read.
-  sim::SimLog log(world, cluster.shared().log, logic);
   drivers::TokenBook book(fuzz::admin_token());
-  const app::ServeOptions options{};
-  app::NodeAdmin service(node, server, log, book, options);
-  service.set_stopping();  // Otherwise POST /admin/fsck starts a thread that opens real stores.
+  drivers::NodeAdmin service(node);
   drivers::BackupCoordinator backups(engine.context());
   drivers::StreamTokenKeeper keeper(engine);
 

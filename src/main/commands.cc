@@ -4,6 +4,7 @@
 #include "base/cli/command.h"
 #include "main/command_line.h"
 #include "streams/cli/kafka/kafka_commands.h"
+#include "streams/cli/server/serve.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {

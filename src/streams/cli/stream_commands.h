@@ -5,7 +5,6 @@
 namespace app {
 
 // The top-level commands of the stream service.
-CommandSpec serve_command();
 std::vector<CommandSpec> stream_commands();
 std::vector<CommandSpec> admin_commands();
 CommandSpec abandon_wal_command();

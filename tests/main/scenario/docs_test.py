@@ -72,7 +72,7 @@ def test_the_command_line_reference_is_current():
 def test_the_reference_lists_every_stream_metric():
     page = (ROOT / "docs/reference/metrics.md").read_text()
     named = set(re.findall(r"clouduler_[a-z_]+[a-z]", re.sub(r"\n## Container nodes.*?(?=\n## |\Z)", "", page, flags=re.S)))
-    node = (ROOT / "src/streams/cli/server/node_admin.cc").read_text()
+    node = "".join(text for file in (ROOT / "src/streams").rglob("*.cc") if "metric::" in (text := file.read_text()))
     there = {"clouduler_" + name for name in re.findall(r'\b(?:counter|gauge)\(\s*"([a-z_]+)"', node)}
     there |= {"clouduler_" + name for name in re.findall(r'\badd\((?:counter|gauge), "([a-z_]+)"', node)}
     for folder in ("src/streams", "src/base"):

@@ -13,8 +13,8 @@
 #include "base/cli/command.h"
 #include "streams/adapters/sqlite/log_file.h"
 #include "streams/adapters/sqlite/sqlite_log.h"
-#include "streams/cli/admin/fsck_places.h"
-#include "streams/cli/admin/log_copy.h"
+#include "streams/cli/server/fsck/fsck_places.h"
+#include "streams/cli/server/log_copy.h"
 #include "streams/cli/server/serve_options.h"
 #include "streams/cli/stream_commands.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/adapters/files/directory_lock.h"
 #include "base/ports/command_log.h"
-#include "streams/cli/admin/log_copy.h"
+#include "streams/cli/server/log_copy.h"
 #include "streams/cli/server/serve_options.h"
 
 namespace app {

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "streams/cli/server/serve_options.h"
+#include "base/cli/command.h"
 
 namespace app {
 
-/// Runs a node until it is told to stop. Returns the exit status of the process: kDone after a
-/// clean stop, kUsage if it cannot be started as it was told, kFailed if it had to stop.
-int serve(const ServeOptions& options);
+/// `clouduler serve`. A second executable has only this command, so this folder must not depend on
+/// the rest of streams/cli.
+CommandSpec serve_command();
 
 }  // namespace app

@@ -11,7 +11,9 @@
 #include <utility>
 
 #include "base/cli/command.h"
+#include "base/cli/server/access_samples.h"
 #include "base/cli/server/allocator.h"
+#include "base/cli/server/process_samples.h"
 #include "base/cli/version.h"
 #include "base/ports/concurrency.h"
 #include "streams/adapters/chain/chain_store.h"
@@ -24,6 +26,7 @@
 #include "streams/cli/server/chain_place.h"
 #include "streams/cli/server/format1_start.h"
 #include "streams/cli/server/founding/first_start.h"
+#include "streams/cli/server/listener_samples.h"
 #include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/phase_file.h"
@@ -141,7 +144,7 @@ int StreamNode::run() {
       return complain("serve", done.error().context, is_broken ? kFailed : kUsage);
     }
   }
-  ports::spawn(logic_, live());
+  ports::spawn(logic_.get_executor(), live());
   logic_.run();
   if (was_cut_) {
     // A request that was cut may still hang between its network thread and this one. It holds
@@ -171,7 +174,7 @@ void StreamNode::make_kafka() {
   kafka_service_ = std::make_unique<drivers::KafkaService>(*node_->engine(), how);
   groups_ = std::make_unique<drivers::GroupCoordinator>(*node_->engine(), how.groups,
                                                         core::Random(draw_from_system()));
-  ports::spawn(logic_, groups_->run());
+  ports::spawn(logic_.get_executor(), groups_->run());
   transactions_ = std::make_unique<drivers::TransactionCoordinator>(*node_->engine(), *groups_,
                                                                     how.max_transaction_timeout);
   kafka_handler_ = std::make_unique<drivers::KafkaHandler>(
@@ -183,7 +186,6 @@ void StreamNode::make_kafka() {
 void StreamNode::serve_kafka() {
   adapters::FrameServer* server = listeners_.kafka();
   if (server == nullptr) return;
-  admin_->show_kafka(*kafka_handler_, *server);
   server->serve(doorkeeper_.before_kafka(*kafka_handler_));
 }
 
@@ -297,11 +299,10 @@ ports::Task<core::Result<void>> StreamNode::start() {
   make_kafka();
   // If this fails, the first producer that needs an ID retries it.
   if (kafka_service_ && engine.has_wal()) (void)co_await kafka_service_->reserve_producer_ids();
-  admin_ = std::make_unique<NodeAdmin>(*node_, server, *log_, doorkeeper_.book(), options_);
-  admin_->show_certificate(listeners_.certificate());
+  make_admin();
   admin_handler_ = std::make_unique<drivers::AdminHandler>(*admin_, executor, metrics_);
   backups_ = std::make_unique<drivers::BackupCoordinator>(engine.context());
-  ports::spawn(logic_, backups_->run());
+  ports::spawn(logic_.get_executor(), backups_->run());
   // From here on a signal asks for a stop; before, it ends the process at once.
   guard_.arm([this](int number) { asio::post(logic_, [this, number] { on_signal(number); }); },
              options_.shutdown_drain + options_.shutdown_timeout + kStopSlack);
@@ -368,6 +369,23 @@ ports::HttpHandler& StreamNode::admin_front() {
   return *admin_front_;
 }
 
+void StreamNode::make_admin() {
+  drivers::NodeAdminOptions admin{options_.cluster_id, options_.newest_format,
+                                  listeners_.kafka() != nullptr};
+  admin.add_samples = [this](std::vector<drivers::Sample>& samples) {
+    const auto end = std::back_inserter(samples);
+    std::ranges::move(process_samples(), end);
+    add_http_samples(samples, listeners_.http());
+    std::ranges::move(access_samples(doorkeeper_.book(), listeners_.certificate()), end);
+    if (kafka_handler_) add_kafka_samples(samples, *kafka_handler_, *listeners_.kafka());
+  };
+  admin.begin_fsck = [this] {
+    fsck_ = std::make_unique<OnlineFsck>(logic_.get_executor(), *log_, options_);
+  };
+  admin.fsck = [this] { return fsck_ ? fsck_->facts() : drivers::FsckFacts(); };
+  admin_ = std::make_unique<drivers::NodeAdmin>(*node_, std::move(admin));
+}
+
 void StreamNode::make_node() {
   drivers::NodeOptions node;
   node.node = options_.node_id;
@@ -416,7 +434,8 @@ ports::Task<void> StreamNode::stop() {
     spdlog::warn("--shutdown-timeout-sec has passed: cut the connections that did not end in time");
   backups_->stop();
   guard_.enter("a running fsck to end");
-  while (!admin_->end_fsck()) co_await timers_.sleep_until(timers_.now() + kCheckPause);
+  if (fsck_) fsck_->give_up();
+  while (admin_->fsck().is_running) co_await timers_.sleep_until(timers_.now() + kCheckPause);
   guard_.enter("storage to accept buffered records");
   if (const auto stopped = co_await node_->stop_engine(); !stopped) {
     // Nothing is lost: the write-ahead log has it, and the next start replays it.

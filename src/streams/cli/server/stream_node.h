@@ -16,9 +16,10 @@
 #include "streams/adapters/worker/background_worker.h"
 #include "streams/cli/server/descriptors.h"
 #include "streams/cli/server/doorkeeper.h"
+#include "streams/cli/server/fsck/online_fsck.h"
 #include "streams/cli/server/listeners.h"
-#include "streams/cli/server/node_admin.h"
 #include "streams/cli/server/serve_options.h"
+#include "streams/http/admin/node_admin.h"
 #include "streams/http/admin_handler.h"
 #include "streams/http/backup/backup_handler.h"
 #include "streams/http/balance/balance_handler.h"
@@ -70,6 +71,7 @@ class StreamNode {
   ports::Task<void> live();
   ports::Task<core::Result<void>> start();
   void make_node();
+  void make_admin();
   ports::HttpHandler& front();
   ports::HttpHandler& admin_front();
   ports::Task<void> stop();
@@ -112,7 +114,8 @@ class StreamNode {
   std::unique_ptr<drivers::TransactionCoordinator> transactions_;
   std::unique_ptr<drivers::KafkaHandler> kafka_handler_;
   std::unique_ptr<drivers::GroupHandler> group_handler_;
-  std::unique_ptr<NodeAdmin> admin_;
+  std::unique_ptr<OnlineFsck> fsck_;  // The latest one.
+  std::unique_ptr<drivers::NodeAdmin> admin_;
   std::unique_ptr<drivers::AdminHandler> admin_handler_;
   std::unique_ptr<drivers::BalanceHandler> balance_handler_;
   std::unique_ptr<drivers::CompactionHandler> compaction_handler_;

@@ -1,8 +1,7 @@
-#include "streams/cli/server/node_admin.h"
+#include "streams/http/admin/node_admin.h"
 
 #include <fmt/format.h>
 
-#include <boost/asio/io_context.hpp>
 #include <optional>
 
 #include "tests/streams/sim/stream_cluster_world.h"
@@ -12,24 +11,14 @@ namespace {
 
 class NodeAdminTest : public StreamClusterWorld {
  protected:
-  /// What answers on that node's admin listener. Nothing listens here.
-  app::NodeAdmin admin(core::NodeId id) {
-    return app::NodeAdmin(*node(id).node(), server_, way_to_log_, tokens_, options_);
-  }
-
- private:
-  boost::asio::io_context loop_;
-  const adapters::HttpServer server_{loop_};
-  SimLog way_to_log_{world, log, loop_.get_executor()};
-  drivers::TokenBook tokens_;
-  const app::ServeOptions options_{};
+  drivers::NodeAdmin admin(core::NodeId id) { return drivers::NodeAdmin(*node(id).node()); }
 };
 
 // S15. The program ends as soon as the node says that its life is over, so this is its last word.
 TEST_F(NodeAdminTest, AFencedNodeIsCalledSoByItselfAndByTheOthers) {
   start(kFirst);
   start(kSecond);
-  app::NodeAdmin of_first = admin(kFirst);
+  drivers::NodeAdmin of_first = admin(kFirst);
   EXPECT_TRUE(of_first.readiness().ready);
   std::optional<drivers::Readiness> last;
   node(kFirst).on_give_up = [&](const core::Error&) { last = of_first.readiness(); };
@@ -41,7 +30,7 @@ TEST_F(NodeAdminTest, AFencedNodeIsCalledSoByItselfAndByTheOthers) {
   EXPECT_TRUE(last->fenced);
   EXPECT_FALSE(last->ready);
   EXPECT_EQ(last->reason, "the node was fenced");
-  app::NodeAdmin of_second = admin(kSecond);
+  drivers::NodeAdmin of_second = admin(kSecond);
   const std::vector<drivers::NodeFacts> nodes = world.run(kSecond, of_second.nodes());
   ASSERT_EQ(nodes.size(), 2u);
   EXPECT_TRUE(nodes[0].fenced);
@@ -55,7 +44,7 @@ TEST_F(NodeAdminTest, TopicsAreListedAPageAtATimeWhateverLiesBetweenThem) {
     ASSERT_TRUE(client.create(name)) << name;
   }
   ASSERT_TRUE(client.append("a/1", "text"));
-  app::NodeAdmin asked = admin(kFirst);
+  drivers::NodeAdmin asked = admin(kFirst);
   std::string found;
   durable::ListQuery wanted;
   wanted.limit = 2;
@@ -93,7 +82,7 @@ TEST_F(NodeAdminTest, WhatWasGivenUpWithALogIsListedByEveryNodeAndAfterAStart) {
   node(kSecond).crash();
   for (const core::NodeId id : {kSecond, kThird}) {
     start(id);
-    app::NodeAdmin asked = admin(id);
+    drivers::NodeAdmin asked = admin(id);
     const drivers::ClusterFacts facts = world.run(id, asked.cluster());
     ASSERT_EQ(facts.damage.size(), 1u);
     EXPECT_NE(facts.damage.front().find("stream /a: any acknowledged records from record 0 on"),
@@ -108,6 +97,51 @@ TEST_F(NodeAdminTest, WhatWasGivenUpWithALogIsListedByEveryNodeAndAfterAStart) {
     };
     EXPECT_TRUE(world.run_until([&] { return given_up() == 1; }, seconds(1)));
   }
+}
+
+TEST_F(NodeAdminTest, ATransferPinsTheStreamUnlessTheOperatorDeclines) {
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("a"));
+  start(kSecond);
+  world.run_for(seconds(1));
+  drivers::NodeAdmin asked = admin(kFirst);
+  ASSERT_TRUE(world.run(kFirst, asked.transfer("a", kSecond, true)));
+  ASSERT_TRUE(world.run_until([&] { return owner(kFirst, "a") == kSecond; }, seconds(10)));
+  EXPECT_EQ(asked.stream("a")->pinned_to, kSecond);
+  ASSERT_TRUE(world.run(kFirst, asked.transfer("a", kFirst, false)));
+  ASSERT_TRUE(world.run_until([&] { return owner(kFirst, "a") == kFirst; }, seconds(10)));
+  EXPECT_FALSE(asked.stream("a")->pinned_to);
+}
+
+TEST_F(NodeAdminTest, ChangesOfUnknownStreamsAndNodesAreRefused) {
+  start(kFirst);
+  ASSERT_TRUE(client(kFirst).create("a"));
+  drivers::NodeAdmin asked = admin(kFirst);
+  for (const auto& done : {world.run(kFirst, asked.transfer("b", kFirst, true)),
+                           world.run(kFirst, asked.transfer("a", kThird, true)),
+                           world.run(kFirst, asked.set_slots(kThird, 2))}) {
+    ASSERT_FALSE(done);
+    EXPECT_EQ(done.error().code, core::Errc::not_found);
+  }
+  ASSERT_TRUE(world.run(kFirst, asked.set_slots(kFirst, 4)));
+  EXPECT_EQ(world.run(kFirst, asked.nodes()).at(0).slots, 4u);
+}
+
+TEST_F(NodeAdminTest, NoFsckBeginsDuringAnotherOrDuringShutdown) {
+  start(kFirst);
+  drivers::FsckFacts fsck;
+  int begun = 0;
+  drivers::NodeAdminOptions hooks;
+  hooks.begin_fsck = [&] { ++begun; };
+  hooks.fsck = [&] { return fsck; };
+  drivers::NodeAdmin asked(*node(kFirst).node(), hooks);
+  asked.begin_fsck();
+  fsck.is_running = true;
+  asked.begin_fsck();
+  fsck.is_running = false;
+  asked.set_stopping();
+  asked.begin_fsck();
+  EXPECT_EQ(begun, 1);
 }
 
 }  // namespace

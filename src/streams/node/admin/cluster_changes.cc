@@ -1,3 +1,5 @@
+#include "streams/node/admin/cluster_changes.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,12 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "streams/cli/server/node_admin.h"
 #include "streams/model/balance/node_status.h"
 
-// What an operator has the cluster do.
-
-namespace app {
+namespace drivers {
 namespace {
 
 // A node that has just been upgraded is ready before it has uploaded its previous WAL.
@@ -30,8 +29,9 @@ bool waits_only_for_wals(const cluster::Nodes& nodes, std::uint32_t level) {
 
 }  // namespace
 
-ports::Task<core::Result<void>> NodeAdmin::transfer(std::string name, core::NodeId to, bool pins) {
-  const stream::ViewPtr view = context().view();
+ports::Task<core::Result<void>> request_transfer(Node& self, std::string name, core::NodeId to,
+                                                 bool pins) {
+  const stream::ViewPtr view = self.proposer().view();
   const core::StreamId* id = view->names.find(name);
   if (id == nullptr)
     co_return core::fail(core::Errc::not_found, "there is no stream '" + name + "'");
@@ -41,16 +41,16 @@ ports::Task<core::Result<void>> NodeAdmin::transfer(std::string name, core::Node
         fmt::format("node {0} is draining; run `clouduler admin drain {0} --undo` first", raw(to)));
   }
   std::vector<stream::Command> commands;
-  commands.emplace_back(stream::TransferStream{.life = context().life, .stream = *id, .to = to});
+  commands.emplace_back(stream::TransferStream{.life = self.life(), .stream = *id, .to = to});
   if (pins && stream::supports_balancing(*view)) {
     // In one batch with the transfer, so that no balancing step can come between the two.
-    commands.emplace_back(stream::PinStream{.life = context().life, .stream = *id, .node = to});
+    commands.emplace_back(stream::PinStream{.life = self.life(), .stream = *id, .node = to});
   }
-  CO_TRY(const auto outcomes, co_await node_.proposer().propose_all(std::move(commands)));
+  CO_TRY(const auto outcomes, co_await self.proposer().propose_all(std::move(commands)));
   const cmdlog::Outcome outcome = outcomes.front();
   if (outcome.holds() && !pins && stream::supports_balancing(*view)) {
-    const stream::Command unpin = stream::PinStream{.life = context().life, .stream = *id};
-    CO_TRY_VOID(co_await node_.proposer().propose(unpin));
+    const stream::Command unpin = stream::PinStream{.life = self.life(), .stream = *id};
+    CO_TRY_VOID(co_await self.proposer().propose(unpin));
   }
   using cmdlog::Verdict;
   if (outcome.holds()) co_return core::Result<void>{};
@@ -70,13 +70,13 @@ ports::Task<core::Result<void>> NodeAdmin::transfer(std::string name, core::Node
                        "write-ahead log is recovered");
 }
 
-ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uint32_t slots) {
-  if (context().view()->balance.mode_of(node) == stream::NodeMode::removed) {
+ports::Task<core::Result<void>> set_node_slots(Node& self, core::NodeId node, std::uint32_t slots) {
+  if (self.proposer().view()->balance.mode_of(node) == stream::NodeMode::removed) {
     co_return core::fail(core::Errc::not_found, "there is no node " + std::to_string(raw(node)));
   }
   const stream::Command command =
-      cluster::SetSlots{.by = context().life, .node = node, .slots = slots};
-  CO_TRY(const cmdlog::Outcome outcome, co_await node_.proposer().propose(command));
+      cluster::SetSlots{.by = self.life(), .node = node, .slots = slots};
+  CO_TRY(const cmdlog::Outcome outcome, co_await self.proposer().propose(command));
   if (outcome.holds()) co_return core::Result<void>{};
   if (outcome.verdict == cmdlog::Verdict::not_found) {
     co_return core::fail(core::Errc::not_found, "there is no node " + std::to_string(raw(node)));
@@ -87,22 +87,22 @@ ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uin
       std::string("the command log rejected the change: ") + cmdlog::name_of(outcome.verdict));
 }
 
-ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
-  const std::uint32_t level = options_.newest_format;
-  ports::Timers& timers = context().ports.timers;
+ports::Task<core::Result<std::uint32_t>> raise_format_level(Node& self, ports::Timers& timers,
+                                                            std::uint32_t level,
+                                                            const bool& is_stopping) {
   const core::Time deadline = timers.now() + kOldWalTimeout;
-  while (!is_stopping_ && timers.now() < deadline &&
-         waits_only_for_wals(context().view()->nodes, level)) {
+  while (!is_stopping && timers.now() < deadline &&
+         waits_only_for_wals(self.proposer().view()->nodes, level)) {
     co_await timers.sleep_until(timers.now() + kOldWalPollInterval);
   }
-  const stream::Command command = cluster::SetFormatLevel{.by = context().life, .level = level};
-  CO_TRY(const cmdlog::Outcome outcome, co_await node_.proposer().propose(command));
+  const stream::Command command = cluster::SetFormatLevel{.by = self.life(), .level = level};
+  CO_TRY(const cmdlog::Outcome outcome, co_await self.proposer().propose(command));
   if (outcome.holds()) co_return level;
   if (outcome.verdict != cmdlog::Verdict::changed_since) {
     co_return core::fail(core::Errc::unavailable, "this node is fenced");
   }
   std::string old;
-  const stream::ViewPtr view = context().view();
+  const stream::ViewPtr view = self.proposer().view();
   for (const auto& [id, row] : view->nodes.rows) {
     if (row.fenced || row.newest_format >= level) continue;
     old += fmt::format("{}node {} ({})", old.empty() ? "" : ", ", raw(id), row.build);
@@ -121,25 +121,4 @@ ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
       "a write-ahead log written by an older release is not recovered yet: " + old);
 }
 
-core::WallMs NodeAdmin::believe_clock() {
-  drivers::ExpiryClock& clock = node_.engine()->context().clock;
-  const core::WallMs doubted = clock.doubted();
-  clock.believe();
-  return doubted;
-}
-
-void NodeAdmin::begin_fsck() {
-  if (is_stopping_ || fsck().is_running) return;
-  fsck_ = std::make_unique<OnlineFsck>(context().ports.executor, log_, options_);
-}
-
-drivers::FsckFacts NodeAdmin::fsck() {
-  return fsck_ ? fsck_->facts() : drivers::FsckFacts();
-}
-
-bool NodeAdmin::end_fsck() {
-  if (fsck_) fsck_->give_up();
-  return !fsck().is_running;
-}
-
-}  // namespace app
+}  // namespace drivers

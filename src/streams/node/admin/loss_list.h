@@ -9,7 +9,7 @@
 #include "base/ports/task.h"
 #include "streams/model/state/view.h"
 
-namespace app {
+namespace drivers {
 
 /// What was given up together with write-ahead logs (`clouduler admin abandon-wal`), as the command
 /// log has it: so every node says the same, also after a start. What was trimmed since is nobody's
@@ -39,4 +39,4 @@ class LossCount {
   std::shared_ptr<Known> known_ = std::make_shared<Known>();  // A walk may outlive this.
 };
 
-}  // namespace app
+}  // namespace drivers

@@ -1,4 +1,4 @@
-#include "streams/cli/admin/loss_list.h"
+#include "streams/node/admin/loss_list.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include "base/drivers/slice.h"
 #include "base/ports/concurrency.h"
 
-namespace app {
+namespace drivers {
 namespace {
 
 constexpr std::size_t kMostLines = 1'000;
@@ -17,7 +17,7 @@ constexpr std::size_t kMostLines = 1'000;
 ports::Task<LossList> losses_in(stream::ViewPtr view, ports::asio::any_io_executor executor) {
   LossList found;
   if (view->nodes.abandoned.empty()) co_return found;
-  drivers::Slice slice(executor);
+  Slice slice(executor);
   for (const auto& [id, row] : view->streams) {
     if (slice.is_full()) co_await slice.pause();
     if (row.deleted || !row.loss || row.start > row.loss->offset) continue;
@@ -48,4 +48,4 @@ ports::Task<void> LossCount::count(stream::ViewPtr view, ports::asio::any_io_exe
   known->is_counting = false;
 }
 
-}  // namespace app
+}  // namespace drivers

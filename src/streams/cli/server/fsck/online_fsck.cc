@@ -1,4 +1,4 @@
-#include "streams/cli/server/online_fsck.h"
+#include "streams/cli/server/fsck/online_fsck.h"
 
 #include <boost/asio/co_spawn.hpp>
 #include <chrono>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/ports/concurrency.h"
-#include "streams/cli/admin/fsck_places.h"
+#include "streams/cli/server/fsck/fsck_places.h"
 
 namespace app {
 namespace {

@@ -1,4 +1,4 @@
-#include "streams/cli/admin/log_copy.h"
+#include "streams/cli/server/log_copy.h"
 
 #include <fmt/format.h>
 

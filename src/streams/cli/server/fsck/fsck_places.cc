@@ -1,4 +1,4 @@
-#include "streams/cli/admin/fsck_places.h"
+#include "streams/cli/server/fsck/fsck_places.h"
 
 #include <memory>
 #include <mutex>
