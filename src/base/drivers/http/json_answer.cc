@@ -25,4 +25,9 @@ core::HttpResponse error_answer(unsigned status, std::string_view code, std::str
   return json_answer(status, Json{{"error", code}, {"message", std::move(message)}});
 }
 
+core::HttpResponse error_answer(const core::Error& error, http::ErrorOverrides overrides) {
+  const http::ErrorStatus mapped = http::status_of(error.code, overrides);
+  return error_answer(mapped.status, mapped.code, error.context);
+}
+
 }  // namespace drivers

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/http/error_status.h"
 #include "base/http/http_message.h"
 
 namespace drivers {
@@ -15,5 +16,8 @@ core::HttpResponse json_answer(unsigned status, const nlohmann::ordered_json& js
 
 /// `{"error": code, "message": text}`.
 core::HttpResponse error_answer(unsigned status, std::string_view code, std::string message);
+
+/// The same, with the status and code of http::status_of().
+core::HttpResponse error_answer(const core::Error& error, http::ErrorOverrides overrides = {});
 
 }  // namespace drivers
