@@ -195,8 +195,8 @@ core::Bytes PiecePacker::pack(std::string_view text) {
 
 core::Bytes PiecePacker::head() {
   // Of RFC 1952: deflate, no name, no time, from an unknown system.
-  static constexpr std::string_view kHead("\x1f\x8b\x08\0\0\0\0\0\0\xff", 10);
-  return core::Bytes(std::shared_ptr<const void>(), kHead);
+  static constexpr std::string_view kHeader("\x1f\x8b\x08\0\0\0\0\0\0\xff", 10);
+  return core::Bytes(std::shared_ptr<const void>(), kHeader);
 }
 
 void PackedSum::add(std::string_view text) {

@@ -34,7 +34,7 @@ std::string_view name_of(core::HttpMethod method) {
 }
 
 /// Whether it is written down who asked for it.
-bool is_change(const core::HttpRequest& request, const std::vector<Need>& needs) {
+bool is_audited(const core::HttpRequest& request, const std::vector<Need>& needs) {
   const bool is_read =
       request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
   return std::any_of(needs.begin(), needs.end(), [is_read](const Need& need) {
@@ -44,7 +44,7 @@ bool is_change(const core::HttpRequest& request, const std::vector<Need>& needs)
 }
 
 void write_down(core::HttpRequest& request, const std::vector<Need>& needs, std::string_view who) {
-  if (!is_change(request, needs)) return;
+  if (!is_audited(request, needs)) return;
   if (request.fields.has("Upgrade")) set_caller(request, who);
   spdlog::info("audit: {} requested {} {}", who, name_of(request.method), request.target);
 }

@@ -16,18 +16,18 @@ JsonTask revoke_access_token(TokenKeeper& keeper, const TokenBook& book,
                              const JsonRequest& request);
 
 /// The routes for access tokens, which both services have. `list` is a path such as
-/// `/admin/tokens`, and `one` is that path followed by `/{name...}`. `Context` has the references
+/// `/admin/tokens`, and `one` is that path followed by `/{name...}`. `Context` has the pointers
 /// `token_keeper` and `token_book`.
 template <class Context>
 RouteSection<Context> token_routes(std::string_view list, std::string_view one) {
   constexpr std::size_t kMaxBodyBytes = 1 << 20;  // A valid token is far smaller.
   static constexpr std::array kErrors{http::ErrorStatus{core::Errc::full, 503}};
-  const auto get = [](Context& api, JsonRequest&) { return list_access_tokens(api.token_book); };
+  const auto get = [](Context& api, JsonRequest&) { return list_access_tokens(*api.token_book); };
   const auto create = [](Context& api, JsonRequest& request) {
-    return create_access_token(api.token_keeper, request);
+    return create_access_token(*api.token_keeper, request);
   };
   const auto revoke = [](Context& api, JsonRequest& request) {
-    return revoke_access_token(api.token_keeper, api.token_book, request);
+    return revoke_access_token(*api.token_keeper, *api.token_book, request);
   };
   // clang-format off
   return {"Access tokens", {
