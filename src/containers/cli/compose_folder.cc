@@ -29,11 +29,6 @@ container::Texts own_variables() {
     if (equals == std::string_view::npos || equals == 0) continue;
     variables[std::string(pair.substr(0, equals))] = pair.substr(equals + 1);
   }
-  for (const char* name :
-       {container::compose::kMoreFilesVariable, container::compose::kEnvFilesVariable,
-        container::compose::kSwarmVariable}) {
-    variables.erase(name);  // The flags set them.
-  }
   return variables;
 }
 
@@ -68,18 +63,19 @@ core::Result<std::string> read_named_file(const std::string& file) {
   return std::move(*text);
 }
 
-/// Reads `files` and lists their project paths in `variable`.
-core::Result<void> add_named_files(const std::vector<std::string>& files, const char* variable,
-                                   ProjectFiles& project, container::Texts& variables) {
+/// Reads `files` and returns their project paths.
+core::Result<container::Words> add_named_files(const std::vector<std::string>& files,
+                                               ProjectFiles& project) {
+  container::Words paths;
   for (const std::string& file : files) {
     TRY(std::string text, read_named_file(file));
     const std::string path = project.add_named(file, std::move(text));
     if (path.find('\n') != std::string::npos) {
       return core::fail(core::Errc::invalid, "a file name contains a line break: rename " + file);
     }
-    variables[variable] += path + "\n";
+    paths.push_back(path);
   }
-  return {};
+  return paths;
 }
 
 /// `docker compose` merges these files only if no file is named, and so does Clouduler.
@@ -108,11 +104,13 @@ core::Result<ComposeProject> load_named_files(ComposeOptions options,
       ProjectFiles(fs::path(first).parent_path(), options.allows_outside, options.find_deployed),
       {}};
   container::Texts variables = own_variables();
-  TRY_VOID(add_named_files(options.files, container::compose::kMoreFilesVariable, project.files,
-                           variables));
-  TRY_VOID(add_named_files(options.env_files, container::compose::kEnvFilesVariable, project.files,
-                           variables));
-  if (options.is_swarm) variables[container::compose::kSwarmVariable] = "true";
+  // The environment sets only the location of volumes, and flags set the rest.
+  container::compose::StackSettings settings;
+  settings.volumes = container::compose::decode_settings(variables).volumes;
+  TRY(settings.override_files, add_named_files(options.files, project.files));
+  TRY(settings.env_files, add_named_files(options.env_files, project.files));
+  if (options.is_swarm) settings.is_swarm = true;
+  encode_settings(settings, variables);
   if (!options.profiles.empty()) {
     variables["COMPOSE_PROFILES"] = fmt::format("{}", fmt::join(options.profiles, ","));
   }

@@ -33,7 +33,9 @@ ApiJson stack_body(const StackBackup& stack) {
     files[path] = drivers::file_json({file.content, file.is_executable});
   }
   container::Texts variables = stack.inputs->variables;
-  variables.try_emplace(container::compose::kVolumesVariable);  // Not the cluster's default.
+  auto settings = container::compose::decode_settings(variables);
+  if (!settings.volumes) settings.volumes = "";  // Not the cluster's default.
+  encode_settings(settings, variables);
   variables.try_emplace(container::compose::kProjectVariable);  // Unset, if it was unset.
   ApiJson body{{"compose", stack.source}, {"variables", variables}, {"files", std::move(files)}};
   body["cluster_network"] = stack.network.has_value();  // As it was, whatever the settings are.
@@ -43,7 +45,7 @@ ApiJson stack_body(const StackBackup& stack) {
 }
 
 std::string sent_images_note(const std::string& name, const StackBackup& stack) {
-  if (!stack.inputs->variables.contains(drivers::kImageIdsVariable)) return "";
+  if (container::compose::decode_settings(stack.inputs->variables).image_ids.empty()) return "";
   return fmt::format(
       "stack {0} uses built or sent images, which are not in the backup. If no node has them any "
       "more, its instances wait until you run `clouduler stack deploy {0}` in the project "

@@ -166,7 +166,7 @@ core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const st
   DeployedStack stack;
   stack.source = response->value("compose", "");
   stack.has_merged =
-      response->value("variables", Names()).contains(container::compose::kMoreFilesVariable);
+      container::compose::settings_in_use(response->value("variables", Names())).has_override_files;
   const ApiJson files = response->value("files", ApiJson());
   stack.are_files_listed = files.is_array();
   stack.files = files.is_array() ? files.get<Names>() : files_named_in(stack.source);

@@ -56,10 +56,7 @@ void read_stack_options(const Place& root) {
       }
     }
   }
-  if (reading.variables.contains(kSwarmVariable) &&
-      *reading.find_variable(kSwarmVariable) == "true") {
-    reading.is_swarm = true;
-  }
+  if (reading.settings.is_swarm == true) reading.is_swarm = true;
 }
 
 /// Whether one of its profiles was chosen; who has none always runs.
@@ -76,7 +73,6 @@ bool is_chosen(const Place& service, const std::string& chosen) {
 void read_services(const Place& root, const Place& place) {
   if (!check_map(place)) return;
   Reading& reading = place.reading();
-  reading.find_variable(kVolumesVariable);  // Kept with the stack, for volumes that it gets later.
   const std::string* const variable = reading.find_variable("COMPOSE_PROFILES");
   const std::string chosen = variable == nullptr ? "" : *variable;
   std::map<std::string, ReadService> services;
@@ -169,6 +165,7 @@ ParsedStack conclude(Reading reading) {
       parsed.unset_variables.insert(name);
     }
   }
+  copy_parser_settings(reading.variables, parsed.variables);
   for (const std::string& name : reading.secret_variables) {
     parsed.secret_variables[name] = reading.variables.at(name);
   }
@@ -196,6 +193,7 @@ ParsedStack parse_compose(std::string_view text, const Texts& variables, const F
   Reading reading;
   reading.files = with_read_limit(files);
   reading.variables = variables;
+  reading.settings = decode_settings(variables);
   bool is_project_default = false;
   reading.stack_name = stack_name;
   auto tree = read_yaml(text);

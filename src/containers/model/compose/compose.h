@@ -11,21 +11,8 @@
 
 namespace container::compose {
 
-/// The variable that says where plain named volumes lie, as `DRIVE/PATH`: each in a folder of its
-/// name below that. Without it they are Docker's (rule Q13).
-inline constexpr const char* kVolumesVariable = "CLOUDULER_VOLUMES";
-
 /// The variable that holds the stack's name, unless the caller or `.env` sets it.
 inline constexpr const char* kProjectVariable = "COMPOSE_PROJECT_NAME";
-
-// The command line passes its flags as these variables, which are stored with the stack.
-
-/// Project paths of the compose files that are merged into the first one, one per line.
-inline constexpr const char* kMoreFilesVariable = "CLOUDULER_COMPOSE_OVERRIDES";
-/// Project paths of the files that replace `.env`, one per line.
-inline constexpr const char* kEnvFilesVariable = "CLOUDULER_COMPOSE_ENV_FILES";
-/// `true` selects Swarm's defaults.
-inline constexpr const char* kSwarmVariable = "CLOUDULER_SWARM";
 
 struct ParsedStack {
   StackSpec spec;                     // Worth something only if there are no errors.
@@ -47,7 +34,8 @@ struct ParsedStack {
 /// asked for.
 ///
 /// `variables` come before those of the `.env` beside the file. COMPOSE_PROFILES among them chooses
-/// profiles (`a,b` or `*`). `stack_name`, unless empty, is the default of kProjectVariable.
+/// profiles (`a,b` or `*`), and they include the encoded StackSettings, as do those of the result.
+/// `stack_name`, unless empty, is the default of kProjectVariable.
 /// Every service of the result has a network or a network_mode. Port and endpoint modes are as the
 /// file has them: pass the spec through choose_network() before storing or comparing it.
 ParsedStack parse_compose(std::string_view text, const Texts& variables, const Files& files,

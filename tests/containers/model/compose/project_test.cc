@@ -59,7 +59,7 @@ TEST(ComposeProjectTest, FurtherFilesAreMergedAndStoredWithTheStack) {
       {{"more.yaml",
         "services: {a: {command: [z], environment: {B: '3'}, ports: !reset [],"
         " cap_add: !override [CHOWN], volumes: ['/c:/data']}}"}},
-      {{kMoreFilesVariable, "more.yaml\n"}});
+      {{"CLOUDULER_COMPOSE_OVERRIDES", "more.yaml\n"}});
   ASSERT_EQ(messages_of(parsed), "");
   const ServiceSpec& service = parsed.spec.services.at("a");
   EXPECT_EQ(service.command, Words{"z"});
@@ -68,7 +68,7 @@ TEST(ComposeProjectTest, FurtherFilesAreMergedAndStoredWithTheStack) {
   EXPECT_EQ(service.cap_add, Words{"CHOWN"});
   ASSERT_EQ(service.mounts.size(), 2u);
   EXPECT_EQ(service.mounts[0].source, "/c");
-  EXPECT_TRUE(parsed.variables.contains(kMoreFilesVariable));
+  EXPECT_EQ(decode_settings(parsed.variables).override_files, Words{"more.yaml"});
 }
 
 TEST(ComposeProjectTest, AnErrorNamesTheFileThatHasIt) {
@@ -146,7 +146,7 @@ TEST(ComposeProjectTest, SwarmDefaultsApplyOnlyWhenSelected) {
   EXPECT_EQ(plain.spec.services.at("a").restart.when, RestartWhen::never);
   EXPECT_TRUE(plain.spec.services.at("a").has_placeholders);
 
-  const ParsedStack swarm = parse(text, {}, {{kSwarmVariable, "true"}});
+  const ParsedStack swarm = parse(text, {}, {{"CLOUDULER_SWARM", "true"}});
   EXPECT_EQ(messages_of(swarm), "");
   EXPECT_EQ(swarm.spec.services.at("a").restart.when, RestartWhen::always);
   EXPECT_TRUE(swarm.spec.services.at("a").replaces_unhealthy);

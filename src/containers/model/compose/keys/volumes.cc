@@ -182,8 +182,8 @@ void set_relative_bind(const Place& place, std::string_view source, Mount& mount
 }
 
 void set_stack_volume(const Place& place, const std::string& key, Mount& mount) {
-  const std::string* const folder = place.reading().find_variable(kVolumesVariable);
-  if (folder == nullptr || folder->empty()) {
+  const std::optional<std::string>& folder = place.reading().settings.volumes;
+  if (!folder || folder->empty()) {
     mount.kind = MountKind::volume;
     mount.source = key;
     place.reading().stack.volumes.try_emplace(key);

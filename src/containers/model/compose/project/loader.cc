@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -22,12 +21,8 @@
 namespace container::compose {
 namespace {
 
-/// The lines of a variable that only the caller can set. It is stored with the stack.
-Words listed_paths(Reading& reading, const std::string& variable) {
-  if (!reading.variables.contains(variable)) return {};
-  Words paths;
-  std::istringstream lines(*reading.find_variable(variable));
-  for (std::string line; std::getline(lines, line);) paths.push_back(project_path("", line));
+Words as_project_paths(Words paths) {
+  for (std::string& path : paths) path = project_path("", path);
   return paths;
 }
 
@@ -73,7 +68,7 @@ class Loader {
     const Scope scope;
     fill_in_variables(root, reading_);
     resolve(root, scope);
-    for (const std::string& path : more_files_) {
+    for (const std::string& path : as_project_paths(reading_.settings.override_files)) {
       if (auto file = load_file(Node(), path, scope)) merge_nodes(root, std::move(*file), "");
     }
     drop_resets(root);
@@ -306,7 +301,6 @@ class Loader {
   }
 
   Reading& reading_;
-  const Words more_files_ = listed_paths(reading_, kMoreFilesVariable);
   Words open_files_;
   std::vector<const Node*> open_services_;
   std::size_t files_ = 0;
@@ -318,7 +312,7 @@ class Loader {
 }  // namespace
 
 void load_env_files(Reading& reading) {
-  Words paths = listed_paths(reading, kEnvFilesVariable);
+  Words paths = as_project_paths(reading.settings.env_files);
   const bool is_default = paths.empty();
   if (is_default) paths.emplace_back(".env");
   if (paths.size() > kMaxComposeFiles) {
@@ -344,8 +338,11 @@ void load_env_files(Reading& reading) {
     reading.say({Severity::error, 0, 0, path, too_much()});
     return;
   }
-  variables.erase(kMoreFilesVariable);
+  // An env file cannot select files or images.
+  const StackSettings found = decode_settings(variables);
+  encode_settings({.volumes = found.volumes, .is_swarm = found.is_swarm}, variables);
   reading.variables.merge(variables);
+  reading.settings = decode_settings(reading.variables);
 }
 
 bool load_project(Node& root, Reading& reading) {

@@ -12,6 +12,7 @@
 
 #include "base/core/result.h"
 #include "containers/model/compose/build_spec.h"
+#include "containers/model/compose/stack_settings.h"
 #include "containers/model/compose/syntax/message.h"
 #include "containers/model/compose/syntax/node.h"
 #include "containers/model/spec/service_spec.h"
@@ -33,6 +34,7 @@ using Files = std::function<core::Result<NearbyFile>(const std::string& path)>;
 struct Reading {
   Files files;
   Texts variables;
+  StackSettings settings;
   StackSpec stack;                         // What has been read of it.
   std::map<std::string, Mount> volumes;    // What a service mounts that names one of `volumes:`.
   std::map<std::string, bool> configs;     // Those of `configs:`, and whether a service uses them.

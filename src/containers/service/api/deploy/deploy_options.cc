@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sstream>
 #include <string_view>
 
 #include "containers/model/compose/limits.h"
@@ -21,24 +20,17 @@ bool is_image_id_text(std::string_view text) {
          text.find_first_not_of("0123456789abcdef", kPrefix.size()) == std::string_view::npos;
 }
 
-core::Result<container::Texts> requested_image_ids(const ApiJson& asked,
-                                                   const container::Texts& variables) {
+core::Result<container::Texts> requested_image_ids(
+    const ApiJson& asked, const container::compose::StackSettings& settings) {
+  const auto given = asked.find("image_ids");
+  if (given == asked.end()) return settings.image_ids;
+  if (!given->is_object()) {
+    return core::fail(core::Errc::invalid,
+                      "'image_ids' must be an object with a service's name as each key");
+  }
   container::Texts ids;
-  if (const auto given = asked.find("image_ids"); given != asked.end()) {
-    if (!given->is_object()) {
-      return core::fail(core::Errc::invalid,
-                        "'image_ids' must be an object with a service's name "
-                        "as each key");
-    }
-    for (const auto& [service, id] : given->items()) {
-      ids[service] = id.is_string() ? id.get<std::string>() : "";
-    }
-  } else if (const auto stored = variables.find(kImageIdsVariable); stored != variables.end()) {
-    std::istringstream lines(stored->second);
-    for (std::string line; std::getline(lines, line);) {
-      const std::size_t equals = line.find('=');
-      ids[line.substr(0, equals)] = line.substr(equals + 1);
-    }
+  for (const auto& [service, id] : given->items()) {
+    ids[service] = id.is_string() ? id.get<std::string>() : "";
   }
   return ids;
 }
@@ -53,11 +45,12 @@ std::string deployed_image_id(const container::StackRow* before,
 
 }  // namespace
 
-core::Result<void> set_image_ids(const ApiJson& asked, const container::Texts& variables,
+core::Result<void> set_image_ids(const ApiJson& asked,
+                                 const container::compose::StackSettings& settings,
                                  const container::StackRow* before,
                                  container::compose::ParsedStack& parsed,
                                  std::vector<std::string>& warnings) {
-  TRY(const container::Texts ids, requested_image_ids(asked, variables));
+  TRY(const container::Texts ids, requested_image_ids(asked, settings));
   for (const auto& [name, id] : ids) {
     const auto service = parsed.spec.services.find(name);
     if (service == parsed.spec.services.end() || !is_image_id_text(id)) {
@@ -69,7 +62,8 @@ core::Result<void> set_image_ids(const ApiJson& asked, const container::Texts& v
     service->second.image_id = id;
   }
   const ApiJson unbuilt = asked.value("unbuilt", ApiJson::array());
-  std::string stored;
+  auto stored = container::compose::decode_settings(parsed.variables);
+  stored.image_ids.clear();
   for (auto& [name, service] : parsed.spec.services) {
     const auto build = parsed.builds.find(name);
     const bool has_build = build != parsed.builds.end();
@@ -78,7 +72,7 @@ core::Result<void> set_image_ids(const ApiJson& asked, const container::Texts& v
     }
     const bool is_pending = std::find(unbuilt.begin(), unbuilt.end(), name) != unbuilt.end();
     if (!service.image_id.empty()) {
-      stored += fmt::format("{}={}\n", name, service.image_id);
+      stored.image_ids[name] = service.image_id;
     } else if (has_build && !is_pending && build->second.has_image) {
       warnings.push_back(
           fmt::format("warning: services.{}.build: the nodes pull the image {}; to "
@@ -92,7 +86,7 @@ core::Result<void> set_image_ids(const ApiJson& asked, const container::Texts& v
                                     name));
     }
   }
-  if (!stored.empty()) parsed.variables[kImageIdsVariable] = stored;
+  encode_settings(stored, parsed.variables);
   return {};
 }
 
@@ -140,15 +134,14 @@ void warn_of_host_port_order(const container::StackSpec& spec, std::vector<std::
 void warn_of_dropped_flags(const container::StackRow& before,
                            const container::compose::ParsedStack& parsed,
                            std::vector<std::string>& warnings) {
-  const auto is_dropped = [&](const char* variable) {
-    return before.inputs && before.inputs->variables.contains(variable) &&
-           !parsed.variables.contains(variable);
-  };
-  if (is_dropped(container::compose::kMoreFilesVariable)) {
+  if (!before.inputs) return;
+  const auto had = container::compose::settings_in_use(before.inputs->variables);
+  const auto has = container::compose::settings_in_use(parsed.variables);
+  if (had.has_override_files && !has.has_override_files) {
     warnings.emplace_back(
         "warning: the previous deploy merged several compose files, and this one has only one");
   }
-  if (is_dropped(container::compose::kSwarmVariable)) {
+  if (had.has_swarm && !has.has_swarm) {
     warnings.emplace_back("warning: the previous deploy used --swarm, and this one does not");
   }
 }

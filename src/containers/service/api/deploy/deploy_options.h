@@ -12,14 +12,12 @@ namespace drivers {
 
 // The optional fields of a deploy request that change the parsed stack.
 
-/// Holds a line `SERVICE=ID` for each image that was sent to the cluster. It is stored with the
-/// stack, so that a restored stack refers to the same images.
-inline constexpr const char* kImageIdsVariable = "CLOUDULER_IMAGE_IDS";
-
-/// Sets ServiceSpec::image_id from the request's `image_ids`, or else from kImageIdsVariable in
-/// `variables`. A service that neither names keeps its deployed ID if it has `build`, or if the
-/// request has no `image_ids`. `before` is the deployed stack, or null.
-core::Result<void> set_image_ids(const ApiJson& asked, const container::Texts& variables,
+/// Sets ServiceSpec::image_id from the request's `image_ids`, or else from `settings`. A service
+/// that neither names keeps its deployed ID if it has `build`, or if the request has no
+/// `image_ids`. The IDs are stored with the stack's settings, so that a restored stack uses the
+/// same images. `before` is the deployed stack, or null.
+core::Result<void> set_image_ids(const ApiJson& asked,
+                                 const container::compose::StackSettings& settings,
                                  const container::StackRow* before,
                                  container::compose::ParsedStack& parsed,
                                  std::vector<std::string>& warnings);

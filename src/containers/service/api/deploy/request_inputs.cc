@@ -86,7 +86,7 @@ core::Result<std::string> volumes_folder(const container::State& state, const st
 /// The client may have looked for the stack on a node that had not applied its deploy yet.
 core::Result<void> check_default_merge(const std::string& stack, const container::StackRow& row) {
   const container::Texts& variables = row.inputs ? row.inputs->variables : row.variables;
-  if (variables.contains(container::compose::kMoreFilesVariable)) return {};
+  if (container::compose::settings_in_use(variables).has_override_files) return {};
   return fail(Errc::conflict,
               fmt::format("stack {} already exists, and its latest deploy merged no override file; "
                           "repeat the deploy, or name the files with -c",
@@ -113,17 +113,20 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
   TRY_VOID(add_request_files(asked, inputs.plain.files));
   TRY_VOID(check_paths(inputs.plain.files));
 
-  inputs.is_new = !exists && !variables.contains(kVolumesVariable);
+  inputs.settings = container::compose::decode_settings(variables);
+  std::optional<std::string>& location = inputs.settings.volumes;
+  inputs.is_new = !exists && !location;
   TRY(const std::string folder, volumes_folder(state, stack, secrets));
-  std::string& location = variables.try_emplace(kVolumesVariable, folder).first->second;
-  if (exists && location.empty() && !folder.empty()) {
+  if (!location) location = folder;
+  if (exists && location->empty() && !folder.empty()) {
     location = folder;
     inputs.warnings.push_back(fmt::format(
         "warning: the empty value of {} is ignored, and the named volumes stay in {}; to use "
         "Docker volumes instead, run `clouduler stack rm {}` first",
         kVolumesVariable, folder, stack));
   }
-  if (location.empty()) variables.erase(kVolumesVariable);
+  if (location->empty()) location.reset();
+  encode_settings(inputs.settings, variables);
   return inputs;
 }
 

@@ -11,13 +11,14 @@ namespace drivers {
 
 struct RequestInputs {
   PlainInputs plain;
+  container::compose::StackSettings settings;  // Also encoded in `plain.variables`.
   std::optional<PlainInputs> kept;  // The deployed stack's, if the request has `keep_inputs`.
   bool is_new = false;  // The stack is new, and the cluster's settings locate its volumes.
   std::vector<std::string> warnings;
 };
 
 /// Reads `variables`, `files`, `keep_inputs` and `merged_by_default` of a deploy request, and sets
-/// the variable that locates the stack's named volumes.
+/// the location of the stack's named volumes.
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
                                                 const std::string& stack, const ApiJson& asked,
                                                 const container::SecretBox& secrets);

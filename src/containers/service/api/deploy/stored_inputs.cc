@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "containers/model/compose/compose.h"
-#include "containers/service/api/deploy/deploy_options.h"
 
 namespace drivers {
 namespace {
@@ -41,7 +40,9 @@ core::Result<PlainInputs> stored_inputs(const std::string& stack, const containe
     if (!value && is_encrypted) return undecryptable_input(name, value.error());
     plain.variables[name] = value.value_or(stored);
   }
-  plain.variables.erase(kImageIdsVariable);
+  auto settings = container::compose::decode_settings(plain.variables);
+  settings.image_ids.clear();
+  encode_settings(settings, plain.variables);
   if (!row.inputs) return plain;
   for (const auto& [name, file] : row.inputs->files) {
     core::Result<std::string> content = file.content;
