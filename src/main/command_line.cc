@@ -66,6 +66,7 @@ void add_leaf(Tree& tree, const CommandSpec& command) {
     name = name.substr(space + 1);
   }
   leaf->app = parent->add_subcommand(name);
+  if (!command.alias.empty()) leaf->app->alias(command.alias);
   leaf->arguments.resize(command.arguments.size());
   for (std::size_t i = 0; i < command.arguments.size(); ++i) {
     std::string argument = command.arguments[i];
@@ -231,7 +232,8 @@ int run_command_line(const std::vector<std::string>& words) {
     return parsed.status;
   }
   const Invocation invocation{parsed.arguments,
-                              Flags(parsed.command->flags, parsed.given, process_variable)};
+                              Flags(parsed.command->flags, parsed.given, process_variable),
+                              parsed.command->path};
   return parsed.command->run(invocation);
 }
 

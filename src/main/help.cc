@@ -36,9 +36,9 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
       {"Streams", {"serve", "stream", "admin"}},
       {"Kafka", {"topic", "group", "produce", "consume"}},
       {"Containers",
-       {"init",     "join",       "daemon", "stack",        "service",  "instance", "node",
-        "cluster",  "network",    "volume", "drive",        "registry", "config",   "secret",
-        "settings", "mark-drive", "backup", "recovery-key", "restore",  "emergency"}},
+       {"init",    "join",     "daemon",     "stack",  "service",      "instance", "node",
+        "cluster", "events",   "network",    "volume", "drive",        "registry", "config",
+        "secret",  "settings", "mark-drive", "backup", "recovery-key", "restore",  "emergency"}},
       {"Tools", {"token", "doctor", "fsck", "verify", "bench", "completion"}}};
   return kHeadings;
 }
@@ -73,7 +73,8 @@ std::string flag_row(const FlagSpec& flag) {
   std::vector<std::string> words = split_words(flag.help);
   if (!flag.old_name.empty()) words.push_back("(alias: --" + flag.old_name + ")");
   if (!flag.fallback.empty()) words.push_back("[default: " + flag.fallback + "]");
-  words.push_back("(" + env_name(flag.name) + ")");
+  const std::string variable = variable_of(flag);
+  words.push_back("(" + (variable.empty() ? "no variable" : variable) + ")");
   return wrapped(name, words, kFlagColumn);
 }
 
@@ -92,8 +93,13 @@ std::string flag_sections(const std::vector<FlagSpec>& flags) {
   return text;
 }
 
+std::string summary_with_alias(const CommandSpec& command) {
+  return command.summary + (command.alias.empty() ? "" : " (alias: " + command.alias + ")");
+}
+
 std::string command_help(const CommandSpec& command) {
-  std::string text = fmt::format("{}\n\nUsage: clouduler {}", command.summary, command.path);
+  std::string text =
+      fmt::format("{}\n\nUsage: clouduler {}", summary_with_alias(command), command.path);
   std::string trailing;  // The words after `--` come last.
   for (const std::string& argument : command.arguments) {
     (argument.starts_with("-- ") ? trailing : text) +=
@@ -109,7 +115,7 @@ std::string group_help(const std::vector<CommandSpec>& commands, const GroupSpec
   std::string rows;
   for (const CommandSpec& command : commands) {
     if (!command.path.starts_with(group.name + " ")) continue;
-    rows += command_row(command.path.substr(group.name.size() + 1), command.summary);
+    rows += command_row(command.path.substr(group.name.size() + 1), summary_with_alias(command));
   }
   return fmt::format("{}\n\nUsage: clouduler {} COMMAND [OPTIONS]\n\nCommands:\n{}\nExamples:\n{}",
                      group.summary, group.name, rows, group.examples);

@@ -12,6 +12,7 @@ namespace app {
 struct Invocation {
   std::vector<std::string> arguments;  // As many as CommandSpec::arguments, or more if it says so.
   Flags flags;
+  std::string command{};  // CommandSpec::path, for messages.
 };
 
 /// Exit statuses of every command.
@@ -31,6 +32,7 @@ struct CommandSpec {
   std::string examples;  // Pairs of lines, indented by two: a `# comment` and a command.
   std::function<int(const Invocation&)> run;
   std::string details = "";  // A few sentences below the usage line; the help wraps them.
+  std::string alias = "";    // Another spelling of the last word of `path`.
 };
 
 /// Drops trailing newlines and replaces the other line breaks with spaces.

@@ -7,6 +7,7 @@
 
 #include "base/cli/argument_secrets.h"
 #include "base/core/check.h"
+#include "base/core/encoding/duration.h"
 
 namespace app {
 
@@ -25,6 +26,19 @@ FlagSpec timeout_flag(std::string fallback, std::string help) {
   FlagSpec flag{"timeout", "SECONDS", std::move(fallback), std::move(help)};
   flag.old_name = "patience";
   return flag;
+}
+
+std::string variable_of(const FlagSpec& flag) {
+  return flag.variable.value_or(env_name(flag.name));
+}
+
+FlagSpec without_variable(FlagSpec flag) {
+  flag.variable = "";
+  return flag;
+}
+
+FlagSpec yes_flag(std::string help) {
+  return {"yes", "", "", std::move(help), false, 'y'};
 }
 
 FlagSpec repeatable(FlagSpec flag) {
@@ -80,8 +94,9 @@ Flags::Value Flags::find(const FlagSpec& spec, const std::map<std::string, std::
     return {flag->second, "--" + name + (spec.value.empty() ? "" : " " + flag->second), true, true};
   }
   for (const std::string& name : names) {
-    const auto variable = environment(env_name(name));
-    if (variable) return {*variable, env_name(name) + "=" + *variable, true};
+    const std::string variable = spec.variable.value_or(env_name(name));
+    const auto text = variable.empty() ? std::nullopt : environment(variable);
+    if (text) return {*text, variable + "=" + *text, true};
   }
   return {spec.fallback, "--" + spec.name + " " + spec.fallback};
 }
@@ -141,8 +156,12 @@ core::Result<std::uint64_t> Flags::bytes(const std::string& name, std::uint64_t 
 }
 
 core::Result<core::Time> Flags::seconds(const std::string& name, core::Time least) const {
-  const auto parsed = parse_seconds(text(name));
-  if (!parsed) return refuse(name, parsed.error().context);
+  const auto parsed = core::parse_duration(text(name), "s");
+  if (!parsed || std::chrono::floor<std::chrono::seconds>(*parsed) > std::chrono::days(366)) {
+    return refuse(name,
+                  "must be a duration such as 500ms, 2m or 1h30m, or a number of seconds, and at "
+                  "most a year");
+  }
   if (*parsed < least) {
     return refuse(name, least == core::Time(1)
                             ? "must be greater than 0"

@@ -12,7 +12,7 @@
 
 namespace app {
 
-/// A flag as its command declares it. Every flag can also be set by the variable env_name(name).
+/// A flag as its command declares it. By default it can also be set by the variable env_name(name).
 struct FlagSpec {
   std::string name;      // Without the dashes.
   std::string value;     // What stands for its value in help; empty: a switch.
@@ -24,7 +24,19 @@ struct FlagSpec {
   bool is_hidden = false;     // For tests only: help and completion omit it.
   std::string old_name = "";  // Still accepted, as a flag and as a variable.
   char separator = ',';       // Between the values of a flag that repeats.
+  /// Replaces the variables that the two names imply. Empty: the flag has no variable.
+  std::optional<std::string> variable{};
 };
+
+/// The variable that the help shows for the flag. Empty if it has none.
+std::string variable_of(const FlagSpec& flag);
+
+/// The same flag without a variable. A flag that is added to a released command needs this if
+/// another command has a flag of that name, because users may have set the variable already.
+FlagSpec without_variable(FlagSpec flag);
+
+/// `-y, --yes`.
+FlagSpec yes_flag(std::string help);
 
 /// The same flag, which may be given more than once. Flags::list() returns each value as it was
 /// typed, including its commas. The flag's variable holds a single value.
@@ -67,6 +79,7 @@ class Flags {
                                     std::uint64_t most) const;
   core::Result<std::uint64_t> bytes(const std::string& name, std::uint64_t least,
                                     std::uint64_t most) const;
+  /// A duration of at most a year, such as `2m`. A number alone means seconds.
   core::Result<core::Time> seconds(const std::string& name, core::Time least) const;
   core::Result<HostPort> listener(const std::string& name) const;
   /// The values of a flag that repeats, in order; none if nobody set it.

@@ -17,14 +17,6 @@ namespace {
 using core::Errc;
 using core::fail;
 
-constexpr std::uint64_t kMicros = 1'000'000;
-constexpr std::uint64_t kLongestSeconds = 366ULL * 24 * 3600;
-
-bool is_digits(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(),
-                                      [](unsigned char c) { return std::isdigit(c) != 0; });
-}
-
 core::Result<std::uint16_t> parse_port(std::string_view text) {
   const auto port = core::parse_number<std::uint64_t>(text);
   if (!port || *port > std::numeric_limits<std::uint16_t>::max()) {
@@ -57,22 +49,6 @@ core::Result<std::uint64_t> parse_count(std::string_view text) {
   const auto value = core::parse_number<std::uint64_t>(text);
   if (!value) return fail(Errc::invalid, "must be a whole number");
   return *value;
-}
-
-core::Result<core::Time> parse_seconds(std::string_view text) {
-  const auto rule = "must be a number of seconds such as 5 or 0.5, at most a year";
-  const auto dot = text.find('.');
-  const auto whole = core::parse_number<std::uint64_t>(text.substr(0, dot));
-  if (!whole || *whole > kLongestSeconds) return fail(Errc::invalid, rule);
-  std::uint64_t micros = *whole * kMicros;
-  if (dot != std::string_view::npos) {
-    const auto fraction = text.substr(dot + 1, 6);
-    if (!is_digits(text.substr(dot + 1))) return fail(Errc::invalid, rule);
-    std::uint64_t part = *core::parse_number<std::uint64_t>(fraction);
-    for (std::size_t i = fraction.size(); i < 6; ++i) part *= 10;
-    micros += part;
-  }
-  return core::Time(static_cast<core::Time::rep>(micros));
 }
 
 core::Result<std::uint64_t> parse_bytes(std::string_view text) {

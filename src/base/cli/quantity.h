@@ -16,9 +16,6 @@ namespace app {
 /// A whole number, digits only.
 core::Result<std::uint64_t> parse_count(std::string_view text);
 
-/// Seconds with an optional fraction: `5`, `0.5`. At most a year.
-core::Result<core::Time> parse_seconds(std::string_view text);
-
 /// Bytes with an optional unit: `100`, `64k`, `10MiB`, `2G` (powers of 1024).
 core::Result<std::uint64_t> parse_bytes(std::string_view text);
 

@@ -20,7 +20,7 @@ using container::compose::Message;
 using container::compose::Severity;
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kCommand = "stack check";
+constexpr const char* kCheckCommand = "stack check";
 constexpr const char* kAnyStackName = "stack";  // The real name is chosen by `stack deploy`.
 
 /// What was found in the files so far.
@@ -122,11 +122,11 @@ core::Result<void> check_places(const Invocation& invocation, bool as_json, Find
 
 int check(const Invocation& invocation) {
   const auto as_json = invocation.flags.on("json");
-  if (!as_json) return complain(kCommand, as_json.error());
+  if (!as_json) return complain(kCheckCommand, as_json.error());
   Findings findings;
   const auto checked = check_places(invocation, *as_json, findings);
   if (!checked && checked.error().code != core::Errc::conflict) {
-    return complain(kCommand, checked.error().context, kUsage);
+    return complain(kCheckCommand, checked.error().context, kUsage);
   }
   return findings.refused > 0 ? kFailed : kDone;
 }
@@ -137,7 +137,7 @@ CommandSpec stack_check_command() {
   std::vector<FlagSpec> flags = compose_flags();
   flags.push_back(allow_outside_flag());
   flags.push_back({"json", "", "", "Print one JSON object instead of lines"});
-  return {.path = kCommand,
+  return {.path = kCheckCommand,
           .summary = "Check compose files for unsupported features, without a cluster",
           .arguments = {"PATH...?"},
           .flags = std::move(flags),

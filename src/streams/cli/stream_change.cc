@@ -4,6 +4,7 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
 #include "base/cli/tell.h"
+#include "base/core/encoding/duration.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {
@@ -43,12 +44,26 @@ core::Result<Change> change_of(const Invocation& invocation, const std::string& 
   return change;
 }
 
-int carry_out(const core::Result<Change>& change, const std::string& command, Report report) {
+int send_change(const core::Result<Change>& change, const std::string& command, Report report) {
   if (!change) return complain(command, change.error());
   return run_client([&](auto executor) { return run_change(executor, *change, report); });
 }
 
-core::Result<Change> creation(const Invocation& invocation) {
+core::Result<std::uint64_t> ttl_seconds(const Flags& flags) {
+  const std::string& text = flags.text("ttl");
+  if (parse_count(text)) return flags.count("ttl", 0, std::numeric_limits<std::int64_t>::max());
+  const auto ms = core::parse_duration_ms(text);
+  if (!ms || *ms % 1000 != 0) {
+    return flags.refuse("ttl", "must be a whole number of seconds, such as 3600, 90m or 7d");
+  }
+  // The variable may have been set for `node token`, and here it deletes data.
+  if (!flags.is_typed("ttl")) {
+    tell("CLOUDULER_TTL is set, so the stream will be deleted after {} without use\n", text);
+  }
+  return *ms / 1000;
+}
+
+core::Result<Change> stream_creation(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   TRY(auto change, change_of(invocation, "stream create", core::HttpMethod::put));
   const bool fork = flags.is_set("fork-from");
@@ -59,7 +74,7 @@ core::Result<Change> creation(const Invocation& invocation) {
     if (flags.is_set("expires-at")) {
       return flags.refuse("ttl", "cannot be combined with --expires-at");
     }
-    TRY(const auto ttl, flags.count("ttl", 0, std::numeric_limits<std::int64_t>::max()));
+    TRY(const auto ttl, ttl_seconds(flags));
     change.headers.emplace_back("Stream-TTL", std::to_string(ttl));
   }
   if (flags.is_set("expires-at")) {
@@ -85,13 +100,13 @@ core::Result<Change> creation(const Invocation& invocation) {
 }
 
 int stream_create(const Invocation& invocation) {
-  return carry_out(creation(invocation), "stream create",
-                   [](const auto& change, const auto& answer) {
-                     return fmt::format(
-                         "{}: {}, next offset {}", change.name,
-                         answer.status == 201 ? "created" : "already exists with the same settings",
-                         field_of(answer, "Stream-Next-Offset"));
-                   });
+  return send_change(
+      stream_creation(invocation), "stream create", [](const auto& change, const auto& answer) {
+        return fmt::format(
+            "{}: {}, next offset {}", change.name,
+            answer.status == 201 ? "created" : "already exists with the same settings",
+            field_of(answer, "Stream-Next-Offset"));
+      });
 }
 
 core::Result<Change> closing(const Invocation& invocation) {
@@ -101,13 +116,14 @@ core::Result<Change> closing(const Invocation& invocation) {
 }
 
 int stream_close(const Invocation& invocation) {
-  return carry_out(closing(invocation), "stream close", [](const auto& change, const auto& answer) {
-    return fmt::format("{}: closed at {}", change.name, field_of(answer, "Stream-Next-Offset"));
-  });
+  return send_change(
+      closing(invocation), "stream close", [](const auto& change, const auto& answer) {
+        return fmt::format("{}: closed at {}", change.name, field_of(answer, "Stream-Next-Offset"));
+      });
 }
 
 int stream_delete(const Invocation& invocation) {
-  return carry_out(
+  return send_change(
       change_of(invocation, "stream delete", core::HttpMethod::remove), "stream delete",
       [](const auto& change, const auto&) { return fmt::format("{}: deleted", change.name); });
 }
@@ -124,7 +140,7 @@ core::Result<Change> trimming(const Invocation& invocation) {
 }
 
 int stream_trim(const Invocation& invocation) {
-  return carry_out(trimming(invocation), "stream trim", [](const auto& change, const auto&) {
+  return send_change(trimming(invocation), "stream trim", [](const auto& change, const auto&) {
     return fmt::format("{}: trimmed", change.name);
   });
 }
@@ -140,7 +156,7 @@ CommandSpec stream_create_command() {
           {"content-type", "TYPE", "text/plain",
            "Content type of the stream; application/json preserves message boundaries"},
           {"ttl", "SECONDS", "",
-           "Delete the stream after it has been unused for this many seconds"},
+           "Delete the stream after it has been unused for this long, such as 90m or 7d"},
           {"expires-at", "TIME", "",
            "Delete the stream at this RFC 3339 time, such as 2030-01-31T12:00:00Z"},
           {"fork-from", "NAME", "",
@@ -155,7 +171,7 @@ CommandSpec stream_create_command() {
           "  # Create a JSON stream\n"
           "  clouduler stream create orders --content-type application/json\n"
           "  # Create a text stream that is deleted after an hour without use\n"
-          "  clouduler stream create scratch --ttl 3600\n"
+          "  clouduler stream create scratch --ttl 1h\n"
           "  # Fork a stream at its current end\n"
           "  clouduler stream create what-if --fork-from orders\n",
       .run = stream_create,
@@ -182,7 +198,8 @@ CommandSpec stream_delete_command() {
                      .examples =
                          "  # Delete the stream orders\n"
                          "  clouduler stream delete orders\n",
-                     .run = stream_delete};
+                     .run = stream_delete,
+                     .alias = "rm"};
 }
 
 CommandSpec stream_trim_command() {

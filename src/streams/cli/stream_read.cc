@@ -108,7 +108,7 @@ ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string com
     const auto chunk = co_await reader.next();
     if (!chunk) {
       // 500 says that records are damaged, and will say so again.
-      const bool is_final = Clock::now() >= give_up_at || chunk.error().context.starts_with("500 ");
+      const bool is_final = Clock::now() >= give_up_at || chunk.error().status == 500;
       if ((wish.mode == ReadMode::catch_up && is_final) || !may_pass(chunk.error())) {
         co_return complain_about(command, wish.name, rest_lacks(chunk.error(), reader, from));
       }

@@ -5,19 +5,6 @@
 namespace app {
 namespace {
 
-using namespace std::chrono_literals;
-
-TEST(QuantityTest, SecondsTakeAFraction) {
-  EXPECT_EQ(*parse_seconds("5"), 5s);
-  EXPECT_EQ(*parse_seconds("0.5"), 500ms);
-  EXPECT_EQ(*parse_seconds("1.000001"), 1s + 1us);
-  EXPECT_EQ(*parse_seconds("1.0000019"), 1s + 1us);
-  for (const char* bad :
-       {"", ".", ".5", "5.", "-1", "+1", "1e3", " 1", "1 ", "1s", "99999999999", "1.2.3", "0x1"}) {
-    EXPECT_FALSE(parse_seconds(bad).has_value()) << bad;
-  }
-}
-
 TEST(QuantityTest, BytesTakeAUnit) {
   EXPECT_EQ(*parse_bytes("100"), 100U);
   EXPECT_EQ(*parse_bytes("64k"), 64U << 10);

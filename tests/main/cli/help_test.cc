@@ -74,7 +74,8 @@ TEST(HelpTest, EveryFlagIsListedWithItsVariableUnlessItIsHidden) {
     const std::string text = help(command.path);
     for (const FlagSpec& flag : command.flags) {
       EXPECT_EQ(lists(text, "--" + flag.name), !flag.is_hidden) << command.path << " " << flag.name;
-      EXPECT_EQ(text.find("(" + env_name(flag.name) + ")") == std::string::npos, flag.is_hidden);
+      const std::string variable = variable_of(flag).empty() ? "no variable" : variable_of(flag);
+      EXPECT_EQ(text.find("(" + variable + ")") == std::string::npos, flag.is_hidden);
     }
   }
 }

@@ -43,7 +43,8 @@ TEST(KafkaTimeoutFlagsTest, ARefusalNamesTheFlagAndTheRule) {
   const std::vector<Case> cases{
       {"kafka-max-transaction-timeout", "0", "at least 1 ms"},
       {"kafka-max-transaction-timeout", "604801", "at most 604800"},
-      {"kafka-max-transaction-timeout", "1h", "number of seconds"},
+      {"kafka-max-transaction-timeout", "1y", "number of seconds"},
+      {"kafka-max-transaction-timeout", "8d", "at most 604800"},
       {"kafka-classic-min-session-timeout", "1801", "at most --kafka-classic-max-session-timeout"},
       {"kafka-classic-max-session-timeout", "5", "at least --kafka-classic-min-session-timeout"},
       {"kafka-consumer-min-session-timeout", "46", "at most --kafka-consumer-session-timeout"},

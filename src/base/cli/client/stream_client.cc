@@ -42,7 +42,9 @@ core::Error error_of(const adapters::HttpAnswer& answer) {
     code = core::Errc::full;
   else if (answer.status >= 500)
     code = core::Errc::unknown;
-  return core::Error{code, describe(answer)};
+  core::Error error{code, describe(answer)};
+  error.status = static_cast<std::int16_t>(answer.status);
+  return error;
 }
 
 std::string field_of(const adapters::HttpAnswer& answer, std::string_view name) {

@@ -59,6 +59,20 @@ const Unit* take_unit(std::string_view& text) {
   return nullptr;
 }
 
+Result<double> sum_ms(std::string_view text) {
+  if (text == "0") return 0;
+  if (text.empty()) return fail(Errc::invalid, std::string(kRule));
+  double sum = 0;
+  while (!text.empty()) {
+    const double number = take_number(text);
+    const Unit* unit = take_unit(text);
+    if (number < 0 || unit == nullptr) return fail(Errc::invalid, std::string(kRule));
+    sum += number * unit->ms;
+    if (sum > kLongestMs) return fail(Errc::invalid, "must be shorter than 3,000 years");
+  }
+  return sum;
+}
+
 }  // namespace
 
 std::string duration_text(std::uint64_t ms) {
@@ -92,18 +106,17 @@ std::string rounded_duration_text(std::uint64_t ms) {
 }
 
 Result<std::uint64_t> parse_duration_ms(std::string_view text) {
-  if (text == "0") return 0;
-  if (text.empty()) return fail(Errc::invalid, std::string(kRule));
-  double sum = 0;
-  while (!text.empty()) {
-    const double number = take_number(text);
-    const Unit* unit = take_unit(text);
-    if (number < 0 || unit == nullptr) return fail(Errc::invalid, std::string(kRule));
-    sum += number * unit->ms;
-    if (sum > kLongestMs) return fail(Errc::invalid, "must be shorter than 3,000 years");
-  }
+  TRY(const double sum, sum_ms(text));
   // What a fraction such as 0.1s loses in binary must not round up.
   return static_cast<std::uint64_t>(std::ceil(sum - 1e-6));
+}
+
+Result<Time> parse_duration(std::string_view text, std::string_view bare_unit) {
+  const bool is_bare = !text.empty() && is_digit(text.front()) && is_digit(text.back()) &&
+                       text.find_first_not_of("0123456789.") == std::string_view::npos;
+  TRY(const double sum, sum_ms(std::string(text).append(is_bare ? bare_unit : "")));
+  // The binary error of a decimal fraction must not round down.
+  return Time(static_cast<Time::rep>(sum * 1'000 + 0.01));
 }
 
 }  // namespace core

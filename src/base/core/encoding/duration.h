@@ -28,4 +28,8 @@ std::string rounded_duration_text(std::uint64_t ms);
 /// less than a millisecond is rounded up. invalid: the context is the rule alone ("must be ...").
 Result<std::uint64_t> parse_duration_ms(std::string_view text);
 
+/// Like parse_duration_ms(), but a number alone has the unit `bare_unit`, such as "s". The result
+/// is rounded down to microseconds.
+Result<Time> parse_duration(std::string_view text, std::string_view bare_unit);
+
 }  // namespace core

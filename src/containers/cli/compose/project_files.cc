@@ -9,6 +9,7 @@
 #include "base/adapters/files/file_start.h"
 #include "base/cli/flags.h"
 #include "base/core/encoding/codec.h"
+#include "base/core/path.h"
 #include "containers/cli/compose/read_upload.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/compose/project/project_paths.h"
@@ -18,10 +19,6 @@ namespace {
 
 namespace fs = std::filesystem;
 using container::compose::NearbyFile;
-
-bool is_within(const fs::path& path, const fs::path& directory) {
-  return std::ranges::mismatch(directory, path).in1 == directory.end();
-}
 
 std::string listed_path(const std::string& path) {
   return container::compose::leaves_project(path) ? path : "./" + path;
@@ -62,8 +59,8 @@ core::Result<fs::path> ProjectFiles::locate(const std::string& path, const std::
   }
   if (error) return core::fail(core::Errc::invalid, full.string() + ": " + error.message());
   // `.env` is often a link to a shared file, and only its variables reach the stack.
-  if (is_within(real, directory_) || path == ".env") return real;
-  if (is_within(full, directory_)) {
+  if (core::is_within(real.native(), directory_.native()) || path == ".env") return real;
+  if (core::is_within(full.native(), directory_.native())) {
     const DeployedStack* deployed = nullptr;
     if (!allows_outside_ && find_deployed_) {
       TRY(deployed, find_deployed_());

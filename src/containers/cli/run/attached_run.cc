@@ -22,7 +22,7 @@ constexpr auto kRunPollPause = std::chrono::milliseconds(100);
 constexpr auto kRunRetryPause = std::chrono::seconds(1);
 constexpr int kMaxRunRetries = 30;  // Outlasts a restart of the daemon or an election.
 constexpr auto kRunStopTimeout = std::chrono::minutes(2);
-constexpr int kSignalStatusBase = 128;
+constexpr int kInterruptedStatusBase = 128;
 
 std::string run_field(const ApiJson& instance, const char* name) {
   const ApiJson value = instance.value(name, ApiJson());
@@ -142,7 +142,7 @@ Task<int> AttachedRun::follow() {
   if (signal_ != 0) {
     tell("stopping {}\n", id_);
     co_await remove_stack();
-    co_return kSignalStatusBase + signal_;
+    co_return kInterruptedStatusBase + signal_;
   }
   if (!result && result.error().code == Errc::not_found) {
     co_return complain(wish_.command, id_ + " was removed before its result was read", kRunFailed);

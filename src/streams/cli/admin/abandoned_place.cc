@@ -17,7 +17,7 @@ namespace {
 using State = drivers::WalLook::State;
 
 constexpr std::string_view kSegments = "file://";
-constexpr std::string_view kDirectory = "chain+file://";
+constexpr std::string_view kChainDirectory = "chain+file://";
 
 struct Opened {
   std::unique_ptr<ports::ObjectStore> objects;  // Of `wals`, if they are chains.
@@ -34,8 +34,8 @@ core::Result<Opened> open_as_found(const std::string& url, ports::Timers& timers
     TRY(opened.wals, adapters::FileWalStore::open(url.substr(kSegments.size()), random, options));
     return opened;
   }
-  const bool is_directory = url.starts_with(kDirectory);
-  const std::string place = is_directory ? url.substr(kDirectory.size()) : url;
+  const bool is_directory = url.starts_with(kChainDirectory);
+  const std::string place = is_directory ? url.substr(kChainDirectory.size()) : url;
   TRY(opened.objects, open_objects_as_found(place, timers));
   adapters::ChainOptions options;
   options.is_only_looking = true;

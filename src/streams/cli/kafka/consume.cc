@@ -169,7 +169,13 @@ core::Result<ConsumeWish> consume_wish(const Invocation& invocation) {
     TRY(const std::uint64_t partition, flags.count("partition", 0, 1'000'000));
     wish.partition = static_cast<std::int32_t>(partition);
   }
-  TRY(wish.from, place_of(flags, "offset"));
+  TRY(const bool from_beginning, flags.on("from-beginning"));
+  if (from_beginning) {
+    for (const char* other : {"offset", "ago"}) TRY_VOID(flags.either("from-beginning", other));
+    wish.from = Place{kafka::kEarliest};
+  } else {
+    TRY(wish.from, place_of(flags, "offset"));
+  }
   TRY(wish.until_end, flags.on("until-end"));
   TRY(wish.print.keys, flags.on("keys"));
   TRY(wish.print.json, flags.on("json"));
@@ -195,8 +201,10 @@ CommandSpec consume_command() {
       .flags = with_kafka({
           {"offset", "PLACE", "latest",
            "Position to start from: earliest, latest or a numeric offset"},
+          without_variable(
+              {"from-beginning", "", "", "Start with the oldest record, like --offset earliest"}),
           {"ago", "SECONDS", "",
-           "Start with the records produced this many seconds ago, instead of --offset"},
+           "Start with the records produced this long ago, such as 10m, instead of --offset"},
           {"partition", "N", "", "Read only this partition (default: all partitions)"},
           {"until-end", "", "",
            "Stop at the end offsets that the topic had when the command started"},
@@ -207,9 +215,9 @@ CommandSpec consume_command() {
       }),
       .examples =
           "  # Print all existing records with their keys, then exit\n"
-          "  clouduler consume orders --offset earliest --until-end --keys\n"
+          "  clouduler consume orders --from-beginning --until-end --keys\n"
           "  # Follow the topic, starting ten minutes ago\n"
-          "  clouduler consume orders --ago 600\n",
+          "  clouduler consume orders --ago 10m\n",
       .run = consume,
       .details =
           "The command prints one value per line. It joins no consumer group and commits no "

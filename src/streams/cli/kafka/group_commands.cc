@@ -183,7 +183,7 @@ ports::Task<core::Result<std::string>> reset(KafkaClient& client, std::string na
       co_await ask_of_group(client, name, kafka::ask_commit(request), kafka::hear_commit);
   if (done) co_return "committed offsets reset:" + told;
   core::Error why = done.error();
-  if (why.context == kafka::name_of(ErrorCode::unknown_member_id)) {
+  if (why.status == static_cast<std::int16_t>(ErrorCode::unknown_member_id)) {
     why.context = "the consumer group has active members; stop them before resetting its offsets";
   }
   co_return tl::unexpected<core::Error>(std::move(why));
@@ -234,12 +234,12 @@ std::vector<CommandSpec> group_commands() {
                       {"to", "PLACE", "earliest",
                        "New offset for every partition: earliest, latest or a number"},
                       {"ago", "SECONDS", "",
-                       "Reset to the records produced this many seconds ago, instead of --to"},
+                       "Reset to the records produced this long ago, such as 10m, instead of --to"},
                   }),
                   .examples = "  # Skip all existing records\n"
                               "  clouduler group reset workers --topic orders --to latest\n"
                               "  # Consume the last hour again\n"
-                              "  clouduler group reset workers --topic orders --ago 3600\n",
+                              "  clouduler group reset workers --topic orders --ago 1h\n",
                   .run = group_reset,
                   .details = "The group must have no active members."},
       CommandSpec{.path = "group delete",
@@ -249,7 +249,8 @@ std::vector<CommandSpec> group_commands() {
                   .examples = "  # Delete the group workers\n"
                               "  clouduler group delete workers\n",
                   .run = group_delete,
-                  .details = "The group must have no active members."},
+                  .details = "The group must have no active members.",
+                  .alias = "rm"},
   };
 }
 

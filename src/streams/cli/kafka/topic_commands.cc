@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "base/cli/tell.h"
 #include "streams/cli/cleaner/compact_command.h"
 #include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/kafka/kafka_flags.h"
@@ -14,6 +15,8 @@ namespace app {
 namespace {
 
 using Json = nlohmann::ordered_json;
+
+constexpr const char* kSettingRule = "must be NAME=VALUE such as retention.ms=86400000";
 
 /// What became of the one topic that was asked for.
 core::Result<kafka::TopicOutcome> outcome_in(
@@ -39,22 +42,26 @@ ports::Task<core::Result<std::string>> create(KafkaClient& client,
 core::Result<kafka::Setting> setting_in(const std::string& text) {
   const std::size_t equals = text.find('=');
   if (equals == std::string::npos || equals == 0) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("{}: must be NAME=VALUE such as retention.ms=86400000", text));
+    return core::fail(core::Errc::invalid, fmt::format("{}: {}", text, kSettingRule));
   }
   return kafka::Setting{text.substr(0, equals), text.substr(equals + 1)};
 }
 
 /// Of a flag that repeats: `a=1,b=2,3` is `a=1` and `b=2,3`.
-core::Result<std::vector<kafka::Setting>> settings_in(const std::vector<std::string>& words) {
+core::Result<std::vector<kafka::Setting>> settings_in(const Flags& flags) {
   std::vector<kafka::Setting> settings;
-  for (const std::string& word : words) {
+  // CLOUDULER_CONFIG also holds the path of the container daemon's configuration file.
+  const std::string& text = flags.text("config");
+  const bool is_setting = text.find('=') < text.find('/');
+  if (!flags.is_typed("config") && !is_setting) return settings;
+  for (const std::string& word : flags.list("config")) {
     if (!settings.empty() && word.find('=') == std::string::npos) {
       settings.back().second->append("," + word);
       continue;
     }
-    TRY(kafka::Setting setting, setting_in(word));
-    settings.push_back(std::move(setting));
+    auto setting = setting_in(word);
+    if (!setting) return flags.refuse("config", kSettingRule);
+    settings.push_back(std::move(*setting));
   }
   return settings;
 }
@@ -62,7 +69,7 @@ core::Result<std::vector<kafka::Setting>> settings_in(const std::vector<std::str
 core::Result<kafka::CreateTopicsRequest> creation(const Invocation& invocation) {
   kafka::CreateTopicsRequest::Topic topic;
   topic.name = invocation.arguments.front();
-  TRY(topic.configs, settings_in(invocation.flags.list("config")));
+  TRY(topic.configs, settings_in(invocation.flags));
   if (invocation.flags.is_set("partitions")) {
     constexpr auto kMost = std::numeric_limits<std::int32_t>::max();
     TRY(const std::uint64_t count, invocation.flags.count("partitions", 1, kMost));
@@ -76,6 +83,9 @@ core::Result<kafka::CreateTopicsRequest> creation(const Invocation& invocation) 
 int topic_create(const Invocation& invocation) {
   const auto request = creation(invocation);
   if (!request) return complain("topic create", request.error());
+  if (!invocation.flags.is_typed("config") && !request->topics.front().configs.empty()) {
+    tell("using the topic settings in CLOUDULER_CONFIG\n");
+  }
   return run_change(
       "topic create", invocation,
       [&request](KafkaClient& client, const std::string&) { return create(client, *request); });
@@ -195,7 +205,9 @@ std::vector<CommandSpec> topic_commands() {
               {"partitions", "N", "",
                "Number of partitions (default: the node's --kafka-partitions)"},
               {"config", "NAME=VALUE", "",
-               "Kafka topic setting, such as retention.ms=86400000 (repeatable)", true},
+               "Kafka topic setting, such as retention.ms=86400000 (repeatable); a file path in "
+               "the variable is ignored",
+               true},
           }),
           .examples = "  # Create a topic with six partitions\n"
                       "  clouduler topic create orders --partitions 6\n"
@@ -236,7 +248,8 @@ std::vector<CommandSpec> topic_commands() {
                   .flags = with_kafka({}),
                   .examples = "  # Delete the topic orders\n"
                               "  clouduler topic delete orders\n",
-                  .run = topic_delete},
+                  .run = topic_delete,
+                  .alias = "rm"},
   };
 }
 

@@ -200,7 +200,7 @@ std::vector<FlagSpec> recover_flags() {
       {"heartbeat-interval-sec", "SECONDS", "5",
        "The nodes' heartbeat interval, for detecting a running node of another cluster in the "
        "database"},
-      {"yes", "", "", "Recover without asking for confirmation"},
+      yes_flag("Recover without asking for confirmation"),
       {"i-accept-loss", "", "", "Recover although the listed records or requests will be lost"},
       {"force", "", "",
        "Recover although the database is current, to stop nodes that use another copy of it"},

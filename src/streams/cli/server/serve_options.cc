@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/cli/server/log_lines.h"
+#include "base/core/encoding/duration.h"
 #include "streams/adapters/postgres/place.h"
 #include "streams/adapters/s3/place.h"
 #include "streams/cli/server/listener_options.h"
@@ -224,8 +225,13 @@ core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
   TRY(options.wal_segment_bytes, flags.bytes("wal-segment-bytes", 64 << 10, 1 << 30));
   options.wal_flush = has_scheme(options.wal.path, "s3://") ? kS3Flush : core::Time(0);
   if (!flags.text("wal-flush-ms").empty()) {
-    TRY(const std::uint64_t flush_ms, flags.count("wal-flush-ms", 0, 10'000));
-    options.wal_flush = std::chrono::milliseconds(flush_ms);
+    const auto flush = core::parse_duration(flags.text("wal-flush-ms"), "ms");
+    if (!flush || *flush > 10s) {
+      return flags.refuse(
+          "wal-flush-ms",
+          "must be a duration such as 50ms, or a number of milliseconds, and at most 10s");
+    }
+    options.wal_flush = *flush;
   }
   TRY(options.compact_count, flags.count("compact-count", 2, 1'000));
   TRY(options.sweep_interval, flags.seconds("sweep-interval-sec", 10ms));

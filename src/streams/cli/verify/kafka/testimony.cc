@@ -10,8 +10,8 @@
 namespace app::verify {
 namespace {
 
-constexpr std::string_view kBeginning = "clouduler-verify-kafka 1 ";
-constexpr std::size_t kChecksumDigits = 8;
+constexpr std::string_view kTestimonyBeginning = "clouduler-verify-kafka 1 ";
+constexpr std::size_t kLineChecksumDigits = 8;
 
 /// Takes the first word off `rest`.
 std::string_view next_word(std::string_view& rest) {
@@ -33,7 +33,7 @@ core::Result<void> take_sealed(Testimony& testimony, std::string_view line) {
   std::string_view body = line;
   const std::string_view first = next_word(body);
   const auto checksum = core::parse_number<std::uint32_t>(first, 16);
-  if (first.size() != kChecksumDigits || !checksum) return testimony.take(line);
+  if (first.size() != kLineChecksumDigits || !checksum) return testimony.take(line);
   if (*checksum == core::crc32c(body)) return testimony.take(body);
   return core::fail(core::Errc::invalid, "does not match its checksum");
 }
@@ -58,7 +58,7 @@ std::string value_of(const TopicRecord& record) {
 
 core::Result<void> Testimony::take(std::string_view line) {
   if (topic.empty()) {
-    if (line.starts_with(kBeginning)) topic = line.substr(kBeginning.size());
+    if (line.starts_with(kTestimonyBeginning)) topic = line.substr(kTestimonyBeginning.size());
     if (!topic.empty()) return {};
     return core::fail(core::Errc::invalid, "must be " + first_line_of("TOPIC"));
   }
@@ -96,7 +96,7 @@ core::Result<void> Testimony::take(std::string_view line) {
 }
 
 std::string first_line_of(std::string_view topic) {
-  return fmt::format("{}{}", kBeginning, topic);
+  return fmt::format("{}{}", kTestimonyBeginning, topic);
 }
 
 std::string line_of(std::string_view verb, const TopicRecord& record) {

@@ -83,8 +83,8 @@ ports::Task<void> load(asio::any_io_executor executor, TopicRun& run) {
 
 /// All of a partition. The end of a transaction may be told before the partition has it, and that
 /// of a writer that was killed comes with its timeout: both are waited for.
-Done read_all(TopicRun& run, TopicClient& client, std::int32_t partition,
-              std::vector<TopicRecord>& stored) {
+Done read_whole_topic(TopicRun& run, TopicClient& client, std::int32_t partition,
+                      std::vector<TopicRecord>& stored) {
   Patience patience(2 * run.options.patience);
   for (std::int64_t next = 0;;) {
     CO_TRY(const TopicClient::Part part, co_await client.fetch(partition, next));
@@ -120,7 +120,7 @@ ports::Task<core::Result<Judgement>> verify(asio::any_io_executor executor, Topi
   CO_TRY(const std::int32_t partitions, counted);
   std::vector<TopicRecord> stored;
   for (std::int32_t partition = 0; partition < partitions; ++partition) {
-    const auto read = co_await read_all(run, client, partition, stored);
+    const auto read = co_await read_whole_topic(run, client, partition, stored);
     if (read) continue;
     if (may_pass(read.error())) co_return tl::unexpected<core::Error>(read.error());
     run.testimony.errors.push_back(
