@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "containers/model/secret/environment.h"
+#include "containers/model/spec/service_fields.h"
 
 namespace container {
 namespace {
@@ -44,60 +45,6 @@ std::string changed_keys(const std::map<std::string, Value>& before,
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-template <auto... Fields>
-bool any_field_differs(const ServiceSpec& before, const ServiceSpec& after) {
-  return ((before.*Fields != after.*Fields) || ...);
-}
-
-struct NamedSetting {
-  const char* name;
-  bool (*differs)(const ServiceSpec&, const ServiceSpec&);
-};
-
-constexpr NamedSetting kNamedSettings[] = {
-    {"command", any_field_differs<&ServiceSpec::command>},
-    {"entrypoint", any_field_differs<&ServiceSpec::entrypoint>},
-    {"volumes", any_field_differs<&ServiceSpec::mounts>},
-    {"ports", any_field_differs<&ServiceSpec::ports>},
-    {"networks", any_field_differs<&ServiceSpec::networks>},
-    {"network_mode", any_field_differs<&ServiceSpec::network_mode>},
-    {"depends_on", any_field_differs<&ServiceSpec::depends_on>},
-    {"restart", any_field_differs<&ServiceSpec::restart>},
-    {"user", any_field_differs<&ServiceSpec::user>},
-    {"hostname", any_field_differs<&ServiceSpec::hostname>},
-    {"container_name", any_field_differs<&ServiceSpec::container_name>},
-    {"working_dir", any_field_differs<&ServiceSpec::working_dir>},
-    {"labels", any_field_differs<&ServiceSpec::labels>},
-    {"stop_signal", any_field_differs<&ServiceSpec::stop_signal>},
-    {"stop_grace_period", any_field_differs<&ServiceSpec::stop_grace_ms>},
-    {"init", any_field_differs<&ServiceSpec::has_init>},
-    {"tty", any_field_differs<&ServiceSpec::has_tty>},
-    {"stdin_open", any_field_differs<&ServiceSpec::has_stdin>},
-    {"read_only", any_field_differs<&ServiceSpec::is_read_only>},
-    {"privileged", any_field_differs<&ServiceSpec::is_privileged>},
-    {"cap_add", any_field_differs<&ServiceSpec::cap_add>},
-    {"cap_drop", any_field_differs<&ServiceSpec::cap_drop>},
-    {"extra_hosts", any_field_differs<&ServiceSpec::extra_hosts>},
-    {"healthcheck", any_field_differs<&ServiceSpec::health>},
-    {"logging", any_field_differs<&ServiceSpec::logging>},
-    {"sysctls", any_field_differs<&ServiceSpec::sysctls>},
-    {"pull_policy", any_field_differs<&ServiceSpec::pull_policy>},
-    {"mounted configs or secrets", any_field_differs<&ServiceSpec::files>},
-    {"runtime options", any_field_differs<&ServiceSpec::engine>},
-    {"placeholders", any_field_differs<&ServiceSpec::has_placeholders>},
-    {"deploy.labels", any_field_differs<&ServiceSpec::service_labels>},
-    {"deploy.mode", any_field_differs<&ServiceSpec::is_global, &ServiceSpec::is_job>},
-    {"deploy.endpoint_mode", any_field_differs<&ServiceSpec::is_dns_round_robin>},
-    {"deploy.placement", any_field_differs<&ServiceSpec::constraints, &ServiceSpec::spread_over,
-                                           &ServiceSpec::most_per_node>},
-    {"deploy.resources", any_field_differs<&ServiceSpec::limits, &ServiceSpec::reservations>},
-    {"deploy.update_config",
-     any_field_differs<&ServiceSpec::updates_at_once, &ServiceSpec::update>},
-    {"deploy.rollback_config", any_field_differs<&ServiceSpec::rollback>},
-    {"x-clouduler", any_field_differs<&ServiceSpec::may_share_writers, &ServiceSpec::stop_delay_ms,
-                                      &ServiceSpec::replaces_unhealthy>},
-};
-
 /// Empty if the image is the same.
 std::string image_change(const ServiceSpec& before, const ServiceSpec& after) {
   if (before.image != after.image) {
@@ -110,8 +57,8 @@ std::string image_change(const ServiceSpec& before, const ServiceSpec& after) {
 /// Empty if the environment is the same.
 std::string environment_change(const SecretBox& secrets, const std::string& stack,
                                const ServiceSpec& before, const ServiceSpec& after) {
-  if (!any_field_differs<&ServiceSpec::environment, &ServiceSpec::sealed_environment>(before,
-                                                                                      after)) {
+  if (before.environment == after.environment &&
+      before.sealed_environment == after.sealed_environment) {
     return "";
   }
   const auto old = environment_of(secrets, stack, before);
@@ -161,9 +108,10 @@ Words changed_settings(const SecretBox& secrets, const std::string& stack, const
   const ServiceSpec& now = after.services.at(service);
   Words settings{image_change(old, now), environment_change(secrets, stack, old, now)};
   std::erase(settings, std::string());
-  for (const NamedSetting& setting : kNamedSettings) {
-    if (setting.differs(old, now)) settings.emplace_back(setting.name);
-  }
+  zip_service_fields(old, now, [&](const ServiceField& field, const auto& was, const auto& is) {
+    if (!field.setting.empty() && was != is) settings.emplace_back(field.setting);
+  });
+  settings.erase(std::unique(settings.begin(), settings.end()), settings.end());
   add_changed_parts(before, after, now, settings);
   return settings;
 }

@@ -5,26 +5,16 @@
 #include <set>
 #include <string_view>
 
+#include "containers/model/spec/service_fields.h"
+
 namespace container {
 namespace {
 
 /// The spec without what its containers are not made of.
 ServiceSpec container_part(ServiceSpec spec) {
-  spec.depends_on.clear();
-  spec.restart = {};
-  spec.service_labels.clear();
-  spec.replicas = 1;
-  spec.constraints.clear();
-  spec.spread_over.clear();
-  spec.most_per_node = 0;
-  spec.reservations = {};
-  spec.pull_policy.clear();
-  spec.updates_at_once = 1;
-  spec.is_dns_round_robin = false;
-  spec.update = {};
-  spec.rollback.reset();
-  spec.stop_delay_ms.reset();
-  spec.replaces_unhealthy = false;
+  zip_service_fields(spec, {}, [](const ServiceField& field, auto& value, const auto& unset) {
+    if (field.on_change == OnChange::keep) value = unset;
+  });
   std::erase_if(spec.ports,
                 [](const PublishedPort& port) { return port.mode == PortMode::ingress; });
   for (Mount& mount : spec.mounts) drop_first_start_options(mount);

@@ -137,6 +137,7 @@ struct Logging {
   bool operator==(const Logging&) const = default;
 };
 
+/// Each field needs a row in service_fields.h.
 struct ServiceSpec {
   std::string name;
   std::string image;

@@ -10,14 +10,9 @@ namespace container {
 inline constexpr std::uint32_t kOldestFormat = 1;
 inline constexpr std::uint32_t kNewestFormat = 8;
 
-/// Removes the options of kOperations that earlier releases accepted and ignored.
-void drop_update_options(StackSpec& spec);
-
-/// Whether the stack uses something that came with kOperations.
-bool needs_operations_format(const StackSpec& spec);
-
-/// Takes out of a spec what came with kExposedPorts: earlier builds ignored those keys.
-void drop_exposed_and_uncopied(StackSpec& spec);
+/// Resets the fields that format `level` added and whose compose keys earlier releases ignored.
+/// Returns whether the spec has changed.
+bool drop_ignorable_fields(StackSpec& spec, std::uint32_t level);
 
 /// The first level whose builds read the command. Nobody proposes what the cluster's level does not
 /// have: nodes of an earlier build would stop at it.

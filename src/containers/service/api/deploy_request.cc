@@ -104,23 +104,16 @@ void fit_format_level(const container::State& state, const std::string& stack,
   for (std::string& warning : restrict_first_start_options(state, stack, spec)) {
     warnings.push_back(std::move(warning));
   }
-  if (!state.cluster.supports(container::feature::kOperations)) {
-    const container::StackSpec whole = spec;
-    drop_update_options(spec);
-    if (spec != whole) {
-      warnings.emplace_back(
-          "warning: `rollback_config`, Swarm's placeholders and all of `update_config` except "
-          "`parallelism` are ignored until `clouduler node finalize-upgrade` has run; deploy again "
-          "afterwards");
-    }
-  }
-  if (state.cluster.supports(container::feature::kExposedPorts)) return;
-  const container::StackSpec whole = spec;
-  drop_exposed_and_uncopied(spec);
-  if (spec == whole) return;
-  warnings.emplace_back(
-      "warning: `expose` and `nocopy` are ignored until `clouduler node finalize-upgrade` has "
-      "run; deploy again afterwards");
+  const auto drop = [&](const cluster::Feature& feature, const char* keys) {
+    if (state.cluster.supports(feature) || !drop_ignorable_fields(spec, feature.level)) return;
+    warnings.push_back(
+        fmt::format("warning: {} are ignored until `clouduler node finalize-upgrade` has run; "
+                    "deploy again afterwards",
+                    keys));
+  };
+  drop(container::feature::kOperations,
+       "`rollback_config`, Swarm's placeholders and all of `update_config` except `parallelism`");
+  drop(container::feature::kExposedPorts, "`expose` and `nocopy`");
 }
 
 /// The fields of a request that replace the cluster's network settings.
