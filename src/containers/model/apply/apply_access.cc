@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/state/events.h"
 
@@ -33,15 +31,13 @@ Outcome apply_one(State& state, const GrantAccess& command) {
   if (state.access.size() >= kMostHolders) return {.verdict = Verdict::invalid};
 
   state.access.emplace(command.name, AccessRow{command.fields});
-  note(state, command.at_ms, "access-granted",
-       fmt::format("access token {} was created", command.name));
+  note(state, command.at_ms, "access-granted", command.name);
   return {};
 }
 
 Outcome apply_one(State& state, const RevokeAccess& command) {
   if (state.access.erase(command.name) == 0) return {.verdict = Verdict::not_found};
-  note(state, command.at_ms, "access-revoked",
-       fmt::format("access token {} was revoked", command.name));
+  note(state, command.at_ms, "access-revoked", command.name);
   return {};
 }
 

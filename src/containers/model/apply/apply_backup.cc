@@ -84,9 +84,9 @@ Outcome apply_one(State& state, const ReportBackup& command) {
   }
   if (told == row) return {.verdict = Verdict::redundant};
   if (!told.problem.empty() && row.problem.empty()) {
-    note(state, command.at_ms, "backup-failed", "the backup failed: " + command.problem);
+    note(state, command.at_ms, "backup-failed", command.problem);
   } else if (told.problem.empty() && !row.problem.empty()) {
-    note(state, command.at_ms, "backup-works", "the backup succeeded after an earlier failure");
+    note(state, command.at_ms, "backup-works");
   }
   row = std::move(told);
   return {};

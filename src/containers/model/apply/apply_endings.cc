@@ -57,13 +57,13 @@ Outcome apply_one(State& state, const GiveUpRun& command) {
   if (keeps_addresses && leaving->second.claims.empty()) return {.verdict = Verdict::redundant};
 
   const std::string run = text_of(command.run.instance);
-  note(state, command.at_ms, "run-given-up",
+  note(state, command.at_ms, "run-given-up", run,
        command.why == GivenUp::prompt
-           ? fmt::format("{} may still be running on node {}, but the cluster does not wait for it "
+           ? fmt::format("may still be running on node {}, but the cluster does not wait for it "
                          "because failover.handover is prompt",
-                         run, node->name)
-           : fmt::format("{} is considered stopped on node {}, which has been unresponsive for {}",
-                         run, node->name, core::rounded_duration_text(command.waited_ms)));
+                         node->name)
+           : fmt::format("is considered stopped on node {}, which has been unresponsive for {}",
+                         node->name, core::rounded_duration_text(command.waited_ms)));
   if (keeps_addresses) {
     drop_claims(state, leaving);
   } else {
@@ -81,8 +81,7 @@ Outcome apply_one(State& state, const ConfirmDown& command) {
   const bool has_runs = std::any_of(state.instances.begin(), state.instances.end(), is_its) ||
                         std::any_of(state.leaving.begin(), state.leaving.end(), is_its);
   if (!has_runs) return {.verdict = Verdict::redundant};
-  note(state, command.at_ms, "node-confirmed-down",
-       fmt::format("an operator confirmed that node {} is down", node->name));
+  note(state, command.at_ms, "node-confirmed-down", node->name);
   // The handover does not wait for these fences. They free the locks of the dead clients.
   for (const auto& [drive, mount] : node->mounts) {
     if (mount.client.empty()) continue;

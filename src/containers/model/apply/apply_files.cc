@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/placement/runs.h"
@@ -50,8 +48,7 @@ Outcome apply_one(State& state, const PutFile& command) {
       file, FileRow{.version = version, .text = command.text, .changed_ms = command.at_ms});
   renew_users(state, file);
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "file-changed",
-       fmt::format("{} was {}", text_of(file), is_new ? "created" : "changed"));
+  note(state, command.at_ms, "file-changed", text_of(file), is_new ? "created" : "changed");
   return {.verdict = Verdict::applied, .value = core::raw(version)};
 }
 
@@ -61,7 +58,7 @@ Outcome apply_one(State& state, const RemoveFile& command) {
 
   state.files.erase(command.file);
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "file-removed", fmt::format("{} was removed", text_of(command.file)));
+  note(state, command.at_ms, "file-removed", text_of(command.file));
   return {};
 }
 

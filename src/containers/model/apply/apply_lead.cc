@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/core/encoding/duration.h"
@@ -79,14 +77,12 @@ Outcome apply_one(State& state, const SetReachable& command) {
     if (FailoverRow* failover = open_failover(state, command.node)) {
       failover->back_ms = command.at_ms;
     }
-    note(state, command.at_ms, "node-reachable",
-         fmt::format("node {} is reachable again", node.name));
+    note(state, command.at_ms, "node-reachable", node.name);
     return {};
   }
   note_loss(state, command.node, command.silent_ms, command.at_ms);
-  note(state, command.at_ms, "node-unreachable",
-       fmt::format("node {} has not responded for {}; its instances will move to other nodes",
-                   node.name, core::rounded_duration_text(command.silent_ms)));
+  note(state, command.at_ms, "node-unreachable", node.name,
+       core::rounded_duration_text(command.silent_ms));
   return {};
 }
 
@@ -100,8 +96,7 @@ Outcome apply_one(State& state, const StopNode& command) {
     state.network.stopping.emplace(command.life.node, node.flagged);
   }
   note_loss(state, command.life.node, 0, command.at_ms);
-  note(state, command.at_ms, "node-stopping",
-       fmt::format("node {} is shutting down; its instances will move to other nodes", node.name));
+  note(state, command.at_ms, "node-stopping", node.name);
   return {};
 }
 
@@ -123,8 +118,7 @@ Outcome apply_one(State& state, const PlaceInstance& command) {
   place(state, key, found->second, command.node);
   if (state.cluster.supports(feature::kOperations)) found->second.placed_ms = command.at_ms;
   note_moved(state, from, command.at_ms);
-  note(state, command.at_ms, "instance-placed",
-       fmt::format("{} was placed on node {}", text_of(key), node->second.name));
+  note(state, command.at_ms, "instance-placed", text_of(key), node->second.name);
   return {.verdict = Verdict::applied, .value = row.epoch};
 }
 
@@ -134,10 +128,8 @@ Outcome apply_one(State& state, const ReclaimDrive& command) {
   if (!is_contested || !state.reclaimed.try_emplace(command.drive, next(state.applied)).second) {
     return {.verdict = Verdict::redundant};
   }
-  note(state, command.at_ms, "drive-reclaimed",
-       fmt::format("drive {} is writable again after a wait of {} for containers from before the "
-                   "forced quorum recovery to stop",
-                   command.drive, core::rounded_duration_text(command.waited_ms)));
+  note(state, command.at_ms, "drive-reclaimed", command.drive,
+       core::rounded_duration_text(command.waited_ms));
   return {};
 }
 

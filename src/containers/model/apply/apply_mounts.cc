@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "containers/model/apply/apply_areas.h"
@@ -65,9 +63,7 @@ Outcome begin_fence(State& state, core::NodeId id, const std::string& drive, con
     row.fenced_drives.push_back(drive);
     row.is_serving = false;
   }
-  note(state, at_ms, "drive-fencing",
-       fmt::format("the mount of drive {} on node {} is being fenced because {}", drive, node.name,
-                   reason));
+  note(state, at_ms, "drive-fencing", drive, node.name, reason);
   return {};
 }
 
@@ -85,9 +81,8 @@ Outcome apply_one(State& state, const AttachMount& command) {
   NodeRow& node = state.nodes.at(id);
   node.mounts[command.drive] = {command.client, MountPhase::active, next(state.applied)};
   node.facts.drives.erase(command.drive);  // The node's next report has the new client.
-  note(state, command.at_ms, "drive-attached",
-       fmt::format("node {} can use drive {}{}", node.name, command.drive,
-                   command.client.empty() ? " again" : " as client " + command.client));
+  note(state, command.at_ms, "drive-attached", node.name, command.drive,
+       command.client.empty() ? " again" : " as client " + command.client);
   return {};
 }
 
@@ -121,9 +116,8 @@ Outcome apply_one(State& state, const CompleteFence& command) {
 
   NodeRow& node = member_or_removed(state, command.node);
   node.mounts.at(command.drive).phase = MountPhase::fenced;
-  note(state, command.at_ms, "drive-fenced",
-       fmt::format("the storage of drive {} has fenced node {}{}", command.drive, node.name,
-                   mount.client.empty() ? "" : ", client " + mount.client));
+  note(state, command.at_ms, "drive-fenced", command.drive, node.name,
+       mount.client.empty() ? "" : ", client " + mount.client);
   return {};
 }
 

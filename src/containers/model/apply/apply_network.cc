@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <utility>
 
 #include "containers/model/apply/apply_areas.h"
@@ -42,8 +40,7 @@ Outcome apply_one(State& state, const CreateNetwork& command) {
     row.is_standalone = true;  // Only runs that are still stopping kept the network.
   }
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "network-created",
-       fmt::format("network {} was created", command.name));
+  note(state, command.at_ms, "network-created", command.name);
   return {};
 }
 
@@ -56,8 +53,7 @@ Outcome apply_one(State& state, const RemoveNetwork& command) {
   found->second.is_standalone = false;
   remove_if_unused(state, command.name);
   note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "network-removed",
-       fmt::format("network {} was removed", command.name));
+  note(state, command.at_ms, "network-removed", command.name);
   return {};
 }
 
@@ -104,8 +100,7 @@ Outcome apply_one(State& state, const GrantFloatingIp& command) {
   if (address == 0 || !node->second.is_reachable) return {.verdict = Verdict::changed_since};
 
   row = {.holder = command.node, .address = address, .version = next(state.applied)};
-  note(state, command.at_ms, "floating-ip-moved",
-       fmt::format("node {} now holds the floating IP {}", node->second.name, ipv4_text(address)));
+  note(state, command.at_ms, "floating-ip-moved", node->second.name, ipv4_text(address));
   return {};
 }
 

@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "containers/model/apply/apply_areas.h"
@@ -53,7 +51,7 @@ Outcome take_back(State& state, core::NodeId id, NodeRow& row, const AddNode& co
   row.facts.address = command.address;
   state.tokens.erase(token);
   settle_global_slots(state);
-  note(state, command.at_ms, "node-added", fmt::format("node {} rejoined the cluster", row.name));
+  note(state, command.at_ms, "node-added", row.name, "rejoined");
   return {.verdict = Verdict::applied, .value = core::raw(id)};
 }
 
@@ -105,8 +103,7 @@ Outcome apply_one(State& state, const FoundCluster& command) {
   state.last_node = 1;
   state.nodes.emplace(core::NodeId{1},
                       new_node(state, command.node, command.key, NodeRole::voter, command.address));
-  note(state, command.at_ms, "cluster-founded",
-       fmt::format("node {} created the cluster", command.node));
+  note(state, command.at_ms, "cluster-founded", command.node);
   return {.verdict = Verdict::applied, .value = 1};
 }
 
@@ -149,7 +146,7 @@ Outcome apply_one(State& state, const AddNode& command) {
       id, new_node(state, command.name, command.key, token->second.role, command.address));
   state.tokens.erase(token);
   settle_global_slots(state);
-  note(state, command.at_ms, "node-added", fmt::format("node {} joined the cluster", command.name));
+  note(state, command.at_ms, "node-added", command.name, "joined");
   return {.verdict = Verdict::applied, .value = core::raw(id)};
 }
 
@@ -168,7 +165,7 @@ Outcome apply_one(State& state, const RemoveNode& command) {
   forget_in_network(state.network, command.node, node->second);
   NodeRow gone = std::move(node->second);
   state.nodes.erase(node);
-  note(state, command.at_ms, "node-removed", fmt::format("node {} was removed", gone.name));
+  note(state, command.at_ms, "node-removed", gone.name);
   const auto is_its = [&](const auto& entry) { return entry.second.node == command.node; };
   if (std::any_of(state.leaving.begin(), state.leaving.end(), is_its)) {
     gone.is_reachable = false;
@@ -203,8 +200,7 @@ Outcome apply_one(State& state, const SetAvailability& command) {
   if (node->second.availability == command.availability) return {.verdict = Verdict::redundant};
 
   node->second.availability = command.availability;
-  note(state, command.at_ms, "node-availability",
-       fmt::format("node {} is {}", node->second.name, name_of(command.availability)));
+  note(state, command.at_ms, "node-availability", node->second.name, name_of(command.availability));
   return {};
 }
 
@@ -240,9 +236,7 @@ Outcome apply_one(State& state, const SetFormatLevel& command) {
   const bool had_ids = state.cluster.supports(feature::kDriveIds);
   state.cluster.format_level = command.level;
   if (!had_ids && command.level >= feature::kDriveIds.level) settle_all_drives(state);
-  note(state, command.at_ms, "format-raised",
-       fmt::format("the command log now uses format {}, which earlier releases cannot read",
-                   command.level));
+  note(state, command.at_ms, "format-raised", command.level);
   return {};
 }
 

@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/state/events.h"
 
@@ -27,15 +25,13 @@ cmdlog::Outcome apply_one(State& state, const SetRegistryLogin& command) {
     return {.verdict = cmdlog::Verdict::redundant};
   }
   state.logins.insert_or_assign(command.registry, login);
-  note(state, login.changed_ms, "registry-login",
-       fmt::format("the cluster logged in to registry {}", command.registry));
+  note(state, login.changed_ms, "registry-login", command.registry);
   return {};
 }
 
 cmdlog::Outcome apply_one(State& state, const RemoveRegistryLogin& command) {
   if (state.logins.erase(command.registry) == 0) return {.verdict = cmdlog::Verdict::not_found};
-  note(state, command.at_ms, "registry-logout",
-       fmt::format("the cluster logged out of registry {}", command.registry));
+  note(state, command.at_ms, "registry-logout", command.registry);
   return {};
 }
 

@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "containers/model/apply/apply_areas.h"
@@ -80,13 +78,14 @@ bool roll_back(State& state, const SetUpdatePhase& command) {
 }
 
 void note_phase(State& state, const SetUpdatePhase& command, const UpdateRow& update) {
-  const auto say = [&](const char* event, const std::string& text) {
-    note(state, command.at_ms, event,
-         fmt::format("the {} of {}.{} {}", is_rollback(update.phase) ? "rollback" : "update",
-                     command.stack, command.service, text));
+  const auto say = [&](EventName<4> event, const std::string& text) {
+    note(state, command.at_ms, event, is_rollback(update.phase) ? "rollback" : "update",
+         command.stack, command.service, text);
   };
-  if (has_ended(update.phase)) {
-    say(is_rollback(update.phase) ? "rollback-completed" : "update-completed", "has completed");
+  if (update.phase == UpdatePhase::rolled_back) {
+    say("rollback-completed", "has completed");
+  } else if (update.phase == UpdatePhase::completed) {
+    say("update-completed", "has completed");
   } else if (update.phase == UpdatePhase::paused || update.phase == UpdatePhase::rollback_paused) {
     say("update-paused", "is paused: " + update.why);
   } else if (update.since == next(state.applied)) {
@@ -118,8 +117,7 @@ Outcome apply_one(State& state, const RestartService& command) {
     row.completed = {};
     if (row.node != core::NodeId{}) renew(state, key, row, *spec, pace_of(stack, command.service));
   }
-  note(state, command.at_ms, "service-restarted",
-       fmt::format("an operator requested a restart of {}.{}", command.stack, command.service));
+  note(state, command.at_ms, "service-restarted", command.stack, command.service);
   return {.verdict = Verdict::applied, .value = core::raw(update.since)};
 }
 

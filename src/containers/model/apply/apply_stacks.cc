@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 
@@ -129,14 +127,14 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
 void note_report(State& state, const InstanceKey& key, const Seen& before, const Seen& seen) {
   if (seen.state == RunState::unhealthy && state.cluster.supports(feature::kOperations) &&
       (before.state != seen.state || before.container != seen.container)) {
-    note(state, seen.at_ms, "instance-unhealthy",
-         fmt::format("{} fails its health check{}", text_of(key),
-                     find_spec(state, key)->replaces_unhealthy ? " and will be replaced" : ""));
+    note(state, seen.at_ms, "instance-unhealthy", text_of(key),
+         find_spec(state, key)->replaces_unhealthy ? " and will be replaced" : "");
   }
   const bool has_failed = seen.state == RunState::failed;
   if ((has_failed || seen.state == RunState::completed) && before.state != seen.state) {
-    note(state, seen.at_ms, has_failed ? "instance-failed" : "instance-completed",
-         fmt::format("{} {} with exit code {}", text_of(key), name_of(seen.state), seen.exit_code));
+    note(state, seen.at_ms,
+         has_failed ? EventName<3>("instance-failed") : EventName<3>("instance-completed"),
+         text_of(key), name_of(seen.state), seen.exit_code);
   }
 }
 
@@ -186,7 +184,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   settle_slots(state, command.name);
   forget_homes(state, command.name);
   if (command.cause.kind != DeployCause::Kind::run) note_backup_change(state, command.at_ms);
-  note(state, command.at_ms, "stack-deployed", fmt::format("stack {} was deployed", command.name));
+  note(state, command.at_ms, "stack-deployed", command.name);
   return {.verdict = Verdict::applied, .value = core::raw(version)};
 }
 
@@ -205,7 +203,7 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     note_backup_change(state, command.at_ms);
   }
   state.stacks.erase(command.name);
-  note(state, command.at_ms, "stack-removed", fmt::format("stack {} was removed", command.name));
+  note(state, command.at_ms, "stack-removed", command.name);
   return {};
 }
 
@@ -247,9 +245,7 @@ Outcome apply_one(State& state, const MoveInstance& command) {
     member->second.wanted = command.to;
     if (command.leaves_volumes) state.homes.erase(member->first);
   }
-  note(state, command.at_ms, "instance-moved",
-       fmt::format("an operator requested a move of {} to node {}", text_of(command.instance),
-                   to->second.name));
+  note(state, command.at_ms, "instance-moved", text_of(command.instance), to->second.name);
   return {};
 }
 

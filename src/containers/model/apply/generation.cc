@@ -1,7 +1,5 @@
 #include "containers/model/apply/generation.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -50,10 +48,7 @@ State begin_generation(State state, const Emergency& emergency) {
   survivor.is_reachable = true;
   survivor.flagged = next(state.applied);
   note_survival(state, before, emergency.at_ms);
-  note(state, emergency.at_ms, "generation-begun",
-       fmt::format("a forced quorum recovery made node {} the only voter; the cluster continues "
-                   "from that node's state",
-                   survivor.name));
+  note(state, emergency.at_ms, "generation-begun", survivor.name);
   state.applied = next(state.applied);
   return state;
 }

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "containers/model/state/event_types.h"
+
 namespace container {
 namespace {
 
@@ -37,11 +39,8 @@ tl::unexpected<core::Error> refuse(fmt::format_string<Args...> why, Args&&... ar
 
 /// Whether it is about what a backup holds.
 bool is_told(const EventRow& event) {
-  constexpr std::string_view kKinds[] = {
-      "stack-deployed",       "stack-removed",    "file-changed",
-      "file-removed",         "settings-changed", "generation-begun",
-      "recovery-key-changed", "network-created",  "network-removed"};
-  return std::find(std::begin(kKinds), std::end(kKinds), event.what) != std::end(kKinds);
+  const EventType* type = find_event_type(event.what);
+  return type != nullptr && type->in_backup == InBackup::yes;
 }
 
 }  // namespace

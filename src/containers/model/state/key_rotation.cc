@@ -26,8 +26,7 @@ void begin_next_step(State& state, core::WallMs at_ms) {
     state.tokens.clear();  // They name the former authority.
   } else {
     rotation = {};
-    note(state, at_ms, "keys-rotated",
-         "all nodes switched to the new CA and secret encryption key");
+    note(state, at_ms, "keys-rotated");
   }
 }
 
@@ -48,8 +47,7 @@ Outcome apply_one(State& state, const RotateKeys& command) {
   if (state.rotation.step > RotationStep::trust) return {.verdict = Verdict::exists};
 
   state.rotation = {.authority = command.authority, .step = RotationStep::trust};
-  note(state, command.at_ms, "keys-rotating",
-       "rotation of the CA and the secret encryption key started");
+  note(state, command.at_ms, "keys-rotating");
   return {};
 }
 

@@ -172,20 +172,35 @@ core::Result<container::NetworkChoice> choose_requested_network(const container:
   return choose_network(changed, stack, spec);
 }
 
+/// Returns the message as a line of text, and appends its parts to `diagnostics` unless it is null.
+std::string report_message(const container::compose::Message& message, ApiJson* diagnostics) {
+  std::string formatted = text_of(message);
+  if (diagnostics == nullptr) return formatted;
+  const bool is_error = message.severity == container::compose::Severity::error;
+  diagnostics->push_back(ApiJson{{"severity", is_error ? "error" : "warning"},
+                                 {"file", message.file},
+                                 {"line", message.line},
+                                 {"column", message.column},
+                                 {"path", message.path},
+                                 {"text", message.text},
+                                 {"formatted", formatted}});
+  return formatted;
+}
+
 /// The parser's warning as it applies to the chosen networks and ports; none: it does not apply.
-std::optional<std::string> applicable_warning(container::compose::Message message,
-                                              const container::StackSpec& spec) {
-  if (message.applies_to == AppliesTo::any_network) return text_of(message);
+std::optional<container::compose::Message> applicable_warning(container::compose::Message message,
+                                                              const container::StackSpec& spec) {
+  if (message.applies_to == AppliesTo::any_network) return message;
   if (message.applies_to != AppliesTo::host_ports) {
     const bool is_for_cluster = message.applies_to == AppliesTo::cluster_network;
     if (is_for_cluster != has_cluster_service(spec)) return std::nullopt;
-    return text_of(message);
+    return message;
   }
   const container::ServiceSpec& service = spec.services.at(message.service);
   for (const container::PublishedPort& port : service.ports) {
     if (port.host_port == 0 || port.mode == container::PortMode::ingress) continue;
     message.text = container::compose::host_port_warning(service.replicas, port.host_port);
-    return text_of(message);
+    return message;
   }
   return std::nullopt;
 }
@@ -216,7 +231,7 @@ std::string cluster_network_hint(const container::State& state, const std::strin
 /// to that choice, followed by the warnings about the choice itself.
 core::Result<std::vector<std::string>> settle_stack_networks(
     const container::State& state, const std::string& stack, const ApiJson& asked,
-    container::compose::ParsedStack& parsed) {
+    container::compose::ParsedStack& parsed, ApiJson* diagnostics) {
   TRY(const NetworkOverrides overrides, network_overrides_in(asked));
   TRY(const auto choice, choose_requested_network(state, stack, overrides, parsed.spec));
   std::vector<std::string> warnings;
@@ -224,7 +239,7 @@ core::Result<std::vector<std::string>> settle_stack_networks(
   for (const auto& message : parsed.messages) {
     auto warning = applicable_warning(message, parsed.spec);
     if (!warning) continue;
-    warnings.push_back(std::move(*warning));
+    warnings.push_back(report_message(*warning, diagnostics));
     needs_hint = needs_hint || message.applies_to != AppliesTo::any_network;
   }
   warnings.insert(warnings.end(), choice.warnings.begin(), choice.warnings.end());
@@ -257,11 +272,11 @@ void add_cluster_warnings(const container::State& state, const std::string& stac
   }
 }
 
-std::string error_lines(const container::compose::ParsedStack& parsed) {
+std::string error_lines(const container::compose::ParsedStack& parsed, ApiJson* diagnostics) {
   std::string errors;
   for (const auto& message : parsed.messages) {
     if (message.severity != container::compose::Severity::error) continue;
-    errors += (errors.empty() ? "" : "\n") + text_of(message);
+    errors += (errors.empty() ? "" : "\n") + report_message(message, diagnostics);
   }
   return errors;
 }
@@ -282,7 +297,8 @@ core::Result<std::string> requested_stack_name(const std::string& name, const Ap
 
 core::Result<DeployRequest> read_deploy_request(const container::State& state,
                                                 const std::string& name, const ApiJson& asked,
-                                                const container::SecretBox& secrets) {
+                                                const container::SecretBox& secrets,
+                                                ApiJson* diagnostics) {
   TRY(const std::string stack, requested_stack_name(name, asked));
   const ApiJson text = asked.value("compose", ApiJson());
   if (!text.is_string()) {
@@ -308,7 +324,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     project = stack;
   }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
-  if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed));
+  if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
   DeployRequest request;
   container::StackInputs scaled;
   if (inputs.kept) {
@@ -318,7 +334,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     if (stores_base) request.command.base = before->version;
   }
   TRY_VOID(set_requested_replicas(asked, parsed.spec, scaled));
-  TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed));
+  TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed, diagnostics));
   request.warnings.insert(request.warnings.end(), inputs.warnings.begin(), inputs.warnings.end());
   TRY_VOID(set_image_ids(asked, inputs.settings, before, parsed, request.warnings));
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));

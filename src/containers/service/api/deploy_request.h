@@ -30,9 +30,12 @@ struct DeployRequest {
 /// Reads the body of a deployment and the compose file in it, and seals its secrets: their texts go
 /// no further. `name`: as in the path; empty: as in the body. invalid: one line for each thing that
 /// is wrong, with its place in the compose file.
+/// Appends an object to `diagnostics` for each of the parser's errors, or else for each of the
+/// parser's warnings that the result has.
 core::Result<DeployRequest> read_deploy_request(const container::State& state,
                                                 const std::string& name, const ApiJson& asked,
-                                                const container::SecretBox& secrets);
+                                                const container::SecretBox& secrets,
+                                                ApiJson* diagnostics = nullptr);
 
 /// What read_deploy_request() takes for one file.
 ApiJson file_json(const container::compose::NearbyFile& file);
