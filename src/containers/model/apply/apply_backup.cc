@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/core/check.h"
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
@@ -23,6 +24,7 @@ void note_backup_change(State& state, core::WallMs at_ms) {
 
 void note_survival(State& state, std::uint64_t generation, core::WallMs at_ms) {
   if (state.backup.place.url.empty()) return;
+  CHECK(generation < state.cluster.generation);  // Stamps are ordered by generation first.
   state.backup.survived = state.backup.changed;
   state.backup.survived_generation = generation;
   note_backup_change(state, at_ms);

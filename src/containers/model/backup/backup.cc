@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/core/check.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
 
@@ -42,6 +43,10 @@ core::Result<void> open_inputs(const SecretBox& secrets, const std::string& stac
 }  // namespace
 
 Backup backup_of(const State& state) {
+  // A stamp from the future would make needs_commit() refuse the backups that follow it.
+  CHECK(state.backup.changed <= state.applied);
+  // Without a recovery key, the secrets in the repository could never be decrypted.
+  CHECK(state.backup.place.url.empty() || !state.recovery.public_key.empty());
   Backup backup;
   backup.stamp = {.cluster = state.cluster.identity,
                   .name = state.cluster.label,

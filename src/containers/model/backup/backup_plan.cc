@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/core/check.h"
 #include "containers/model/state/event_types.h"
 
 namespace container {
@@ -83,6 +84,8 @@ core::Result<bool> needs_commit(const std::optional<BackupStamp>& head, const Ba
         "--after {}",
         head->name, cluster);
   }
+  // Only a backup from before a forced quorum recovery is left.
+  CHECK(head->generation < own.generation);
   const auto survived = std::tuple(row.survived_generation, core::raw(row.survived));
   if (std::tuple(head->generation, head->entry) <= survived) return true;
   return refuse(

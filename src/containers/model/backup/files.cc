@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/core/encoding/base64.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
@@ -58,6 +59,7 @@ void add_inputs(core::FileTree& files, const StackFolder& folder, const StackInp
   if (!inputs.replicas.empty()) {
     files[folder.replicas()] = {.content = text_of(Json(inputs.replicas))};
   }
+  const std::size_t before = files.size();
   for (const auto& [path, file] : inputs.files) {
     if (file.is_sealed) {
       files[folder.sealed_file(path)] = {line_of(file.content), file.is_executable};
@@ -65,6 +67,7 @@ void add_inputs(core::FileTree& files, const StackFolder& folder, const StackInp
       files[folder.open_file(path)] = {file.content, file.is_executable};
     }
   }
+  CHECK(files.size() == before + inputs.files.size());  // No two files share an escaped path.
 }
 
 }  // namespace
