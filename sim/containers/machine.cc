@@ -109,12 +109,13 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   }
   for (const auto& mount : config.mounts) {
     const auto volume = volumes.find(mount.source);
-    if (volume != volumes.end() && !volume->second.directory.empty() && !copy_error.empty()) {
-      return fail(Errc::invalid, copy_error);
+    if (volume != volumes.end() && !volume->second.directory.empty() && copy_error) {
+      return tl::unexpected(*copy_error);
     }
     if (mount.kind == ports::ContainerConfig::Mount::Kind::bind &&
         missing_paths.contains(mount.source)) {
-      return fail(Errc::invalid, "bind source path does not exist: " + mount.source);
+      return fail(Errc::invalid, "bind source path does not exist: " + mount.source,
+                  core::Cause::bind_source_missing);
     }
   }
   const std::string id = fmt::format("{:064x}", ++last_id_);

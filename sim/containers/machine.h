@@ -41,8 +41,8 @@ class SimMachine {
   std::set<std::string> registry;              // That can be fetched.
   std::map<std::string, std::string> digests;  // What it says of some names.
   std::map<std::string, ports::VolumeConfig> volumes;
-  std::string copy_error;  // If set, copying an image's files into a view fails with this text.
-  std::set<std::string> missing_paths;  // Binds of them are refused.
+  std::optional<core::Error> copy_error;  // The result of copying an image's files into a view.
+  std::set<std::string> missing_paths;    // Binds of them are refused.
   core::Time pull_takes = std::chrono::milliseconds(500);
   /// Meanwhile the network is still reported as existing, but no container can start in it.
   core::Time network_removal_takes{};

@@ -175,12 +175,15 @@ TEST_F(ContainerStorageTest, AWriterSeedsItsDirectoryAndLeavesNoHelperBehind) {
 
 TEST_F(ContainerStorageTest, AFailedCopyHoldsTheStartUnlessTheStorageRefusesOwners) {
   start_all();
-  for (const auto& one : hosts_) one->machine().copy_error = "no space left on device";
+  for (const auto& one : hosts_)
+    one->machine().copy_error.emplace(core::Errc::invalid, "no space left on device");
   service().mounts = {drive()};
   deploy();
   ASSERT_TRUE(wait([&] { return row().seen.why.find("no space left") != std::string::npos; }));
   EXPECT_EQ(where(), 0u);
-  for (const auto& one : hosts_) one->machine().copy_error = "lchown /x: operation not permitted";
+  for (const auto& one : hosts_)
+    one->machine().copy_error.emplace(core::Errc::invalid, "any wording",
+                                      core::Cause::ownership_refused);
   ASSERT_TRUE(wait([&] { return where() != 0; }));
   EXPECT_TRUE(host(where()).files().seeded.empty());
   EXPECT_TRUE(host(where()).files().staged.empty());

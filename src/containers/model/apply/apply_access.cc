@@ -9,13 +9,13 @@ using cmdlog::Verdict;
 
 // People and programs, not visitors: each has a token for a long time.
 constexpr std::size_t kMostHolders = 1000;
-constexpr std::size_t kLongestName = 64;
+constexpr std::size_t kMaxTokenName = 64;
 constexpr std::size_t kMostBytes = 8192;  // Of all fields together.
 
 bool is_sound(const GrantAccess& command) {
   std::size_t bytes = 0;
   for (const auto& [field, text] : command.fields) bytes += field.size() + text.size();
-  return !command.name.empty() && command.name.size() <= kLongestName && bytes != 0 &&
+  return !command.name.empty() && command.name.size() <= kMaxTokenName && bytes != 0 &&
          bytes <= kMostBytes;
 }
 

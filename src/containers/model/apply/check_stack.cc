@@ -17,10 +17,10 @@ namespace {
 // What one entry of the log may make; ten times what a cluster is measured with.
 constexpr std::uint64_t kMostInstances = 100'000;
 // Sums of durations must not overflow, and nobody waits for longer.
-constexpr std::uint64_t kMostGraceMs = std::uint64_t{7} * 24 * 3'600'000;
+constexpr std::uint64_t kMaxServiceGraceMs = std::uint64_t{7} * 24 * 3'600'000;
 
 template <class... Args>
-tl::unexpected<core::Error> refuse(fmt::format_string<Args...> rule, Args&&... args) {
+tl::unexpected<core::Error> refuse_stack(fmt::format_string<Args...> rule, Args&&... args) {
   return core::fail(core::Errc::invalid, fmt::format(rule, std::forward<Args>(args)...));
 }
 
@@ -28,20 +28,20 @@ core::Result<void> check_references(const StackSpec& stack, const std::string& n
                                     const ServiceSpec& spec) {
   for (const NetworkUse& use : spec.networks) {
     if (stack.networks.contains(use.network)) continue;
-    return refuse("service {} uses the network {}, which the stack does not declare", name,
-                  use.network);
+    return refuse_stack("service {} uses the network {}, which the stack does not declare", name,
+                        use.network);
   }
   for (const FileUse& use : spec.files) {
     if (use.is_secret ? stack.secrets.contains(use.source) : stack.configs.contains(use.source)) {
       continue;
     }
-    return refuse("service {} uses the {} {}, which the stack does not declare", name,
-                  use.is_secret ? "secret" : "config", use.source);
+    return refuse_stack("service {} uses the {} {}, which the stack does not declare", name,
+                        use.is_secret ? "secret" : "config", use.source);
   }
   for (const Dependency& dependency : spec.depends_on) {
     if (!dependency.is_required || stack.services.contains(dependency.service)) continue;
-    return refuse("service {} depends on {}, which is not a service of the stack", name,
-                  dependency.service);
+    return refuse_stack("service {} depends on {}, which is not a service of the stack", name,
+                        dependency.service);
   }
   return {};
 }
@@ -50,19 +50,20 @@ core::Result<void> check_services(const StackSpec& stack) {
   std::uint64_t instances = 0;
   for (const auto& [name, spec] : stack.services) {
     if (!is_service_name(name)) {
-      return refuse("invalid service name '{}': use at most 63 letters, digits, '.', '-' and '_'",
-                    name);
+      return refuse_stack(
+          "invalid service name '{}': use at most 63 letters, digits, '.', '-' and '_'", name);
     }
-    if (spec.image.empty()) return refuse("service {} has no image", name);
-    if (spec.stop_grace_ms.value_or(0) > kMostGraceMs) {
-      return refuse("service {} has a stop_grace_period of {}; the maximum is {}", name,
-                    core::duration_text(*spec.stop_grace_ms), core::duration_text(kMostGraceMs));
+    if (spec.image.empty()) return refuse_stack("service {} has no image", name);
+    if (spec.stop_grace_ms.value_or(0) > kMaxServiceGraceMs) {
+      return refuse_stack("service {} has a stop_grace_period of {}; the maximum is {}", name,
+                          core::duration_text(*spec.stop_grace_ms),
+                          core::duration_text(kMaxServiceGraceMs));
     }
     TRY_VOID(check_references(stack, name, spec));
     instances += spec.is_global ? 0 : spec.replicas;
   }
   if (instances > kMostInstances) {
-    return refuse("the stack has {} instances; the maximum is {}", instances, kMostInstances);
+    return refuse_stack("the stack has {} instances; the maximum is {}", instances, kMostInstances);
   }
   return {};
 }
@@ -102,18 +103,19 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
     if (claims.empty() || service.runs_once) continue;
     const std::string place = fmt::format("{}:{}", claims.front().drive, claims.front().path);
     if (!service.may_share_writers && (service.is_global || service.replicas > 1)) {
-      return refuse("service {} would have several instances that write to {}; to allow that, {}",
-                    name, place, kWay);
+      return refuse_stack(
+          "service {} would have several instances that write to {}; to allow that, {}", name,
+          place, kWay);
     }
     const std::string way = service.may_share_writers ? "" : way_out(service);
     if (!way.empty()) {
-      return refuse(
+      return refuse_stack(
           "service {} writes to {} and {}, so the cluster cannot guarantee that it stops before a "
           "failover; to accept that risk, {}",
           name, place, way, kWay);
     }
     if (const auto other = find_writer(writers, claims)) {
-      return refuse(
+      return refuse_stack(
           "service {} would write to {}, and so does {}.{}; to allow that, {} on both services",
           name, place, other->instance.stack, other->instance.service, kWay);
     }
@@ -126,18 +128,19 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
 
 core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec) {
   if (!is_stack_name(stack)) {
-    return refuse("invalid stack name '{}': use at most 63 letters, digits, '-' and '_'", stack);
+    return refuse_stack("invalid stack name '{}': use at most 63 letters, digits, '-' and '_'",
+                        stack);
   }
-  if (spec.services.empty()) return refuse("stack {} has no services", stack);
+  if (spec.services.empty()) return refuse_stack("stack {} has no services", stack);
   for (const auto& [name, secret] : spec.secrets) {
     if (secret.sealed.empty() && secret.external.empty()) {
-      return refuse("secret {} was not encrypted", name);
+      return refuse_stack("secret {} was not encrypted", name);
     }
   }
   TRY_VOID(check_services(spec));
   if (const FileUse* missing = find_missing_file(state, spec)) {
     const FileKey file = kept_file(spec, *missing);
-    return refuse(
+    return refuse_stack(
         "the stack declares {} as external, but it does not exist; create it with `clouduler {} "
         "create`",
         text_of(file), file.is_secret ? "secret" : "config");

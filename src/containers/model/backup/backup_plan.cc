@@ -34,7 +34,7 @@ core::Time pause_after(std::uint32_t failures) {
 }
 
 template <class... Args>
-tl::unexpected<core::Error> refuse(fmt::format_string<Args...> why, Args&&... args) {
+tl::unexpected<core::Error> refuse_commit(fmt::format_string<Args...> why, Args&&... args) {
   return core::fail(core::Errc::conflict, fmt::format(why, std::forward<Args>(args)...));
 }
 
@@ -70,7 +70,7 @@ core::Result<bool> needs_commit(const std::optional<BackupStamp>& head, const Ba
   const bool is_same = head->cluster == own.cluster;
   if (is_same && head->generation == own.generation && head->entry < own.entry) return true;
   if (is_same && head->generation >= own.generation) {
-    return refuse(
+    return refuse_commit(
         "the branch has a newer backup (generation {}, entry {}) than this cluster's state "
         "(generation {}, entry {}). The cluster may be running from an old copy of its data; to "
         "back it up anyway, choose another branch",
@@ -78,7 +78,7 @@ core::Result<bool> needs_commit(const std::optional<BackupStamp>& head, const Ba
   }
   if (row.place.after == cluster) return true;
   if (!is_same) {
-    return refuse(
+    return refuse_commit(
         "the branch holds the backup of another cluster, {}. Choose another branch or, if that "
         "cluster no longer exists, take over its backup by running `clouduler backup set` with "
         "--after {}",
@@ -88,7 +88,7 @@ core::Result<bool> needs_commit(const std::optional<BackupStamp>& head, const Ba
   CHECK(head->generation < own.generation);
   const auto survived = std::tuple(row.survived_generation, core::raw(row.survived));
   if (std::tuple(head->generation, head->entry) <= survived) return true;
-  return refuse(
+  return refuse_commit(
       "the branch has changes that were lost in the forced quorum recovery. Recover them with "
       "`clouduler restore`, then resume backups by running `clouduler backup set` with --after {}",
       cluster);

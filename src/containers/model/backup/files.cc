@@ -29,23 +29,23 @@ constexpr const char* kReadMe =
     "\n"
     "Do not edit this branch. The cluster commits after every change and overwrites other edits.\n";
 
-std::string text_of(const Json& json) {
+std::string json_file(const Json& json) {
   return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 /// Sealed bytes on a line, so that git shows them as text.
-std::string line_of(const std::string& sealed) {
+std::string base64_line(const std::string& sealed) {
   std::string line;
   core::append_base64(sealed, line);
   return line + "\n";
 }
 
 std::string stamp_text(const BackupStamp& stamp) {
-  return text_of(Json{{"layout", kBackupLayout},
-                      {"cluster", core::text_of(stamp.cluster)},
-                      {"name", stamp.name},
-                      {"generation", stamp.generation},
-                      {"entry", stamp.entry}});
+  return json_file(Json{{"layout", kBackupLayout},
+                        {"cluster", core::text_of(stamp.cluster)},
+                        {"name", stamp.name},
+                        {"generation", stamp.generation},
+                        {"entry", stamp.entry}});
 }
 
 void add_inputs(core::FileTree& files, const StackFolder& folder, const StackInputs& inputs) {
@@ -55,14 +55,14 @@ void add_inputs(core::FileTree& files, const StackFolder& folder, const StackInp
     core::append_base64(sealed, value);
     variables[name] = std::move(value);
   }
-  files[folder.variables()] = {.content = text_of(variables)};
+  files[folder.variables()] = {.content = json_file(variables)};
   if (!inputs.replicas.empty()) {
-    files[folder.replicas()] = {.content = text_of(Json(inputs.replicas))};
+    files[folder.replicas()] = {.content = json_file(Json(inputs.replicas))};
   }
   const std::size_t before = files.size();
   for (const auto& [path, file] : inputs.files) {
     if (file.is_sealed) {
-      files[folder.sealed_file(path)] = {line_of(file.content), file.is_executable};
+      files[folder.sealed_file(path)] = {base64_line(file.content), file.is_executable};
     } else {
       files[folder.open_file(path)] = {file.content, file.is_executable};
     }
@@ -79,11 +79,11 @@ core::FileTree files_of(const Backup& backup) {
   Json settings{{"failover", backup.failover}};
   if (!backup.default_drive.empty()) settings["volumes"]["default_drive"] = backup.default_drive;
   if (backup.network) settings["network"] = network_settings_object(*backup.network);
-  files[kSettingsFile] = {.content = text_of(settings)};
-  files[kSealingKeyFile] = {.content = line_of(backup.sealing_key)};
+  files[kSettingsFile] = {.content = json_file(settings)};
+  files[kSealingKeyFile] = {.content = base64_line(backup.sealing_key)};
   for (const auto& [name, text] : backup.configs) files[kConfigsFolder + name] = {.content = text};
   for (const auto& [name, sealed] : backup.secrets) {
-    files[kSecretsFolder + name] = {.content = line_of(sealed)};
+    files[kSecretsFolder + name] = {.content = base64_line(sealed)};
   }
   for (const auto& [name, stack] : backup.stacks) {
     const StackFolder folder(name);

@@ -19,9 +19,4 @@ std::optional<std::string> normalised(std::string_view path) {
   return whole;
 }
 
-bool lies_in(std::string_view path, std::string_view folder) {
-  return folder.empty() || path == folder ||
-         (path.starts_with(folder) && path[folder.size()] == '/');
-}
-
 }  // namespace container::compose

@@ -11,7 +11,4 @@ namespace container::compose {
 /// `..`, and who knows where that leads once there are links.
 std::optional<std::string> normalised(std::string_view path);
 
-/// Whether `path` is `folder` or lies in it; both normalised. All lies in the empty one.
-bool lies_in(std::string_view path, std::string_view folder);
-
 }  // namespace container::compose

@@ -4,14 +4,10 @@
 #include <string_view>
 #include <utility>
 
+#include "base/core/path.h"
+
 namespace container {
 namespace {
-
-/// Whether `path` is `other` or lies in it.
-bool is_within(std::string_view path, std::string_view other) {
-  if (other.empty()) return true;
-  return path.starts_with(other) && (path.size() == other.size() || path[other.size()] == '/');
-}
 
 /// The first of the writers from `first` on that excludes `claim`. They are in the order of their
 /// paths, and `ends` says where to stop looking.
@@ -47,7 +43,7 @@ std::optional<Run> find_writer(const std::set<Writer>& writers, const Claim& cla
 
 bool overlaps(const Claim& left, const Claim& right) {
   return left.drive == right.drive &&
-         (is_within(left.path, right.path) || is_within(right.path, left.path));
+         (core::is_within(left.path, right.path) || core::is_within(right.path, left.path));
 }
 
 std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string, Drive>& drives) {

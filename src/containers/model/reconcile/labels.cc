@@ -29,7 +29,7 @@ std::uint64_t number(const std::string& text) {
   return core::parse_number<std::uint64_t>(text).value_or(0);
 }
 
-Words split(const std::string& text) {
+Words label_words(const std::string& text) {
   Words words;
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find(' ', begin), text.size());
@@ -67,7 +67,7 @@ RunLabels from_labels(const Texts& labels) {
                                .slot = number(find(labels, kSlot))},
                   .epoch = number(find(labels, kEpoch))},
           .start = find(labels, kRun),
-          .networks = split(find(labels, kNetworks)),
+          .networks = label_words(find(labels, kNetworks)),
           .restarts = core::parse_number<std::uint32_t>(find(labels, kRestarts)).value_or(0),
           .network_owner = find(labels, kNetworkOwner)};
 }
@@ -89,10 +89,6 @@ std::optional<Run> run_of_start(std::string_view name) {
 
 Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack) {
   return {{kClusterLabel, core::text_of(cluster)}, {kStack, stack}};
-}
-
-std::string stack_of_network(const Texts& labels) {
-  return find(labels, kStack);
 }
 
 Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name) {

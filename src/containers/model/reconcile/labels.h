@@ -42,7 +42,6 @@ std::optional<Run> run_of_start(std::string_view name);
 
 /// What a network says of itself: whose it is, and of which stack.
 Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack);
-std::string stack_of_network(const Texts& labels);
 
 /// The labels of a node's bridge for a cluster network, which belongs to no single stack.
 Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name);

@@ -48,7 +48,7 @@ DrainForecast forecast_drain(const State& state, core::NodeId node) {
     }
     std::string why = find_spec(after, key)->is_global
                           ? std::string("a global service has one instance on each node")
-                          : explain(board, key);
+                          : explain(board, key).text;
     forecast.stranded.push_back({.instance = std::move(key), .why = std::move(why)});
   }
   return forecast;

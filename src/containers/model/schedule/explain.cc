@@ -15,9 +15,6 @@
 namespace container {
 namespace {
 
-constexpr const char* kNoNodeFits = "no node fits";
-constexpr const char* kBelongsBeside = "must run with";
-
 /// How many nodes fail which rule first.
 class Failures {
  public:
@@ -60,8 +57,8 @@ class Failures {
   std::vector<std::pair<std::string, std::uint32_t>> counts_;
 };
 
-std::string names_of(const Board& board, const std::vector<Member>& members,
-                     const InstanceKey& except) {
+std::string member_names(const Board& board, const std::vector<Member>& members,
+                         const InstanceKey& except) {
   std::string names;
   for (const Member& member : members) {
     const InstanceKey& key = *board.slots()[member.slot].key;
@@ -87,31 +84,27 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
   return fmt::format("waiting for confirmation that {} has stopped on node {}", name, node->name);
 }
 
-std::string explain_full_network(const State& state, const std::string& network) {
+Explanation explain_full_network(const State& state, const std::string& network) {
   for (const auto& [run, row] : state.leaving) {
     if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
-    return fmt::format("network {} has no free address until {} has stopped", network,
-                       text_of(run.instance));
+    return {fmt::format("network {} has no free address until {} has stopped", network,
+                        text_of(run.instance))};
   }
-  return fmt::format(
-      "{}: network {} has no free address; remove instances or unreachable nodes, or move the "
-      "service "
-      "to a new network",
-      kNoNodeFits, network);
+  return {.text = fmt::format("no node fits: network {} has no free address; remove instances or "
+                              "unreachable nodes, or move the "
+                              "service to a new network",
+                              network),
+          .is_unschedulable = true};
 }
 
 }  // namespace
 
-bool means_no_node_fits(const std::string& explanation) {
-  return explanation.starts_with(kNoNodeFits) || explanation.starts_with(kBelongsBeside);
-}
-
-std::string explain(const Board& board, const InstanceKey& instance) {
+Explanation explain(const Board& board, const InstanceKey& instance) {
   const State& state = board.state();
   const auto row = state.instances.find(instance);
-  if (row == state.instances.end()) return "the instance does not exist";
-  if (row->second.node != core::NodeId{}) return "";
-  if (is_completed(row->second)) return "the instance has completed";
+  if (row == state.instances.end()) return {"the instance does not exist"};
+  if (row->second.node != core::NodeId{}) return {""};
+  if (is_completed(row->second)) return {"the instance has completed"};
 
   if (const std::string full = find_full_network(state, instance); !full.empty()) {
     return explain_full_network(state, full);
@@ -142,17 +135,19 @@ std::string explain(const Board& board, const InstanceKey& instance) {
     if (service.spec->is_global && core::raw(seat.id) != instance.slot) continue;
     if (!failures.try_node(need, seat, !spread || spread->has_room(at))) continue;
     const std::string writer = explain_writer(state, *service.spec, seat);
-    return writer.empty() ? "waiting for the leader to assign a node" : writer;
+    return {writer.empty() ? "waiting for the leader to assign a node" : writer};
   }
   if (unit.seat != kNowhere) {
-    return fmt::format("{} {} on node {}, which is not eligible: {}", kBelongsBeside,
-                       names_of(board, unit.placed, instance), board.seats()[unit.seat].row->name,
-                       failures.first());
+    return {.text = fmt::format("must run with {} on node {}, which is not eligible: {}",
+                                member_names(board, unit.placed, instance),
+                                board.seats()[unit.seat].row->name, failures.first()),
+            .is_unschedulable = true};
   }
-  const std::string others = names_of(board, unit.waiting, instance);
-  return fmt::format("{}{}{}: {}", kNoNodeFits,
-                     others.empty() ? "" : " this instance together with ", others,
-                     failures.text());
+  const std::string others = member_names(board, unit.waiting, instance);
+  return {.text = fmt::format("no node fits{}{}: {}",
+                              others.empty() ? "" : " this instance together with ", others,
+                              failures.text()),
+          .is_unschedulable = true};
 }
 
 }  // namespace container

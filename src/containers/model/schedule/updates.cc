@@ -208,11 +208,6 @@ bool needs_updates(const State& state) {
   return !services_with_work(state).empty();
 }
 
-bool has_outdated(const State& state) {
-  return std::ranges::any_of(state.instances,
-                             [](const auto& entry) { return entry.second.is_outdated; });
-}
-
 std::vector<Command> Updates::plan(const State& state, core::Time now, core::WallMs at_ms) {
   std::vector<Command> commands;
   std::map<ServiceKey, core::Index> noticed;

@@ -10,9 +10,6 @@
 
 namespace container {
 
-/// Whether some instance still runs as an earlier version of its service asked.
-bool has_outdated(const State& state);
-
 /// Whether the instance runs on a drained node and stays there until Updates moves it. This holds
 /// for replicas and start-first instances, unless other services must run on the same node as it.
 bool drains_in_turn(const State& state, const InstanceKey& key, const InstanceRow& row);

@@ -6,14 +6,10 @@
 #include <array>
 #include <string_view>
 
+#include "base/core/path.h"
+
 namespace container {
 namespace {
-
-/// Whether `path` is `folder` or lies in it. All lies in `/`.
-bool lies_in(std::string_view path, std::string_view folder) {
-  return folder == "/" || path == folder ||
-         (path.starts_with(folder) && path[folder.size()] == '/');
-}
 
 std::string out_by(const Mount& mount) {
   if (mount.kind != MountKind::bind) return "";
@@ -21,12 +17,13 @@ std::string out_by(const Mount& mount) {
                                                      "/run/containerd/containerd.sock",
                                                      "/var/run/containerd/containerd.sock"};
   for (const std::string_view socket : kSockets) {
-    if (lies_in(socket, mount.source)) return "has access to the Docker socket";
+    if (core::is_within(socket, mount.source)) return "has access to the Docker socket";
   }
   // The kernel starts whatever /proc/sys names; a process moves to the cgroup that it is written
   // to.
   for (const std::string_view folder : {"/proc", "/sys/fs/cgroup"}) {
-    const bool is_reached = lies_in(folder, mount.source) || lies_in(mount.source, folder);
+    const bool is_reached =
+        core::is_within(folder, mount.source) || core::is_within(mount.source, folder);
     if (is_reached && !mount.read_only) return fmt::format("can write to the host's {}", folder);
   }
   return "";

@@ -392,3 +392,19 @@ using Command =
                  RequestFence, BeginFence, CompleteFence, ReleaseFencedClaims>;
 
 }  // namespace container
+
+namespace core {
+
+// These codecs take seconds to compile, so only command_codec.cc instantiates them.
+class CborReader;
+class CborWriter;
+template <class T>
+void encode(CborWriter& out, const T& value);
+template <class T>
+bool decode(CborReader& in, T& value);
+extern template void encode(CborWriter&, const container::Command&);
+extern template bool decode(CborReader&, container::Command&);
+extern template void encode(CborWriter&, const container::StackSpec&);
+extern template bool decode(CborReader&, container::StackSpec&);
+
+}  // namespace core

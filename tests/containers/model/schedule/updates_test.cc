@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "containers/model/schedule/drain.h"
@@ -19,6 +20,11 @@ using testing::IsEmpty;
 
 constexpr core::Time kLater = std::chrono::seconds(60);
 constexpr core::Time kSteady = std::chrono::seconds(5);
+
+bool has_outdated(const State& state) {
+  return std::ranges::any_of(state.instances,
+                             [](const auto& entry) { return entry.second.is_outdated; });
+}
 
 StackSpec web(const std::string& image, std::uint32_t at_once = 1) {
   ServiceSpec api = tests::service("api");

@@ -118,7 +118,7 @@ TEST(GenerationTest, NobodyWritesToAReplicatedDriveBeforeItIsReclaimed) {
   for (const Command& command : plan_schedule(world.state(), 0)) {
     EXPECT_EQ(std::get<PlaceInstance>(command).instance.service, "web");
   }
-  EXPECT_THAT(explain(Board(world.state()), {"db", "pg", 1}),
+  EXPECT_THAT(explain(world.state(), {"db", "pg", 1}),
               HasSubstr("forced quorum recovery to stop writing to drive shared"));
 
   const ReclaimDrive reclaim{.lead = world.lead(), .drive = "shared", .waited_ms = 60'000};

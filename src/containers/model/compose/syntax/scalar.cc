@@ -30,7 +30,7 @@ int take_base(std::string_view& digits) {
 }
 
 /// As it is printed: -17, 18446744073709551615. None: no whole number, or one of more than 64 bits.
-std::optional<std::string> read_integer(std::string_view text) {
+std::optional<std::string> yaml_integer(std::string_view text) {
   const bool is_negative = text.starts_with('-');
   if (is_negative || text.starts_with('+')) text.remove_prefix(1);
   const int base = take_base(text);
@@ -101,7 +101,7 @@ Node read_plain(std::string_view text) {
     for (const char c : text) {
       if (c != '_') digits += c;
     }
-    if (auto integer = read_integer(digits)) {
+    if (auto integer = yaml_integer(digits)) {
       return scalar(Kind::integer, std::move(*integer), text);
     }
     if (auto real = read_real(digits)) return scalar(Kind::real, std::move(*real), text);

@@ -42,7 +42,7 @@ constexpr std::array<Explanation, 9> kExplanations{{
 }};
 
 /// The line without its end; lines are counted from 1.
-std::string_view line_of(std::string_view text, int line) {
+std::string_view source_line(std::string_view text, int line) {
   for (; line > 1; --line) {
     const auto end = text.find('\n');
     if (end == std::string_view::npos) return {};
@@ -198,7 +198,7 @@ tl::expected<Node, Message> read_yaml(std::string_view text) {
     if (events.refusal()) return tl::unexpected(*events.refusal());
     const Spot at = spot_of(error.mark);
     return tl::unexpected(Message{Severity::error, at.line, at.column, "",
-                                  explain(error.msg, line_of(*plain, at.line))});
+                                  explain(error.msg, source_line(*plain, at.line))});
   }
   return events.tree().take();
 }

@@ -3,22 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <string_view>
 
 #include "containers/model/compose/limits.h"
+#include "containers/model/images/sent_image.h"
 #include "containers/model/rollout/rollout.h"
 
 namespace drivers {
 namespace {
 
 using container::compose::shown;
-
-bool is_image_id_text(std::string_view text) {
-  constexpr std::string_view kPrefix = "sha256:";
-  constexpr std::size_t kDigits = 64;
-  return text.starts_with(kPrefix) && text.size() == kPrefix.size() + kDigits &&
-         text.find_first_not_of("0123456789abcdef", kPrefix.size()) == std::string_view::npos;
-}
 
 core::Result<container::Texts> requested_image_ids(
     const ApiJson& asked, const container::compose::StackSettings& settings) {
@@ -53,7 +46,7 @@ core::Result<void> set_image_ids(const ApiJson& asked,
   TRY(const container::Texts ids, requested_image_ids(asked, settings));
   for (const auto& [name, id] : ids) {
     const auto service = parsed.spec.services.find(name);
-    if (service == parsed.spec.services.end() || !is_image_id_text(id)) {
+    if (service == parsed.spec.services.end() || !container::check_image_id(id)) {
       return core::fail(core::Errc::invalid,
                         fmt::format("invalid entry {} in 'image_ids': map a service of the stack "
                                     "to sha256: and 64 hexadecimal digits",

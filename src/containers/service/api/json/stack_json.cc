@@ -87,7 +87,7 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
                      const InstanceRow& row) {
   const container::Seen& seen = row.seen;
   const bool is_placed = row.node != core::NodeId{};
-  const std::string why = reasons.why(key);
+  const auto [why, is_unschedulable] = reasons.explain(key);
   return ApiJson{
       {"id", text_of(key)},
       {"stack", key.stack},
@@ -106,7 +106,7 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"seen_at", time_json(seen.at_ms)},
       {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
       {"start_failures", start_failures(seen)},
-      {"unschedulable", !is_placed && container::means_no_node_fits(why)},
+      {"unschedulable", is_unschedulable},
       {"addresses", addresses_json(row.addresses)},
       {"image", running_image(*moment.view, key, row)},
       {"placed_at", is_placed && row.placed_ms != 0 ? time_json(row.placed_ms) : ApiJson(nullptr)}};

@@ -47,28 +47,30 @@ std::string Reasons::why_not_yet(const container::InstanceKey& key) const {
   return "";
 }
 
-std::string Reasons::why(const container::InstanceKey& key) {
+container::Explanation Reasons::explain(const container::InstanceKey& key) {
   const auto found = moment_.view->instances.find(key);
-  if (found == moment_.view->instances.end()) return "";
+  if (found == moment_.view->instances.end()) return {""};
   const container::InstanceRow& row = found->second;
   if (is_unknown(*moment_.view, row)) {
-    return std::string("Docker on the node is not responding; the last known state was ") +
-           name_of(row.seen.state);
+    return {std::string("Docker on the node is not responding; the last known state was ") +
+            name_of(row.seen.state)};
   }
   if (drains_in_turn(*moment_.view, key, row)) {
-    return "the node is draining; this instance moves when the other replicas are up";
+    return {"the node is draining; this instance moves when the other replicas are up"};
   }
   if (row.seen.state == container::RunState::running) {
     const container::NodeRow* node = find_node(*moment_.view, row.node);
-    if (node == nullptr || row.is_outdated) return "";
+    if (node == nullptr || row.is_outdated) return {""};
     const std::string* lost = find_missing_drive(*node, *find_spec(*moment_.view, key));
-    if (lost == nullptr) return "";
-    return "the node has lost drive " + *lost +
-           ", and the instance moves only if another node can run it; see `clouduler drive ls`";
+    if (lost == nullptr) return {""};
+    return {"the node has lost drive " + *lost +
+            ", and the instance moves only if another node can run it; see `clouduler drive ls`"};
   }
-  if (row.node != core::NodeId{} || container::is_completed(row)) return row.seen.why;
+  if (row.node != core::NodeId{} || container::is_completed(row)) return {row.seen.why};
   if (!board_) board_.emplace(*moment_.view);
-  return container::explain(*board_, key) + why_not_yet(key);
+  container::Explanation explanation = container::explain(*board_, key);
+  explanation.text += why_not_yet(key);
+  return explanation;
 }
 
 }  // namespace drivers

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "containers/model/schedule/board.h"
+#include "containers/model/schedule/explain.h"
 #include "containers/service/api/moment.h"
 
 namespace drivers {
@@ -18,7 +18,8 @@ class Reasons {
   explicit Reasons(const ApiMoment& moment) : moment_(moment) {}
 
   /// What holds its placement up, or what its node says of it. Empty: there is nothing to tell.
-  std::string why(const container::InstanceKey& key);
+  container::Explanation explain(const container::InstanceKey& key);
+  std::string why(const container::InstanceKey& key) { return explain(key).text; }
 
  private:
   std::string why_not_yet(const container::InstanceKey& key) const;
