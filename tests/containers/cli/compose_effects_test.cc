@@ -1,6 +1,7 @@
 // A compose key that is accepted must take effect or produce a warning. compose_effects.json is a
 // compose file that uses every key of the parser's tables. Removing any one key from it must change
 // the requests to Docker, a value that the cluster itself acts on, or the messages.
+// If the file is invalid without the key, another valid value of the key must cause such a change.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -36,6 +37,37 @@ const Names kAlwaysSatisfied{
     "consistency",  // Mounts on Linux are fully consistent.
 };
 
+/// Merge patches for the map around a required key, where appending or adding 2 gives no valid
+/// value. A patch changes other keys only if the new value needs that.
+constexpr const char* kOtherValues = R"({
+  "/services/web/env_file/1/required": {"required": true, "path": "app.env2"},
+  "/services/web/volumes/0/type": {"type": "tmpfs"},
+  "/services/web/volumes/1/type": {"type": "tmpfs", "volume": null},
+  "/services/web/volumes/2/type": {"type": "tmpfs"},
+  "/services/web/volumes/3/type": {"type": "tmpfs"},
+  "/services/web/volumes/4/type": {"type": "tmpfs"},
+  "/services/web/volumes/5/type": {"type": "volume"},
+  "/services/web/volumes/1/source": {"source": "local", "volume": null},
+  "/services/web/configs/0/source": {"source": "file"},
+  "/volumes/drive/driver": {"driver": "local"},
+  "/configs/kept/external": {"external": false, "file": "app.env"},
+  "/secrets/kept/external": {"external": false, "file": "app.env"}
+})";
+
+/// Returns `file` with another value for a required key.
+Json with_other_value(Json file, const Json::json_pointer& key) {
+  const Json patches = Json::parse(kOtherValues);
+  Json& value = file.at(key);
+  if (patches.contains(key.to_string())) {
+    file.at(key.parent_pointer()).merge_patch(patches.at(key.to_string()));
+  } else if (value.is_string()) {
+    value = value.get<std::string>() + "2";
+  } else if (value.is_number()) {
+    value = value.get<int>() + 2;
+  }
+  return file;
+}
+
 Json fixture() {
   return Json::parse(
       tests::read_file(tests::source_dir() + "/tests/containers/cli/compose_effects.json"));
@@ -44,9 +76,10 @@ Json fixture() {
 ParsedStack parse(const Json& file) {
   const auto nearby = [](const std::string& path) -> core::Result<NearbyFile> {
     if (path == "app.env") return NearbyFile{"FROM_FILE=1\n", false};
+    if (path.ends_with(".env2")) return NearbyFile{"FROM_FILE=2\n", false};
     return core::fail(core::Errc::not_found, "there is no such file");
   };
-  return container::compose::parse_compose(file.dump(1), {{"GIVEN", "1"}}, nearby);
+  return container::compose::parse_compose(file.dump(1), {{"GIVEN", "1"}, {"GIVEN2", "2"}}, nearby);
 }
 
 ports::ContainerConfig config_of(const container::StackSpec& stack, const ServiceSpec& service) {
@@ -184,8 +217,13 @@ TEST(ComposeEffectsTest, EveryKeyTakesEffectOrProducesAWarning) {
     if (is_inactive || kAlwaysSatisfied.contains(name)) continue;
     Json without = file;
     without.at(key.parent_pointer()).erase(name);
-    const ParsedStack parsed = parse(without);
-    if (parsed.has_errors()) continue;  // The key is required.
+    ParsedStack parsed = parse(without);
+    if (parsed.has_errors()) {
+      // A required map takes effect through its keys, each of which this loop checks.
+      if (file.at(key).is_object() && !file.at(key).empty()) continue;
+      parsed = parse(with_other_value(file, key));
+      EXPECT_FALSE(parsed.has_errors()) << key.to_string() << " needs an entry in kOtherValues";
+    }
     EXPECT_TRUE(effects_of(parsed, name) != effects_of(whole, name))
         << key.to_string() << " has no effect and produces no warning";
   }

@@ -19,10 +19,11 @@ class DeployOptionsTest : public testing::Test {
 
   core::Result<DeployRequest> read(const std::string& compose, ApiJson body = ApiJson::object()) {
     body["compose"] = compose;
-    return read_deploy_request(state, "shop", body, container::SecretBox("key"));
+    return read_deploy_request(state, "shop", body, container::SecretBox("key"), &diagnostics);
   }
 
   container::State state;
+  ApiJson diagnostics = ApiJson::array();
 };
 
 TEST_F(DeployOptionsTest, ARequestWithoutAnImageIdKeepsTheDeployedOne) {
@@ -46,6 +47,20 @@ TEST_F(DeployOptionsTest, UpdateOptionsAreDroppedWithAWarningBeforeTheUpgradeIsF
   ASSERT_TRUE(request.has_value());
   EXPECT_LT(format_of(container::Command(request->command)), container::feature::kOperations.level);
   EXPECT_THAT(request->warnings, Contains(HasSubstr("finalize-upgrade")));
+}
+
+TEST_F(DeployOptionsTest, ErrorsAndWarningsOfTheParserAreAlsoReturnedAsFields) {
+  const auto refused = read("services:\n  app: {image: x, prots: []}");
+  ASSERT_FALSE(refused.has_value());
+  const auto accepted = read("version: '3'\nservices: {app: {image: x}}");
+  ASSERT_TRUE(accepted.has_value());
+  ASSERT_EQ(diagnostics.size(), 2U);
+  EXPECT_EQ(diagnostics[0]["severity"], "error");
+  EXPECT_EQ(diagnostics[0]["line"], 2);
+  EXPECT_EQ(diagnostics[0]["path"], "services.app.prots");
+  EXPECT_EQ(diagnostics[0]["formatted"], refused.error().context);
+  EXPECT_EQ(diagnostics[1]["severity"], "warning");
+  EXPECT_EQ(diagnostics[1]["formatted"], accepted->warnings.at(0));
 }
 
 TEST_F(DeployOptionsTest, AHostPortOverrulesStartFirstWithAWarning) {
