@@ -33,27 +33,25 @@ test("what writes to a replicated drive starts elsewhere only when the old copy 
   assert.ok(slow.endAt > slow.writesAt)
 })
 
-const event = (text: string, index: number) => ({ index, at: "", what: "", text })
+const event = (what: string, fields = {}) => ({ index: 0, at: "", what, text: "", fields })
+const placed = (instance: string, node: string) => event("instance-placed", { instance, node })
 const runsOn = (id: string, node: string | null) => ({
   id, node, stack: "", service: "", slot: 1, epoch: 1, desired: "running" as const, state: "running", container: null,
   why: null, restarts: 0, exit_code: null, seen_at: null,
 })
 
 test("what a failover moved away can be moved back, until somebody decides otherwise (claim C04)", () => {
-  const history = ["shop.db.1 runs on node b", "shop.web.1 runs on node a", "node b has not answered for 31s: its work goes elsewhere",
-    "shop.db.1 runs on node a", "node b answers again"].map(event)
+  const history = [placed("shop.db.1", "b"), placed("shop.web.1", "a"), event("node-unreachable", { node: "b" }),
+    placed("shop.db.1", "a"), event("node-reachable", { node: "b" })]
   const now = [runsOn("shop.db.1", "a"), runsOn("shop.web.1", "a")]
   assert.deepEqual(awayFrom(history, now).map(({ instance, from }) => [instance.id, from]), [["shop.db.1", "b"]])
-  assert.deepEqual(awayFrom([...history, event("an operator moves shop.db.1 to node b", 9)], now), [])
+  assert.deepEqual(awayFrom([...history, event("instance-moved", { instance: "shop.db.1", node: "b" })], now), [])
   assert.deepEqual(awayFrom(history, [runsOn("shop.db.1", null)]), [])
 })
 
-test("moved instances are found in the current wording of events too", () => {
-  const history = ["shop.db.1 was placed on node b", "node b has not responded for 31 s; its instances will move to other nodes",
-    "shop.db.1 was placed on node a"].map(event)
-  const now = [runsOn("shop.db.1", "a")]
-  assert.deepEqual(awayFrom(history, now).map(({ from }) => from), ["b"])
-  assert.deepEqual(awayFrom([...history, event("an operator requested a move of shop.db.1 to node b", 9)], now), [])
+test("an event without fields moves no instance", () => {
+  const history = [placed("shop.db.1", "b"), event("node-unreachable"), event("instance-placed")]
+  assert.deepEqual(awayFrom(history, [runsOn("shop.db.1", "a")]), [])
 })
 
 test("an incident is told in the order in which it went", () => {

@@ -3,7 +3,7 @@ import { test } from "node:test"
 import { encodeBase64, textOfBase64 } from "../src/net/files.ts"
 import { offsetOf, recordOf } from "../src/net/streams.ts"
 import { differenceOf } from "../src/stacks/line_difference.ts"
-import { parseMessages, parseVariables } from "../src/stacks/messages.ts"
+import { locateMessages, parseVariables } from "../src/stacks/messages.ts"
 import { parseMetrics, quantile, rate } from "../src/streams/metrics.ts"
 import { isText, jsonRecords } from "../src/streams/records.ts"
 import { lagsOf } from "../src/topics/lag.ts"
@@ -27,12 +27,14 @@ test("rough times have at most two units", () => {
 })
 
 test("what the parser says is shown at its line", () => {
-  assert.deepEqual(parseMessages("3:12: error: services.web.imag: no such key\n5:1: warning: not used: a\nthe stack needs a 'name'"), [
+  const own = { severity: "error" as const, file: "", line: 3, column: 12, path: "services.web.imag", text: "no such key", formatted: "a" }
+  const included = { ...own, file: "more.yaml", formatted: "b" }
+  assert.deepEqual(locateMessages("error", ["a", "b", "the stack needs a 'name'"], [own, included]), [
     { line: 3, column: 12, severity: "error", text: "services.web.imag: no such key" },
-    { line: 5, column: 1, severity: "warning", text: "not used: a" },
+    { line: 0, column: 0, severity: "error", text: "b" },
     { line: 0, column: 0, severity: "error", text: "the stack needs a 'name'" },
   ])
-  assert.deepEqual(parseMessages(""), [])
+  assert.deepEqual(locateMessages("warning", ["c"]), [{ line: 0, column: 0, severity: "warning", text: "c" }])
 })
 
 test("an edit is shown with the lines around it", () => {

@@ -5,10 +5,12 @@ import { noteTokenWanted, tokenHeader } from "./token.ts"
 /** What the node says is wrong, or that it says nothing. */
 export class AskError extends Error {
   readonly status: number // 0: it did not answer.
+  readonly body: object // The JSON of the response, or empty.
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, body: object = {}) {
     super(message)
     this.status = status
+    this.body = body
   }
 }
 
@@ -56,8 +58,8 @@ export async function fetchFrom(path: string, question: Question = {}): Promise<
 export async function failureOf(answer: Response): Promise<AskError> {
   const text = await answer.text()
   try {
-    const { message } = JSON.parse(text) as { message?: string }
-    return new AskError(answer.status, message ?? text)
+    const body = JSON.parse(text) as { message?: string }
+    return new AskError(answer.status, body.message ?? text, body)
   } catch {
     return new AskError(answer.status, text.trim() || `The request failed with HTTP status ${answer.status}.`)
   }

@@ -123,6 +123,7 @@ export interface Event {
   at: string
   what: string
   text: string
+  fields: { instance?: string, node?: string }
 }
 
 export interface Failover {

@@ -4,8 +4,8 @@ import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
 import { Difference } from "./difference.tsx"
 import { Editor } from "./editor.tsx"
-import type { ComposeMessage } from "./messages.ts"
-import { parseMessages, parseVariables } from "./messages.ts"
+import type { ComposeMessage, Diagnostic } from "./messages.ts"
+import { locateMessages, parseVariables } from "./messages.ts"
 
 /** Deploys a compose file, and shows what the parser says at its lines. */
 export function DeployForm({ name, compose, variables, onDeployed }: {
@@ -32,12 +32,13 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
       const given = parseVariables(values)
       if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE or unset NAME.")
       try {
-        const answer = await change<{ warnings: string[] }>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
+        const answer = await change<{ warnings: string[], diagnostics?: Diagnostic[] }>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
           { compose: text, variables: given, keep_inputs: true })
-        setMessages(parseMessages(answer.warnings.join("\n")))
+        setMessages(locateMessages("warning", answer.warnings, answer.diagnostics))
       } catch (error) {
         if (!(error instanceof AskError) || error.status !== 400) throw error
-        setMessages(parseMessages(error.message))
+        const { diagnostics } = error.body as { diagnostics?: Diagnostic[] }
+        setMessages(locateMessages("error", error.message.split("\n"), diagnostics))
         return
       }
       setValues("")

@@ -6,14 +6,19 @@ export interface ComposeMessage {
   text: string
 }
 
-const FORM = /^(?:(\d+):(\d+): )?(error|warning): (.*)$/
+/** An item of `diagnostics` in the response to a deploy. */
+export interface Diagnostic extends ComposeMessage {
+  file: string // Empty for the file in the editor.
+  path: string
+  formatted: string // The same message as a line of `warnings` or of the error.
+}
 
-/** The node's text, one message a line: `4:5: error: services.web.image: ...`. What has another form is an error as it is. */
-export function parseMessages(text: string): ComposeMessage[] {
-  return text.split("\n").filter(line => line !== "").map(line => {
-    const [, row, column, severity, rest] = FORM.exec(line) ?? []
-    return { line: Number(row ?? 0), column: Number(column ?? 0),
-      severity: severity === "warning" ? "warning" : "error", text: rest ?? line }
+/** Gives each line of a response its position in the edited file, if a diagnostic has one. */
+export function locateMessages(severity: ComposeMessage["severity"], lines: string[], diagnostics: Diagnostic[] = []): ComposeMessage[] {
+  return lines.map(text => {
+    const found = diagnostics.find(one => one.formatted === text && one.file === "")
+    if (!found) return { line: 0, column: 0, severity, text }
+    return { line: found.line, column: found.column, severity, text: found.path ? `${found.path}: ${found.text}` : found.text }
   })
 }
 
