@@ -47,9 +47,9 @@ constexpr const char* kOtherValues = R"({
   "/services/web/volumes/3/type": {"type": "tmpfs"},
   "/services/web/volumes/4/type": {"type": "tmpfs"},
   "/services/web/volumes/5/type": {"type": "volume"},
-  "/services/web/volumes/1/source": {"source": "local", "volume": null},
+  "/services/web/volumes/6/type": {"type": "tmpfs"},
   "/services/web/configs/0/source": {"source": "file"},
-  "/volumes/drive/driver": {"driver": "local"},
+  "/volumes/drive/driver": {"driver": "local", "driver_opts": null},
   "/configs/kept/external": {"external": false, "file": "app.env"},
   "/secrets/kept/external": {"external": false, "file": "app.env"}
 })";

@@ -15,15 +15,11 @@
 namespace container {
 namespace {
 
-using std::chrono::hours;
-using std::chrono::minutes;
-using std::chrono::seconds;
-
 // People change several things at once: that is one commit.
-constexpr core::Time kGather = seconds(3);
-constexpr core::Time kLookAgain = hours(1);
-constexpr core::Time kFirstPause = seconds(5);
-constexpr core::Time kLongestPause = minutes(10);
+constexpr core::Time kGather = std::chrono::seconds(3);
+constexpr core::Time kLookAgain = std::chrono::hours(1);
+constexpr core::Time kFirstPause = std::chrono::seconds(5);
+constexpr core::Time kLongestPause = std::chrono::minutes(10);
 
 constexpr std::size_t kMostTold = 100;  // Changes in the message of one commit.
 
