@@ -142,9 +142,9 @@ Cluster::Answer<T> Cluster::ask(std::string name, Request<T> request) {
       if (answer) served_by_[name] = node;
       co_return answer;
     }
-    node = at_address(answer.error().context);
+    node = at_address(std::string(answer.error().address()));
     if (node == nullptr) {
-      co_return core::fail(core::Errc::corrupt, "sent to '" + answer.error().context + "'");
+      co_return core::fail(core::Errc::corrupt, "unknown address: " + answer.error().context);
     }
     redirects_ += 1;
   }

@@ -140,7 +140,7 @@ ports::Task<core::Result<stream::CreateReply>> Engine::create_alone(stream::Crea
     } else if (const stream::Route route = stream::route_creation(*context_.view(), context_.life,
                                                                   nullptr, request.is_placed);
                route.kind == stream::RouteKind::elsewhere) {
-      co_return core::fail(core::Errc::elsewhere, route.address);
+      co_return core::redirect(route.address);
     }
     if (command.config.content_type.empty()) command.config.content_type = kDefaultType;
     command.awaits_content = content.records > 0;

@@ -8,10 +8,14 @@
 namespace ports {
 
 /// Marks an error as caused by missing or refused credentials, permissions or client settings.
-core::Error as_access_refusal(core::Error error);
+inline core::Error as_access_refusal(core::Error error) {
+  error.cause = core::Cause::access_refused;
+  return error;
+}
 
-/// Whether the error has that mark, or is a file system's permission error.
-bool is_access_refusal(const core::Error& error);
+inline bool is_access_refusal(const core::Error& error) {
+  return error.cause == core::Cause::access_refused;
+}
 
 inline constexpr const char* kAccessRefusalRemedy =
     "A store that refuses access is not gone. Run the command as the node's user and with its "

@@ -75,7 +75,7 @@ ports::Task<core::Result<std::optional<FoundStream>>> StreamFinder::look_up(std:
 ports::Task<core::Result<void>> StreamFinder::wait_for(stream::Route route, core::Index seen,
                                                        std::optional<core::Time>& patience) {
   if (route.kind == stream::RouteKind::elsewhere) {
-    co_return core::fail(core::Errc::elsewhere, route.address);
+    co_return core::redirect(route.address);
   }
   const core::Time now = context_.ports.timers.now();
   if (!patience) patience = now + context_.options.transfer_patience;
