@@ -10,6 +10,7 @@
 #include "sim/base/world.h"
 #include "sim/streams/lease.h"
 #include "sim/streams/stream_access.h"
+#include "streams/engine/context.h"
 #include "streams/node/node.h"
 
 namespace sim {

@@ -14,49 +14,20 @@
 #include "base/ports/signal.h"
 #include "base/ports/timers.h"
 #include "streams/engine/active_streams.h"
+#include "streams/engine/engine_status.h"
 #include "streams/engine/lifecycle/expiry.h"
 #include "streams/engine/lifecycle/expiry_clock.h"
+#include "streams/engine/local_node.h"
+#include "streams/engine/log/log_archive.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/engine/options.h"
 #include "streams/engine/storage/block_reader.h"
 #include "streams/engine/storage/reservations.h"
-#include "streams/node/archive/log_archive.h"
-#include "streams/node/proposer.h"
+#include "streams/model/rejection_text.h"
 #include "streams/ports/object_store.h"
 #include "streams/ports/wal.h"
 
 namespace drivers {
-
-/// What the engine works on. All of it outlives the engine.
-struct EnginePorts {
-  ports::asio::any_io_executor executor;
-  Proposer& proposer;
-  LogArchive& archive;
-  ports::ObjectStore& store;
-  ports::WalStore& wals;
-  ports::Timers& timers;
-  // As Admission found them.
-  core::WalPlace wal_place;
-  bool is_store_checked = false;
-};
-
-/// What happened so far, for /metrics and /admin. Counts since the start of the process.
-struct EngineStats {
-  std::uint64_t appends = 0;  // Acknowledged.
-  std::uint64_t append_records = 0;
-  std::uint64_t append_bytes = 0;
-  std::uint64_t append_failures = 0;
-  std::uint64_t reads = 0;
-  std::uint64_t read_slices = 0;
-  std::uint64_t uploads = 0;
-  std::uint64_t upload_bytes = 0;
-  std::uint64_t linked_bytes = 0;  // The part of `upload_bytes` that was not written again.
-  std::uint64_t upload_failures = 0;
-  std::uint64_t wal_trim_failures = 0;
-  std::uint64_t compactions = 0;
-  std::uint64_t replayed_records = 0;
-  std::uint64_t replayed_bytes = 0;
-  std::uint64_t damaged_streams = 0;
-};
 
 /// A removal that may happen yet, or have happened.
 struct Doubt {
@@ -64,7 +35,8 @@ struct Doubt {
   bool is_expiry = false;  // Nobody asked for it, so a use still prevents it.
 };
 
-/// What the engine's parts share: the ports, this life, and the streams in memory.
+/// What the engine's parts share: the ports, this life, and the streams in memory. It is private to
+/// engine/; other folders use LocalNode, Engine and EngineStatus.
 struct EngineContext {
   EngineContext(EnginePorts with, core::Life who, const EngineOptions& how)
       : ports(std::move(with)),
@@ -169,6 +141,17 @@ inline tl::unexpected<core::Error> missing_object(const EngineContext& context, 
   return core::fail(core::Errc::corrupt,
                     "object " + (object ? name_of(*object) : std::to_string(raw(id))) +
                         " is missing from the object store; restore it from a backup");
+}
+
+inline tl::unexpected<core::Error> shutting_down() {
+  return core::fail(core::Errc::unavailable, "this node is shutting down");
+}
+
+/// The error for a command that the command log rejected: "could not ACTION: REASON".
+inline tl::unexpected<core::Error> command_rejected(core::Errc code, const char* action,
+                                                    cmdlog::Verdict verdict) {
+  return core::fail(code,
+                    std::string("could not ") + action + ": " + stream::rejection_text(verdict));
 }
 
 }  // namespace drivers

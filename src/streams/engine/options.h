@@ -11,6 +11,11 @@
 
 namespace drivers {
 
+/// Bounds the size of a command that releases or places streams (rule P05).
+inline constexpr std::size_t kStreamsPerCommand = 1'000;
+/// A search for those streams yields the logic thread after this many rows.
+inline constexpr std::size_t kRowsPerSlice = 4'096;
+
 struct EngineOptions {
   /// Bytes of batches kept in memory for tail readers and for the next upload.
   std::size_t log_cache_bytes = 256u << 20;

@@ -6,14 +6,13 @@
 #include <set>
 #include <utility>
 
+#include "streams/engine/audit/store_check.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/node/founding/database_recorder.h"
 #include "streams/node/repository/restore_claim.h"
-#include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
 #include "streams/ports/shared_wal.h"
-#include "streams/ports/store_claim.h"
 
 namespace drivers {
 namespace {
@@ -96,32 +95,6 @@ core::Result<void> check_found(const cluster::Nodes& nodes, core::Index applied,
   return {};
 }
 
-/// `check_objects` without the log archive.
-Task<core::Result<std::vector<stream::DataObject>>> check_object_names(Proposer& proposer,
-                                                                       ports::ObjectStore& store,
-                                                                       core::StoreId fresh,
-                                                                       bool may_be_new) {
-  const core::ClusterIdentity cluster = proposer.view()->nodes.cluster.identity;
-  const ports::StoreClaim claim{core::StoreKind::objects, cluster, fresh, may_be_new};
-  CO_TRY_VOID(co_await ports::claim_store(store, claim));
-  const std::uint64_t generation = proposer.view()->archive.generation;
-  CO_TRY_VOID(co_await ports::check_generation(store, cluster, generation));
-  // Ids are handed out by the log before anything has their names, to other nodes as well.
-  CO_TRY(const auto objects, co_await store.list(stream::data_prefix(cluster)));
-  CO_TRY_VOID(co_await proposer.sync());
-  const stream::ViewPtr view = proposer.view();
-  std::vector<stream::RollbackEvidence> evidence;
-  std::vector<stream::DataObject> orphans;
-  for (const ports::ObjectInfo& info : objects) {
-    const auto object = stream::data_object_of(cluster, info.name);
-    if (!object) continue;
-    if (auto ahead = stream::check_object_name(*view, *object)) evidence.push_back(*ahead);
-    if (stream::is_orphan(*view, *object)) orphans.push_back(*object);
-  }
-  if (evidence.empty()) co_return orphans;
-  co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
-}
-
 }  // namespace
 
 core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, core::Index applied,
@@ -135,18 +108,6 @@ core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, co
     TRY_VOID(check_found(nodes, applied, place, wal));
   }
   return {};
-}
-
-Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
-                                                                  ports::ObjectStore& store,
-                                                                  core::StoreId fresh,
-                                                                  bool may_be_new) {
-  CO_TRY(auto orphans, co_await check_object_names(proposer, store, fresh, may_be_new));
-  stream::RollbackAudit audit;
-  CO_TRY_VOID(co_await scan_archive(audit, proposer.view(), proposer.log(), store));
-  const auto evidence = audit.evidence(*proposer.view());
-  if (evidence.empty()) co_return orphans;
-  co_return tl::unexpected(stream::rollback_error(proposer.view()->applied, evidence));
 }
 
 Task<core::Result<Admission::Admitted>> Admission::run() {

@@ -11,9 +11,9 @@
 #include "base/core/identity.h"
 #include "base/core/result.h"
 #include "base/ports/command_log.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/model/founding/founding_options.h"
 #include "streams/model/object/data_object.h"
-#include "streams/node/proposer.h"
 #include "streams/ports/object_store.h"
 #include "streams/ports/wal.h"
 
@@ -39,15 +39,6 @@ struct FoundWal {
 core::Result<void> check_wals(const cluster::Nodes& nodes, core::NodeId node, core::Index applied,
                               const core::WalPlace& place, const std::vector<FoundWal>& found,
                               std::uint64_t generation = 0);
-
-/// Whether the object store is this cluster's, and not ahead of the command log. Makes its marker,
-/// with `fresh` as its id, if `may_be_new`. Returns the objects that have no row any more.
-///
-/// fenced: `admin recover` has started a newer generation of the command log.
-ports::Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
-                                                                         ports::ObjectStore& store,
-                                                                         core::StoreId fresh,
-                                                                         bool may_be_new);
 
 struct AdmissionOptions {
   core::NodeId node{};

@@ -15,10 +15,6 @@ namespace {
 
 namespace asio = ports::asio;
 
-// Rule P05: a command over many streams, of bounded size.
-constexpr std::size_t kStreamsPerCommand = 1'000;
-constexpr std::size_t kRowsPerSlice = 4'096;
-
 // A healthy node can miss one of this node's heartbeat intervals, but not two.
 constexpr core::Beats kSuspectSilence = 2;
 
@@ -33,16 +29,16 @@ bool has_another_live(const cluster::Nodes& nodes, core::NodeId self) {
 
 }  // namespace
 
-Failover::Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, LeaseKeeper& lease,
-                   FailoverOptions options, std::shared_ptr<Reservations> reservations)
-    : ports_(std::move(ports)),
-      self_(self),
+Failover::Failover(const LocalNode& local, EnginePorts ports, WalStoreAt wals_at,
+                   LeaseKeeper& lease, FailoverOptions options)
+    : local_(local),
+      ports_(std::move(ports)),
+      self_(local.life()),
       wals_at_(std::move(wals_at)),
       lease_(lease),
       options_(std::move(options)),
-      reservations_(std::move(reservations)),
-      clock_(self.node),
-      clocks_(self.node),
+      clock_(self_.node),
+      clocks_(self_.node),
       ended_(ports_.executor) {
   observe(*view());
 }
@@ -84,7 +80,7 @@ ports::Task<void> Failover::look() {
   }
   if (!placements.empty()) co_await place(std::move(placements));
   if (!is_stuck_here) co_return;
-  log_line(
+  local_.log(
       "takeover is stuck on this node; releasing the lease so that another node can retry [a "
       "takeover comes no further here: the lease goes to another node]");
   co_await lease_.hand_on();
@@ -102,8 +98,7 @@ bool Failover::is_stuck(const std::vector<core::Life>& wanted) {
   bool is_any_stuck = false;
   for (auto& [node, effort] : efforts_) {
     if (effort.under_way != nullptr) {
-      const EngineStats& stats = effort.under_way->stats;
-      const std::uint64_t steps = stats.replayed_records + stats.uploads;
+      const std::uint64_t steps = effort.under_way->steps();
       if (steps > effort.furthest) effort.moved = now;
       effort.furthest = std::max(effort.furthest, steps);
     }
@@ -121,7 +116,7 @@ ports::Task<void> Failover::fence(std::vector<cluster::FenceNode> fences) {
     report_of(fence.life).why = "no heartbeat for " +
                                 std::to_string(clock_.silence(fence.life.node)) +
                                 " heartbeat intervals";
-    log_line(name_of(fence.life) + " is fenced: " + report_of(fence.life).why);
+    local_.log(name_of(fence.life) + " is fenced: " + report_of(fence.life).why);
     // What it left needs no other tick to be looked at.
     recover(fence.life);
   }
@@ -155,16 +150,15 @@ ports::Task<void> Failover::take_over(core::Life of) {
   effort.has_failed = !done;
   effort.needs_operator = !done && done.error().code == core::Errc::corrupt;
   if (done) efforts_.erase(of.node);
-  if (is_news) log_line(name_of(of) + " is not recovered yet: " + kept.failure);
+  if (is_news) local_.log(name_of(of) + " is not recovered yet: " + kept.failure);
   if (!done) co_return;
-  log_line(name_of(of) + " is recovered: " + std::to_string(report.takeover->streams) +
-           " streams were active, " + std::to_string(report.takeover->records) +
-           " write-ahead log records replayed");
+  local_.log(name_of(of) + " is recovered: " + std::to_string(report.takeover->streams) +
+             " streams were active, " + std::to_string(report.takeover->records) +
+             " write-ahead log records replayed");
 }
 
 ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, FailoverReport& report) {
   CO_TRY_VOID(co_await check_before_takeover(of));
-  EnginePorts ports = ports_;
   ports::WalStore* wals = &ports_.wals;
   const stream::ViewPtr now = view();
   for (const cluster::LifeRow& row : now->nodes.lives) {
@@ -176,12 +170,8 @@ ports::Task<core::Result<void>> Failover::take_over_from(core::Life of, Failover
   }
   EnginePorts with{ports_.executor, ports_.proposer, ports_.archive,   ports_.store,
                    *wals,           ports_.timers,   ports_.wal_place, ports_.is_store_checked};
-  Takeover takeover(std::move(with), self_, of, options_.engine, reservations_);
-  takeover.context().log_line = log_line;
-  takeover.context().on_fatal = [this](const core::Error& error) {
-    if (error.code == core::Errc::corrupt) on_fatal(error);
-  };
-  efforts_.at(of.node).under_way = &takeover.context();
+  Takeover takeover(local_, std::move(with), of);
+  efforts_.at(of.node).under_way = &takeover;
   const auto taken = co_await takeover.run();
   efforts_.at(of.node).under_way = nullptr;
   CO_TRY_VOID(taken);
@@ -207,7 +197,7 @@ ports::Task<core::Result<void>> Failover::check_before_takeover(core::Life of) {
 std::uint32_t Failover::least_slack_after(const Takeover& takeover) const {
   const bool is_sure = takeover.has_kept_to_slack() && clocks_.has_agreed(takeover.report().of);
   const bool is_understood = view()->nodes.cluster.supports(stream::feature::kPlacementSlack);
-  return is_sure && is_understood ? options_.engine.least_slack_ms : 0;
+  return is_sure && is_understood ? local_.options().least_slack_ms : 0;
 }
 
 /// Closed streams of nodes that are fenced (S17).

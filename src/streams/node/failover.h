@@ -11,7 +11,7 @@
 
 #include "base/cluster/clock_comparison.h"
 #include "base/cluster/heartbeat_clock.h"
-#include "streams/engine/context.h"
+#include "base/ports/signal.h"
 #include "streams/engine/lifecycle/takeover.h"
 #include "streams/node/lease_keeper.h"
 
@@ -42,7 +42,6 @@ struct FailoverOptions {
   core::Beats silence_limit = 6;  // cluster::silence_limit
   // A takeover that has come no further for so long is left to another node.
   core::Time patience = std::chrono::seconds(30);
-  EngineOptions engine;
   std::size_t reports = 64;  // As many are remembered.
 };
 
@@ -55,8 +54,8 @@ class Failover {
   using WalStoreAt =
       std::function<ports::Task<core::Result<ports::WalStore*>>(core::WalPlace place)>;
 
-  Failover(EnginePorts ports, core::Life self, WalStoreAt wals_at, LeaseKeeper& lease,
-           FailoverOptions options, std::shared_ptr<Reservations> reservations);
+  Failover(const LocalNode& local, EnginePorts ports, WalStoreAt wals_at, LeaseKeeper& lease,
+           FailoverOptions options);
 
   /// Hears of every newer view.
   void observe(const stream::View& view);
@@ -67,7 +66,6 @@ class Failover {
   const std::deque<FailoverReport>& reports() const { return reports_; }
   const TakeoverTotals& totals() const { return totals_; }
   const cluster::HeartbeatClock& clock() const { return clock_; }
-  std::function<void(const std::string&)> log_line = [](const std::string&) {};
   /// Runs before each takeover (RollbackGuard::check_takeover). Must be set.
   std::function<ports::Task<core::Result<void>>(core::NodeId dead, std::set<core::NodeId> suspects)>
       check_rollback;
@@ -77,10 +75,9 @@ class Failover {
  private:
   /// What this node has tried to take over, and how far it came.
   struct Effort {
-    core::Time moved{0};         // When it last came further than ever before.
-    std::uint64_t furthest = 0;  // Steps, in any one try.
-    const EngineContext* under_way =
-        nullptr;  // None: between two tries, or before the logs are open.
+    core::Time moved{0};                  // When it last came further than ever before.
+    std::uint64_t furthest = 0;           // Steps, in any one try.
+    const Takeover* under_way = nullptr;  // None: between two tries, or before the logs are open.
     bool is_running = false;
     bool has_failed = false;
     bool needs_operator = false;  // Another node would come no further.
@@ -105,12 +102,12 @@ class Failover {
   FailoverReport& report_of(core::Life of);
   stream::ViewPtr view() const { return ports_.proposer.view(); }
 
+  const LocalNode& local_;
   EnginePorts ports_;
   const core::Life self_;
   WalStoreAt wals_at_;
   LeaseKeeper& lease_;
   FailoverOptions options_;
-  std::shared_ptr<Reservations> reservations_;
   cluster::HeartbeatClock clock_;
   cluster::ClockComparison clocks_;  // With the wall clock, by which placements are dated.
   std::size_t fenced_ = 0;           // Nodes, as last seen.

@@ -8,7 +8,7 @@
 #include "base/core/result.h"
 #include "base/core/time.h"
 #include "base/ports/timers.h"
-#include "streams/node/proposer.h"
+#include "streams/engine/log/proposer.h"
 
 namespace drivers {
 

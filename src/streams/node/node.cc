@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "streams/engine/cleaner/cleaner.h"
 #include "streams/model/features.h"
 #include "streams/model/plan/failover_plan.h"
 #include "streams/model/plan/wal_stall_tracker.h"
@@ -86,14 +85,14 @@ ports::Task<core::Result<void>> Node::start() {
   *has_started = true;
   loops_.spawn(run_archive_keeper());
   loops_.spawn(run_retention());
-  loops_.spawn(run_cleaner());
+  loops_.spawn(engine_->run_cleaner());
   loops_.spawn(run_markers());
   loops_.spawn(run_transaction_timeouts());
   if (ports_.lease == nullptr) co_return core::Result<void>{};
   make_failover(admitted);
-  loops_.spawn(run_lease());
-  loops_.spawn(run_failover());
-  loops_.spawn(run_balancer(engine_->context(), failover_->clock(), options_));
+  loops_.spawn(lease_->run());
+  loops_.spawn(failover_->run());
+  loops_.spawn(run_balancer(*engine_, failover_->clock(), options_));
   loops_.spawn(watch_wal());
   loops_.spawn(try_wal_for_others());
   co_return core::Result<void>{};
@@ -151,27 +150,27 @@ void Node::make_heartbeat() {
   beating.token = ports_.random.next() | 1;
   beating.interval = options_.heartbeat_interval;
   beating.beat = [this](core::Life life) { return beat(life); };
-  beating.on_beat = [this](core::Time sent) { engine_->context().alive_at = sent; };
+  beating.on_beat = [this](core::Time sent) { engine_->note_heartbeat(sent); };
   heartbeat_ = std::make_unique<Heartbeat>(*proposer_, ports_.timers, std::move(beating));
 }
 
 /// What this node says of itself. Its readers take a newer view when they miss something, so what
 /// is applied now is the oldest that they still need.
 cluster::Heartbeat Node::beat(core::Life life) {
+  const WalStatus wal = engine_->status().wal();
   // A node whose writes fail quickly, or that is stopping, has no write that waits. A stuck node
   // must not conclude from this that its streams would be served here.
   const bool is_unable =
-      (engine_->is_wal_failing() || is_leaving_) &&
+      (wal.is_failing || is_leaving_) &&
       stream::is_another_stuck(proposer_->view()->nodes, life, options_.node_timeout);
-  const core::Time waits =
-      engine_->has_wal() && !is_unable ? engine_->wal_stuck_for() : options_.node_timeout;
+  const core::Time waits = wal.is_open && !is_unable ? wal.stuck_for : options_.node_timeout;
   const auto stuck = std::chrono::duration_cast<std::chrono::milliseconds>(waits);
   const bool records_length =
       proposer_->view()->nodes.cluster.supports(stream::feature::kWalLengths);
   return {.life = life,
           .used = proposer_->view()->applied,
           .stuck_ms = static_cast<std::uint64_t>(stuck.count()),
-          .wal_length = records_length ? engine_->wal_length() : 0};
+          .wal_length = records_length ? wal.length : 0};
 }
 
 EnginePorts Node::engine_ports(const Admission::Admitted& admitted) {
@@ -180,13 +179,12 @@ EnginePorts Node::engine_ports(const Admission::Admitted& admitted) {
 }
 
 void Node::make_engine(const Admission::Admitted& admitted, core::Time registered) {
-  engine_ = std::make_unique<Engine>(engine_ports(admitted), life(), options_.engine);
-  engine_->context().alive_at = registered;
-  engine_->context().on_fatal = [this](const core::Error& error) { on_fatal(error); };
-  engine_->context().log_line = [this](const std::string& line) { log_line(line); };
-  if (ports_.lease != nullptr) {
-    engine_->context().is_holder = [this] { return lease_ && lease_->is_held(); };
-  }
+  EngineHooks hooks{[this](const core::Error& error) { on_fatal(error); },
+                    [this](const std::string& line) { log_line(line); },
+                    [this] { return ports_.lease == nullptr || (lease_ && lease_->is_held()); }};
+  engine_ =
+      std::make_unique<Engine>(engine_ports(admitted), life(), options_.engine, std::move(hooks));
+  engine_->note_heartbeat(registered);
   engine_->observe(*proposer_->view());
 }
 
@@ -197,12 +195,10 @@ void Node::make_failover(const Admission::Admitted& admitted) {
   failing.silence_limit =
       cluster::silence_limit(options_.node_timeout, options_.heartbeat_interval);
   failing.patience = options_.lease_ttl * 3;
-  failing.engine = options_.engine;
   failover_ = std::make_unique<Failover>(
-      engine_ports(admitted), life(),
+      *engine_, engine_ports(admitted),
       [this](core::WalPlace place) { return wals_at(std::move(place)); }, *lease_,
-      std::move(failing), engine_->context().reservations);
-  failover_->log_line = [this](const std::string& line) { log_line(line); };
+      std::move(failing));
   failover_->check_rollback = [this](core::NodeId dead, std::set<core::NodeId> suspects) {
     return rollback_guard_->check_takeover(dead, std::move(suspects));
   };
@@ -259,7 +255,7 @@ ports::Task<void> Node::run_archive() {
 
 ports::Task<void> Node::run_archive_keeper() {
   ArchiveKeeper::Ports with{*archive_, *proposer_, ports_.store, ports_.timers,
-                            engine_->context().is_holder};
+                            [this] { return engine_->holds_lease(); }};
   ArchiveKeeper keeper(std::move(with), life(), options_.archive);
   co_await keeper.run();
 }
@@ -275,35 +271,21 @@ ports::Task<void> Node::run_rollback_watch() {
   if (!is_leaving_) on_fatal(error);
 }
 
-ports::Task<void> Node::run_lease() {
-  co_await lease_->run();
-}
-
-ports::Task<void> Node::run_failover() {
-  co_await failover_->run();
-}
-
 ports::Task<void> Node::run_retention() {
-  TopicRetention retention(engine_->context());
+  TopicRetention retention(*engine_);
   co_await retention.run();
-}
-
-ports::Task<void> Node::run_cleaner() {
-  Cleaner cleaner(*engine_);
-  co_await cleaner.run();
 }
 
 ports::Task<void> Node::run_markers() {
   Engine& engine = *engine_;
-  MarkerKeeper keeper(engine.context(), stream::MarkerKind::partition,
-                      [&engine](stream::MarkerDebt debt) {
-                        return engine.end_transaction(debt.stream, debt.marker);
-                      });
+  MarkerKeeper keeper(engine, stream::MarkerKind::partition, [&engine](stream::MarkerDebt debt) {
+    return engine.transactions().end_transaction(debt.stream, debt.marker);
+  });
   co_await keeper.run();
 }
 
 ports::Task<void> Node::run_transaction_timeouts() {
-  TransactionTimeouts timeouts(engine_->context());
+  TransactionTimeouts timeouts(*engine_);
   co_await timeouts.run();
 }
 
@@ -314,10 +296,10 @@ ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
   stream::WalStallTracker stall(life(), options_.node_timeout);
   for (std::uint64_t replayed = 0; !*has_started;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
-    const std::uint64_t now_replayed = engine_->context().stats.replayed_records;
+    const std::uint64_t now_replayed = engine_->status().stats().replayed_records;
     const core::Time now = ports_.timers.now();
     // A start needs the command log as well, which is nobody's fault here.
-    const bool is_cut_off = now - engine_->context().alive_at > options_.node_timeout;
+    const bool is_cut_off = now - engine_->status().gauges().alive_at > options_.node_timeout;
     if (std::exchange(replayed, now_replayed) != now_replayed || is_cut_off) moved = now;
     const bool is_local = stall.observe(proposer_->view()->nodes, now - moved, now);
     if (is_local && now - moved >= limit && !*has_started) co_await give_up_streams();
@@ -329,8 +311,8 @@ ports::Task<void> Node::watch_wal() {
   stream::WalStallTracker stall(life(), options_.node_timeout);
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
-    const bool is_local =
-        stall.observe(proposer_->view()->nodes, engine_->wal_stuck_for(), ports_.timers.now());
+    const bool is_local = stall.observe(proposer_->view()->nodes, engine_->status().wal().stuck_for,
+                                        ports_.timers.now());
     if (is_local) co_await give_up_streams();
   }
 }
@@ -349,7 +331,7 @@ ports::Task<void> Node::try_wal_for_others() {
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
     const stream::ViewPtr view = proposer_->view();
-    const bool is_idle = engine_->wal_stuck_for() == core::Time::zero();
+    const bool is_idle = engine_->status().wal().stuck_for == core::Time::zero();
     if (is_idle && stream::is_another_stuck(view->nodes, life(), options_.node_timeout)) {
       (void)co_await engine_->prove_wal();  // What came of it shows in the next heartbeat.
     }

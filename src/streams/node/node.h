@@ -9,12 +9,12 @@
 #include "base/core/random.h"
 #include "base/drivers/loops.h"
 #include "streams/engine/engine.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/node/admission.h"
 #include "streams/node/archive/archive_keeper.h"
 #include "streams/node/failover.h"
 #include "streams/node/heartbeat.h"
 #include "streams/node/lease_keeper.h"
-#include "streams/node/proposer.h"
 #include "streams/ports/lease.h"
 
 namespace drivers {
@@ -105,10 +105,7 @@ class Node {
   ports::Task<void> run_archive_keeper();
   ports::Task<void> run_heartbeat();
   ports::Task<void> run_rollback_watch();
-  ports::Task<void> run_lease();
-  ports::Task<void> run_failover();
   ports::Task<void> run_retention();
-  ports::Task<void> run_cleaner();
   ports::Task<void> run_markers();
   ports::Task<void> run_transaction_timeouts();
   ports::Task<void> watch_start(std::shared_ptr<const bool> has_started);

@@ -35,7 +35,7 @@ ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
                                      "--bootstrap-token-file; choose another name",
                                      kFirstToken));
   }
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kAccessTokens));
   std::string name = std::string(kTokenStreams) + token.name;
   if (const stream::StreamRow* row = view->find(name)) {
@@ -47,14 +47,14 @@ ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
     }
     // What is left of one that was taken back while its stream's owner was away.
     std::string left = name;
-    CO_TRY_VOID(co_await engine_.remove_anywhere(std::move(left)));
+    CO_TRY_VOID(co_await engine_.admin().remove_anywhere(std::move(left)));
   }
-  co_return co_await engine_.create_anywhere(std::move(name), permit::fields_of(token));
+  co_return co_await engine_.admin().create_anywhere(std::move(name), permit::fields_of(token));
 }
 
 ports::Task<core::Result<void>> StreamTokenKeeper::remove(std::string name) {
   const std::string kept = std::string(kTokenStreams) + name;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const core::StreamId* id = view->names.find(kept);
   const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
   if (row == nullptr || !row->topic) {
@@ -65,8 +65,8 @@ ports::Task<core::Result<void>> StreamTokenKeeper::remove(std::string name) {
   const core::StreamId kept_in = *id;
   stream::TopicSettings had = *row->topic;
   stream::TopicSettings none;
-  CO_TRY_VOID(co_await engine_.configure_topic(kept_in, std::move(had), std::move(none)));
-  (void)co_await engine_.remove_anywhere(kept);
+  CO_TRY_VOID(co_await engine_.admin().configure_topic(kept_in, std::move(had), std::move(none)));
+  (void)co_await engine_.admin().remove_anywhere(kept);
   co_return core::Result<void>{};
 }
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
-#include "streams/node/proposer.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/node/recover/database_source.h"
 
 namespace drivers {

@@ -8,8 +8,8 @@
 #include "sim/base/log.h"
 #include "sim/base/timers.h"
 #include "sim/base/world.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/model/state/check_view.h"
-#include "streams/node/proposer.h"
 #include "tests/streams/support/founding.h"
 
 namespace drivers {

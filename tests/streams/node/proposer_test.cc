@@ -1,4 +1,4 @@
-#include "streams/node/proposer.h"
+#include "streams/engine/log/proposer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/features.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/node/fsck/checker.h"
 #include "streams/ports/generation.h"
 #include "tests/streams/sim/rollback_world.h"

@@ -1,10 +1,10 @@
 #include <gmock/gmock.h>
 
 #include "base/log/entry.h"
+#include "streams/engine/audit/rollback_marker.h"
 #include "streams/model/features.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/machine.h"
-#include "streams/node/rollback/marker.h"
 #include "tests/streams/sim/rollback_world.h"
 
 // The command log loses its last entries (docs/internals/stream-safety.md). Unless a test says

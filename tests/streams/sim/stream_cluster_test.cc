@@ -291,10 +291,9 @@ TEST_F(StreamClusterTest, ATakeoverKeepsNoMoreInMemoryThanItsCacheTakes) {
   start(kSecond);
   const core::Life dead = node(kFirst).life();
   node(kFirst).crash();
-  drivers::EngineOptions bounded = options().engine;
-  bounded.log_cache_bytes = kCache;
-  drivers::Takeover takeover(node(kSecond).engine()->context().ports, node(kSecond).life(), dead,
-                             bounded, std::make_shared<drivers::Reservations>());
+  drivers::EngineContext& own = node(kSecond).engine()->context();
+  own.options.log_cache_bytes = kCache;
+  drivers::Takeover takeover(*node(kSecond).engine(), own.ports, dead);
   drivers::Recovery recovery(takeover.context());
   ASSERT_TRUE(world.run(kSecond, recovery.run()));
   EXPECT_GT(takeover.context().active.dirty_bytes(), 5 * kCache);

@@ -173,8 +173,8 @@ TEST_F(StreamNodeTest, ANodeThatFindsNoSpaceStartsReadsDeletesAndGoesOnOnceThere
 
   wals.faults().is_full = store.faults().is_full = false;
   node.set_log_faults(LogFaults{});
-  ASSERT_TRUE(
-      world.run_until([this] { return node.engine()->flush_times() != nullptr; }, seconds(10)));
+  ASSERT_TRUE(world.run_until(
+      [this] { return node.engine()->status().wal().flush_times != nullptr; }, seconds(10)));
   EXPECT_TRUE(append("/a", "two"));
   EXPECT_EQ(text("/a"), "one two");
   EXPECT_TRUE(stop());

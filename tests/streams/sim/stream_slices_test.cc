@@ -76,7 +76,7 @@ class StreamSlicesTest : public StreamNodeWorld {
 TEST_F(StreamSlicesTest, APassOfTheCaretakerTakesThemASliceAtATime) {
   drivers::EngineContext& context = node.engine()->context();
   drivers::UseKeeper uses(context, nullptr);  // The log is there: no mark.
-  drivers::Caretaker caretaker(context, uses, [](const stream::View&, core::StreamId) {});
+  drivers::Caretaker caretaker(context, uses);
   steps_of(pass(caretaker));  // The first one tells the log what time it is.
   const std::uint64_t idle = steps_of(pass(caretaker));
   add_many();
@@ -124,7 +124,7 @@ TEST_F(StreamSlicesTest, AsDoesWhoEndsTransactionsThatTakeTooLong) {
                                                 .at_ms = timers.wall_now()});
   }
   propose(std::move(commands));
-  drivers::TransactionTimeouts timeouts(node.engine()->context());
+  drivers::TransactionTimeouts timeouts(*node.engine());
   const auto look = [](drivers::TransactionTimeouts& all) -> ports::Task<bool> {
     co_await all.round();
     co_return true;

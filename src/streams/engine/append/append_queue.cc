@@ -6,7 +6,7 @@
 
 #include "base/core/check.h"
 #include "base/ports/concurrency.h"
-#include "streams/engine/storage/uploader.h"
+#include "streams/engine/upload/uploader.h"
 #include "streams/model/plan/transaction_plan.h"
 #include "streams/model/record/marker.h"
 #include "streams/model/record/record_batch.h"
@@ -138,11 +138,16 @@ bool AppendQueue::is_fresh() const {
   return limit == core::Time::zero() || context_.ports.timers.now() - context_.alive_at <= limit;
 }
 
+ports::Task<core::Result<void>> AppendQueue::confirm_ownership() {
+  if (is_fresh()) co_return core::Result<void>{};
+  co_return co_await prove();
+}
+
 ports::Task<core::Result<void>> AppendQueue::write_proof() {
   if (const auto able = can_write(); !able) co_return able;
   // A shutdown waits for the writes in flight, and then closes the WAL.
   const bool is_ending = !writer_ || context_.is_stopping;
-  if (is_ending) co_return core::fail(core::Errc::unavailable, "this node is shutting down");
+  if (is_ending) co_return shutting_down();
   auto proof = co_await writer_->prove();
   // A proof that succeeds late has no effect, so its outcome is never unknown.
   if (!proof && proof.error().code == core::Errc::unknown) {
@@ -152,7 +157,7 @@ ports::Task<core::Result<void>> AppendQueue::write_proof() {
 }
 
 void AppendQueue::on_durable(const stream::WalEntry& entry, const WalPlace& place) {
-  uploader_.note_entry(entry.stream, place);
+  uploader_.segments().note_entry(entry.stream, place);
   ActiveStream* stream = context_.active.find(entry.stream);
   if (stream == nullptr) return;  // It was deleted while the append was in flight.
   uploader_.before_durable(*stream);
@@ -185,7 +190,7 @@ void AppendQueue::on_durable(const stream::WalEntry& entry, const WalPlace& plac
 }
 
 void AppendQueue::on_flushed(std::uint64_t sequence) {
-  uploader_.note_durable(sequence);
+  uploader_.trimmer().note_durable(sequence);
   for (auto& [id, update] : std::exchange(updates_, {})) {
     if (ActiveStream* stream = context_.active.find(id)) stream->publish(update);
   }

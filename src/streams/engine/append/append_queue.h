@@ -37,6 +37,7 @@ class AppendQueue final : private WalWriterEvents {
   void close() { writer_.reset(); }
   /// Null before open() and after close().
   WalWriter* writer() const { return writer_.get(); }
+  bool is_open() const { return writer_ != nullptr; }
 
   core::Result<void> can_write() const;
   /// Fails with `unavailable` while too many bytes wait for the WAL or for the object store.
@@ -58,6 +59,8 @@ class AppendQueue final : private WalWriterEvents {
   /// Writes to the WAL, at most once a second for all callers together. Success proves that no
   /// other node had taken over at the time of the call.
   ports::Task<core::Result<void>> prove() { return proof_.ask(); }
+  /// Calls prove() unless is_fresh().
+  ports::Task<core::Result<void>> confirm_ownership();
 
  private:
   void on_durable(const stream::WalEntry& entry, const WalPlace& place) override;

@@ -4,15 +4,12 @@
 
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/engine/lifecycle/use_keeper.h"
+#include "streams/engine/read/batch_search.h"
 #include "streams/model/plan/transaction_plan.h"
 #include "streams/model/state/participation.h"
 
 namespace drivers {
 namespace {
-
-tl::unexpected<core::Error> shutting_down() {
-  return core::fail(core::Errc::unavailable, "this node is shutting down");
-}
 
 /// See stream::AppendFacts::unreliable_until_ms.
 core::WallMs unreliable_until_ms(const stream::StreamRow& row) {
@@ -55,7 +52,8 @@ ports::Task<Appender::Outcome> Appender::append(stream::AppendRequest request,
     if (!holds) continue;
     stream::AppendReply reply = decision.reply;
     if (request.first_sequence) {
-      reply.duplicate_base = co_await find_repeat_(*id, std::move(request.batch.bytes));
+      reply.duplicate_base =
+          co_await find_resent_batch(context_, *id, std::move(request.batch.bytes));
     }
     co_return reply;
   }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,19 +28,15 @@ struct Creations {
 class Appender {
  public:
   using Outcome = core::Result<stream::AppendReply>;
-  /// Returns the offset of a stored batch that a Kafka producer has sent again, if it is found.
-  using FindRepeat =
-      std::function<ports::Task<std::optional<core::Offset>>(core::StreamId, std::string batch)>;
 
   Appender(EngineContext& context, StreamFinder& finder, StreamOpener& opener, AppendQueue& queue,
-           UseKeeper& uses, Creations& creations, FindRepeat find_repeat)
+           UseKeeper& uses, Creations& creations)
       : context_(context),
         finder_(finder),
         opener_(opener),
         queue_(queue),
         uses_(uses),
-        creations_(creations),
-        find_repeat_(std::move(find_repeat)) {}
+        creations_(creations) {}
 
   /// Returns once the reply is durable. `place`, if not null, is left as soon as the request is
   /// decided. With `id`, the request's name is ignored.
@@ -72,7 +67,6 @@ class Appender {
   AppendQueue& queue_;
   UseKeeper& uses_;
   Creations& creations_;
-  FindRepeat find_repeat_;
 };
 
 }  // namespace drivers

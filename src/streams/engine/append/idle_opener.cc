@@ -7,7 +7,6 @@
 #include "base/drivers/slice.h"
 #include "streams/model/leadership/leaders.h"
 #include "streams/model/leadership/opening.h"
-#include "streams/model/rejection_text.h"
 
 namespace drivers {
 namespace {
@@ -35,8 +34,7 @@ ports::Task<core::Result<void>> IdleOpener::open_all() {
     CO_TRY(const auto outcomes, co_await context_.ports.proposer.propose_all(std::move(commands)));
     for (const cmdlog::Outcome& outcome : outcomes) {
       if (outcome.holds()) continue;
-      co_return core::fail(core::Errc::fenced, std::string("could not open this node's streams: ") +
-                                                   stream::rejection_text(outcome.verdict));
+      co_return command_rejected(core::Errc::fenced, "open this node's streams", outcome.verdict);
     }
   }
   is_due_ = false;

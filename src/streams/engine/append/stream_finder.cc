@@ -6,6 +6,7 @@
 #include "base/ports/concurrency.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/engine/lifecycle/forget_stream.h"
+#include "streams/model/rewind/rewinds.h"
 
 namespace drivers {
 namespace {
@@ -18,6 +19,24 @@ bool may_be_deleted(const EngineContext& context, core::StreamId id) {
 }
 
 }  // namespace
+
+stream::StreamFacts stream_facts(const EngineContext& context, const FoundStream& found) {
+  stream::StreamFacts facts;
+  facts.id = found.id;
+  facts.config = found.row->config;
+  facts.start = found.row->start;
+  facts.deleted = found.row->deleted;
+  const ActiveStream* stream = context.active.find(found.id);
+  facts.tail = stream != nullptr ? stream->durable : found.row->end;
+  facts.closed = stream != nullptr ? stream->ended.has_value() : found.row->ended.has_value();
+  facts.damaged = stream != nullptr && stream->damage;
+  facts.timeline = stream::timeline_of(*found.view, *found.row);
+  if (found.row->cleaner) {
+    facts.revision = found.row->cleaner->revision;
+    facts.compacted_end = found.row->cleaner->changed_end;
+  }
+  return facts;
+}
 
 StreamFinder::StreamFinder(EngineContext& context)
     : context_(context),

@@ -16,6 +16,8 @@ struct FoundStream {
   bool is_expired = false;  // Its time is up, but the command log has not deleted it yet.
 };
 
+stream::StreamFacts stream_facts(const EngineContext& context, const FoundStream& found);
+
 /// Finds streams by name, and decides whether this node may serve them.
 class StreamFinder {
  public:

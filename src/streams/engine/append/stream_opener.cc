@@ -9,7 +9,6 @@
 #include "streams/engine/lifecycle/producer_load.h"
 #include "streams/model/features.h"
 #include "streams/model/leadership/leaders.h"
-#include "streams/model/rejection_text.h"
 
 namespace drivers {
 
@@ -84,9 +83,7 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
   if (known == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
   if (take_opened(id)) co_return core::Result<void>{};
   // A shutdown releases all streams. Reopening one would raise its epoch just before it moves.
-  if (context_.is_stopping) {
-    co_return core::fail(core::Errc::unavailable, "this node is shutting down");
-  }
+  if (context_.is_stopping) co_return shutting_down();
   const stream::Command command = stream::OpenStream{context_.life, id, known->durable};
   auto proposed = co_await context_.ports.proposer.propose(command);
   if (!proposed && !stream::opens_ahead(*context_.view())) {
@@ -103,9 +100,7 @@ ports::Task<core::Result<void>> StreamOpener::open(core::StreamId id) {
                          "the stream has just moved to another node; retry the request");
   }
   if (!outcome.holds()) {
-    co_return core::fail(core::Errc::fenced,
-                         std::string("could not open the stream for writing: ") +
-                             stream::rejection_text(outcome.verdict));
+    co_return command_rejected(core::Errc::fenced, "open the stream for writing", outcome.verdict);
   }
   stream->epoch = stream->known = core::Epoch{outcome.value};
   co_return core::Result<void>{};

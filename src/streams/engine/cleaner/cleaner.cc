@@ -54,7 +54,7 @@ ports::Task<void> Cleaner::release_wal() {
   const std::uint64_t appends = context_.stats.appends;
   const core::Time now = context_.ports.timers.now();
   if (context_.view()->cleaner.changed_streams == 0 || appends == released_appends_) co_return;
-  if (context_.is_stopping || now < next_release_ || !engine_.is_wal_trimmed()) co_return;
+  if (context_.is_stopping || now < next_release_ || !uploader_.trimmer().is_trimmed()) co_return;
   next_release_ = now + context_.options.cleaner.interval;
   const core::Result<void> written = co_await engine_.prove_wal();
   if (written) released_appends_ = appends;
@@ -104,7 +104,7 @@ ports::Task<void> Cleaner::look_at(core::StreamId id, Watched& watched) {
   core::Time pause = context_.options.cleaner.interval;
   if (plan && plan->is_due) {
     const core::Result<bool> cleaned = co_await clean(id);
-    engine_.publish_compaction(id);
+    publish_compaction(id);
     if (cleaned) context_.cleaner_errors.erase(id);
     if (cleaned && !*cleaned) pause = std::max(pause, pause_for_lag(plan->rules));
     if (!cleaned && cleaned.error().code == core::Errc::conflict) watched.request = core::Index{};
@@ -130,12 +130,12 @@ void Cleaner::measure(core::StreamId id, Watched& watched) {
 ports::Task<core::Result<bool>> Cleaner::clean(core::StreamId id) {
   const stream::StreamRow row = *context_.view()->find(id);
   const core::Index request = stream::cleaner_row(row).request;
-  CO_TRY(const core::Offset until, co_await engine_.decided_end(row.name));
+  CO_TRY(const core::Offset until, co_await engine_.transactions().decided_end(row.name));
   if (request != core::Index{}) {
     // Up to the tail, because the markers of decided transactions may follow an open one.
     CO_TRY(const stream::StreamFacts facts, co_await engine_.facts(row.name));
     if (facts.id != id) co_return false;
-    CO_TRY_VOID(co_await engine_.store_up_to(id, facts.tail));
+    CO_TRY_VOID(co_await uploader_.store_up_to(id, facts.tail));
   }
   CleanerIo io(context_, id);
   // An operator may have repaired an object just before the request.
@@ -169,6 +169,19 @@ void Cleaner::report(core::StreamId id, const core::Error& error) {
   if (std::exchange(context_.cleaner_errors[id], error.context) == error.context) return;
   context_.log_line("key compaction of " + row->name +
                     " failed and will be retried: " + error.context);
+}
+
+/// Makes the stream's live readers drop the records that key compaction has removed.
+void Cleaner::publish_compaction(core::StreamId id) {
+  const stream::ViewPtr view = context_.view();
+  const stream::StreamRow* row = view->find(id);
+  ActiveStream* stream = context_.active.find(id);
+  if (row == nullptr || !row->cleaner || stream == nullptr || !context_.owns(*row)) return;
+  auto update = std::make_shared<stream::TailUpdate>();
+  update->tail = stream->durable;
+  update->closed = stream->ended.has_value();
+  update->compacted_end = row->cleaner->changed_end;
+  stream->publish(update);
 }
 
 }  // namespace drivers

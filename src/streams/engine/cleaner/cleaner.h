@@ -4,6 +4,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/engine/engine.h"
+#include "streams/engine/upload/uploader.h"
 #include "streams/model/cleaner/cleaner_plan.h"
 
 namespace drivers {
@@ -11,8 +12,11 @@ namespace drivers {
 /// Compacts this node's partitions by key, one at a time (docs/internals/key-compaction.md).
 class Cleaner {
  public:
-  explicit Cleaner(Engine& engine)
-      : engine_(engine), context_(engine.context()), slice_(context_.ports.executor) {}
+  Cleaner(Engine& engine, Uploader& uploader)
+      : engine_(engine),
+        uploader_(uploader),
+        context_(engine.context()),
+        slice_(context_.ports.executor) {}
 
   /// Runs until it is cancelled.
   ports::Task<void> run();
@@ -31,9 +35,11 @@ class Cleaner {
   ports::Task<void> look_at(core::StreamId id, Watched& watched);
   void measure(core::StreamId id, Watched& watched);
   ports::Task<core::Result<bool>> clean(core::StreamId id);
+  void publish_compaction(core::StreamId id);
   void report(core::StreamId id, const core::Error& error);
 
   Engine& engine_;
+  Uploader& uploader_;
   EngineContext& context_;
   Slice slice_;
   std::map<core::StreamId, Watched> watched_;

@@ -10,6 +10,7 @@
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
 #include "streams/engine/lifecycle/expire_stream.h"
+#include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/model/archive/merge_sources.h"
 #include "streams/model/backup/backup_rules.h"
 #include "streams/model/state/rollback_audit.h"
@@ -64,7 +65,7 @@ void Caretaker::settle_doubts() {
     const auto& [id, doubt] = one;
     const stream::StreamRow* row = view->find(id);
     if (row != nullptr && !row->deleted) return false;
-    forget_(*doubt.before, id);
+    forget_stream(context_, *doubt.before, id);
     return true;
   });
 }
@@ -96,7 +97,7 @@ ports::Task<void> Caretaker::expire_due() {
     const auto outcomes = co_await expire_streams(context_, over, now);
     if (!outcomes) co_return;
     for (std::size_t i = 0; i < over.size(); ++i) {
-      if ((*outcomes)[i].holds()) forget_(*view, over[i]);
+      if ((*outcomes)[i].holds()) forget_stream(context_, *view, over[i]);
     }
   }
 }

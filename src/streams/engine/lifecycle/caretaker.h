@@ -1,7 +1,5 @@
 #pragma once
 
-#include <functional>
-
 #include "base/drivers/slice.h"
 #include "streams/engine/context.h"
 #include "streams/engine/lifecycle/use_keeper.h"
@@ -16,12 +14,9 @@ namespace drivers {
 /// and does what is missing; what fails is left for the next.
 class Caretaker {
  public:
-  /// `forget` is called after a stream was expired, with a view from before.
-  Caretaker(EngineContext& context, UseKeeper& uses,
-            std::function<void(const stream::View& before, core::StreamId id)> forget)
+  Caretaker(EngineContext& context, UseKeeper& uses)
       : context_(context),
         uses_(uses),
-        forget_(std::move(forget)),
         compactor_(context),
         deletions_(context),
         slice_(context.ports.executor),
@@ -52,7 +47,6 @@ class Caretaker {
 
   EngineContext& context_;
   UseKeeper& uses_;
-  std::function<void(const stream::View&, core::StreamId)> forget_;
   Compactor compactor_;
   DamageWatch damage_{context_};
   DeletionGuard deletions_;

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "base/drivers/slice.h"
+#include "streams/engine/audit/store_scan.h"
 #include "streams/model/features.h"
 #include "streams/model/record/marker.h"
 #include "streams/model/state/retention.h"
 #include "streams/model/wal/batch.h"
-#include "streams/node/rollback/store_scan.h"
 #include "streams/ports/shared_wal.h"
 #include "streams/ports/wal_length.h"
 
@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kReplayBytes = 4u << 20;
 
 // Of a slice: an entry has as many at least. Whoever takes over serves its own clients meanwhile.
-constexpr std::size_t kBytesPerStep = 256;
+constexpr std::size_t kReplayBytesPerStep = 256;
 
 constexpr core::Time kCarriedCheckRetry = std::chrono::milliseconds(100);
 
@@ -190,7 +190,7 @@ ports::Task<core::Result<void>> Recovery::replay(cluster::LifeRow wal) {
     if (records.empty()) co_return co_await ports::check_wal_length(context_.ports.wals, wal, from);
     for (const ports::WalRecord& record : records) {
       CO_TRY_VOID(take_in(life, record));
-      if (slice.is_full(1 + record.payload.size() / kBytesPerStep)) co_await slice.pause();
+      if (slice.is_full(1 + record.payload.size() / kReplayBytesPerStep)) co_await slice.pause();
     }
     from = records.back().sequence + 1;
   }

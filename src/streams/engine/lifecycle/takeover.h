@@ -2,9 +2,7 @@
 
 #include <memory>
 
-#include "streams/engine/context.h"
-#include "streams/engine/lifecycle/recovery.h"
-#include "streams/engine/storage/uploader.h"
+#include "streams/engine/local_node.h"
 
 namespace drivers {
 
@@ -28,9 +26,9 @@ struct TakeoverReport {
 /// refuses, and this ends with an error. May be ended and repeated at any point.
 class Takeover {
  public:
-  /// `ports.wals` is where that node's logs are. `reservations` are the engine's.
-  Takeover(EnginePorts ports, core::Life self, core::Life of, const EngineOptions& options,
-           std::shared_ptr<Reservations> reservations);
+  /// `ports.wals` is where that node's logs are.
+  Takeover(const LocalNode& local, EnginePorts ports, core::Life of);
+  ~Takeover();
 
   /// unavailable: the stores or the log are away, try again later. conflict, fenced: it is no
   /// longer this node's to do. corrupt: a log cannot be told apart from one that lost records; it
@@ -42,9 +40,12 @@ class Takeover {
   ports::Task<void> remove_logs();
 
   /// After `run`: see Recovery.
-  bool has_kept_to_slack() const { return recovery_.has_kept_to_slack(context_.of); }
+  bool has_kept_to_slack() const { return has_kept_to_slack_; }
 
-  EngineContext& context() { return context_; }
+  /// Grows while `run` makes progress.
+  std::uint64_t steps() const;
+
+  EngineContext& context() { return *context_; }
   const TakeoverReport& report() const { return report_; }
 
  private:
@@ -52,11 +53,10 @@ class Takeover {
   ports::Task<core::Result<void>> tell_recovered(std::vector<core::Life> lives);
   ports::Task<core::Result<void>> release();
   ports::Task<core::Result<void>> release(std::vector<stream::StreamRelease> streams);
-  core::Time now() const { return context_.ports.timers.now(); }
+  core::Time now() const;
 
-  EngineContext context_;
-  Recovery recovery_{context_};
-  Uploader uploader_;
+  std::unique_ptr<EngineContext> context_;
+  bool has_kept_to_slack_ = false;
   TakeoverReport report_;
   std::vector<core::Life> recovered_;
 };

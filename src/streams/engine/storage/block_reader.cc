@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "streams/engine/audit/object_inspection.h"
 #include "streams/model/object/layout.h"
-#include "streams/node/loss/object_inspection.h"
 #include "streams/ports/checked_reads.h"
 
 namespace drivers {

@@ -14,6 +14,7 @@
 #include "base/core/result.h"
 #include "base/core/time.h"
 #include "base/ports/signal.h"
+#include "streams/engine/engine_status.h"
 #include "streams/engine/storage/block_marks.h"
 #include "streams/engine/storage/damaged_objects.h"
 #include "streams/model/object/index.h"
@@ -24,12 +25,6 @@ namespace drivers {
 
 /// Who made the object of that id; none if the command log does not know it (any more).
 using ObjectLookup = std::function<std::optional<stream::DataObject>(core::ObjectId)>;
-
-struct BlockReaderStats {
-  std::uint64_t block_hits = 0;
-  std::uint64_t block_misses = 0;
-  std::uint64_t bytes_fetched = 0;
-};
 
 /// Reads records out of data objects through two bounded caches, indexes and blocks. Each block is
 /// checked against its checksum when it is fetched. A sequential reader finds the next blocks being

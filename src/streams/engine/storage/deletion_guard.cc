@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "streams/node/fsck/findings.h"
-#include "streams/node/object_index.h"
+#include "streams/engine/audit/damage.h"
+#include "streams/engine/audit/object_index.h"
 
 namespace drivers {
 namespace {

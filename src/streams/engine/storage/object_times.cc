@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "streams/engine/context.h"
 #include "streams/model/object/index.h"
 
 namespace drivers {

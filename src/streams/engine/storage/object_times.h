@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/model/object/builder.h"
 
 namespace drivers {

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "streams/engine/audit/store_check.h"
 #include "streams/model/rejection_text.h"
-#include "streams/node/admission.h"
 
 namespace drivers {
 namespace {

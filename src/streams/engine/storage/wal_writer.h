@@ -14,7 +14,7 @@
 #include "base/drivers/phases.h"
 #include "base/ports/signal.h"
 #include "base/ports/timers.h"
-#include "streams/engine/storage/log_carrier.h"
+#include "streams/engine/log/log_carrier.h"
 #include "streams/model/wal/batch.h"
 #include "streams/ports/wal.h"
 

@@ -9,7 +9,6 @@
 
 #include "base/core/encoding/duration.h"
 #include "base/drivers/slice.h"
-#include "streams/engine/storage/damage_watch.h"
 #include "streams/http/admin/node_metrics.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/model/topic.h"
@@ -20,11 +19,10 @@
 namespace drivers {
 namespace {
 
-TopicFacts topic_facts(const EngineContext& context, const stream::View& view, std::string topic) {
+TopicFacts topic_facts(const Engine& engine, const stream::View& view, std::string topic) {
   TopicFacts facts{.name = std::move(topic)};
   for (const stream::Partition& one : stream::partitions_of(view, facts.name)) {
-    const ActiveStream* active = context.active.find(one.id);
-    const core::Offset end = std::max(one.row->end, active != nullptr ? active->durable : 0);
+    const core::Offset end = std::max(engine.status().tail(one.id, *one.row).end, one.row->end);
     facts.records += end - std::min(end, one.row->start);
     facts.partitions += 1;
   }
@@ -35,14 +33,14 @@ TopicFacts topic_facts(const EngineContext& context, const stream::View& view, s
 
 /// A single node counts as the holder, because its data directory admits no second node.
 std::optional<core::NodeId> NodeAdmin::lease_holder() const {
-  if (node_.lease() == nullptr) return context().life.node;
+  if (node_.lease() == nullptr) return engine().life().node;
   const auto holder = node_.lease()->holder();
   return holder ? std::optional(holder->node) : std::nullopt;
 }
 
 Readiness NodeAdmin::readiness() {
   Readiness readiness;
-  readiness.fenced = !context().view()->nodes.is_live(context().life);
+  readiness.fenced = !engine().view()->nodes.is_live(engine().life());
   readiness.ready = !readiness.fenced && !is_stopping_;
   if (is_stopping_) readiness.reason = "the node is shutting down";
   if (readiness.fenced) readiness.reason = "the node was fenced";
@@ -50,10 +48,10 @@ Readiness NodeAdmin::readiness() {
 }
 
 ports::Task<ClusterFacts> NodeAdmin::cluster() {
-  const stream::ViewPtr view = context().view();
+  const stream::ViewPtr view = engine().view();
   ClusterFacts facts;
   facts.cluster_id = options_.cluster_id;
-  facts.life = context().life;
+  facts.life = engine().life();
   facts.applied = view->applied;
   facts.lease_holder = lease_holder();
   facts.pending_transfers = view->transfers.size();
@@ -61,28 +59,21 @@ ports::Task<ClusterFacts> NodeAdmin::cluster() {
     if (stream::is_member(*view, id)) facts.nodes += 1;
   }
   facts.streams = streams_of_users(*view);
-  Slice slice(context().ports.executor);
+  Slice slice(engine().executor());
   for (const auto& [id, row] : view->objects) {
     if (slice.is_full()) co_await slice.pause();
     if (row.state != stream::ObjectState::committed) continue;
     facts.objects += 1;
     facts.object_bytes += row.bytes;
   }
-  facts.backlog_bytes = context().active.dirty_bytes();
-  const std::set<core::StreamId>& dirty = context().active.dirty();
-  core::StreamId last{};
-  for (auto at = dirty.begin(); at != dirty.end(); at = dirty.upper_bound(last)) {
-    last = *at;
-    const ActiveStream* stream = context().active.find(last);
-    facts.backlog_records += stream->durable - stream->uploaded;
-    if (slice.is_full()) co_await slice.pause();
-  }
+  facts.backlog_bytes = engine().status().gauges().backlog_bytes;
+  facts.backlog_records = co_await engine().status().backlog_records();
   facts.damage = damage();
-  const LossList lost = co_await losses_in(view, context().ports.executor);
+  const LossList lost = co_await losses_in(view, engine().executor());
   facts.damage.insert(facts.damage.end(), lost.lines.begin(), lost.lines.end());
   facts.format_level = view->nodes.cluster.format_level;
   facts.has_kafka = options_.has_kafka;
-  facts.clock_doubted_ms = context().clock.doubted();
+  facts.clock_doubted_ms = engine().status().gauges().clock_jump_ms;
   co_return facts;
 }
 
@@ -90,20 +81,16 @@ ports::Task<ClusterFacts> NodeAdmin::cluster() {
 std::vector<std::string> NodeAdmin::damage() const {
   std::vector<std::string> found;
   constexpr std::size_t kMaxObjectLines = 1'000;
-  for (const core::ObjectId id : damaged_objects(context())) {
+  for (const auto& [name, reason] : engine().status().damaged_objects()) {
     if (found.size() == kMaxObjectLines) break;
-    found.push_back(fmt::format("object {}: {}", name_of(*context().data_object(id)),
-                                context().blocks.damaged().find(id)->reason));
+    found.push_back(fmt::format("object {}: {}", name, reason));
   }
-  for (const core::StreamId id : context().damaged_streams) {
-    const ActiveStream* stream = context().active.find(id);
-    if (stream != nullptr && stream->damage) found.push_back(*stream->damage);
-  }
+  for (const auto& [id, reason] : engine().status().damaged_streams()) found.push_back(reason);
   return found;
 }
 
 ports::Task<std::vector<NodeFacts>> NodeAdmin::nodes() {
-  const stream::ViewPtr view = context().view();
+  const stream::ViewPtr view = engine().view();
   std::map<core::NodeId, stream::Owned> owned;  // Of all lives.
   for (const auto& [life, counts] : view->owned) {
     owned[life.node].streams += counts.streams;
@@ -121,7 +108,7 @@ ports::Task<std::vector<NodeFacts>> NodeAdmin::nodes() {
     facts.open_streams = owned[id].open;
     facts.heartbeats = row.beats;
     facts.fenced = row.fenced;
-    facts.local = id == context().life.node;
+    facts.local = id == engine().life().node;
     facts.lease_holder = lease_holder() == id;
     facts.mode = view->balance.mode_of(id);
     nodes.push_back(std::move(facts));
@@ -130,10 +117,10 @@ ports::Task<std::vector<NodeFacts>> NodeAdmin::nodes() {
 }
 
 std::vector<std::string> NodeAdmin::warnings() {
-  std::vector<std::string> found = stream::node_warnings(*context().view());
+  std::vector<std::string> found = stream::node_warnings(*engine().view());
   if (node_.failover() == nullptr) return found;
   for (const FailoverReport& report : node_.failover()->reports()) {
-    if (report.failure.empty() || context().view()->nodes.find(report.of) == nullptr) continue;
+    if (report.failure.empty() || engine().view()->nodes.find(report.of) == nullptr) continue;
     found.push_back(fmt::format("node {} at epoch {} is not recovered yet: {}", raw(report.of.node),
                                 raw(report.of.epoch), report.failure));
   }
@@ -141,7 +128,7 @@ std::vector<std::string> NodeAdmin::warnings() {
 }
 
 std::optional<StreamPlace> NodeAdmin::stream(const std::string& name) {
-  const stream::ViewPtr view = context().view();
+  const stream::ViewPtr view = engine().view();
   const core::StreamId* id = view->names.find(name);
   if (id == nullptr) id = view->names.find(durable::stored_name(name));
   const stream::StreamRow* row = id == nullptr ? nullptr : view->find(*id);
@@ -153,9 +140,9 @@ std::optional<StreamPlace> NodeAdmin::stream(const std::string& name) {
   place.state = row->deleted ? "deleted" : row->open ? "open" : "closed";
   place.epoch = row->epoch;
   place.start = row->start;
-  const ActiveStream* active = context().active.find(*id);
-  place.end = active != nullptr ? active->durable : row->end;
-  place.ended = active != nullptr ? active->ended.has_value() : row->ended.has_value();
+  const StreamTail tail = engine().status().tail(*id, *row);
+  place.end = tail.end;
+  place.ended = tail.is_closed;
   place.content_type = row->config.content_type;
   place.transfer_to = row->transfer;
   place.pinned_to = row->pinned_to;
@@ -190,9 +177,9 @@ std::vector<FailoverFacts> NodeAdmin::failovers() {
 }
 
 ports::Task<std::vector<TopicFacts>> NodeAdmin::topics(durable::ListQuery wanted) {
-  const stream::ViewPtr view = context().view();
+  const stream::ViewPtr view = engine().view();
   std::vector<TopicFacts> found;
-  Slice slice(context().ports.executor);
+  Slice slice(engine().executor());
   const std::string& from = std::max(wanted.prefix, wanted.start_after);
   for (auto at = view->names.from(from); at != std::default_sentinel; ++at) {
     const auto [name, id] = *at;
@@ -203,7 +190,7 @@ ports::Task<std::vector<TopicFacts>> NodeAdmin::topics(durable::ListQuery wanted
                            row != nullptr && !row->deleted;
     auto topic = is_listed ? stream::topic_of(*view, *row) : std::nullopt;
     if (!topic || stream::partition_of(*view, *topic, 0).id != id) continue;
-    TopicFacts& facts = found.emplace_back(topic_facts(context(), *view, std::move(*topic)));
+    TopicFacts& facts = found.emplace_back(topic_facts(engine(), *view, std::move(*topic)));
     facts.first = name;
     if (slice.is_full(facts.partitions)) co_await slice.pause();
   }
@@ -225,14 +212,11 @@ ports::Task<core::Result<void>> NodeAdmin::set_slots(core::NodeId node, std::uin
 }
 
 ports::Task<core::Result<std::uint32_t>> NodeAdmin::finalize_upgrade() {
-  return raise_format_level(node_, context().ports.timers, options_.newest_format, is_stopping_);
+  return raise_format_level(node_, engine().timers(), options_.newest_format, is_stopping_);
 }
 
 core::WallMs NodeAdmin::believe_clock() {
-  ExpiryClock& clock = node_.engine()->context().clock;
-  const core::WallMs doubted = clock.doubted();
-  clock.believe();
-  return doubted;
+  return node_.engine()->accept_clock();
 }
 
 void NodeAdmin::begin_fsck() {

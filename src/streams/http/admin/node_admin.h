@@ -47,7 +47,7 @@ class NodeAdmin final : public AdminService {
   FsckFacts fsck() override { return options_.fsck(); }
 
  private:
-  const EngineContext& context() const { return node_.engine()->context(); }
+  const Engine& engine() const { return *node_.engine(); }
   std::optional<core::NodeId> lease_holder() const;
   std::vector<std::string> damage() const;
 

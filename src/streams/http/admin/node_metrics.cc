@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "base/core/encoding/duration.h"
-#include "streams/engine/storage/damage_watch.h"
 #include "streams/http/cleaner/cleaner_metrics.h"
 #include "streams/model/balance/node_status.h"
 #include "streams/model/rewind/rewinds.h"
@@ -55,9 +54,10 @@ std::vector<Sample> engine_counters(const EngineStats& stats, const BlockReaderS
   };
 }
 
-std::vector<Sample> engine_gauges(const EngineContext& context) {
-  const stream::ViewPtr view = context.view();
-  const std::size_t damaged = damaged_objects(context).size();
+std::vector<Sample> engine_gauges(const Engine& engine) {
+  const stream::ViewPtr view = engine.view();
+  const EngineGauges gauges = engine.status().gauges();
+  const std::size_t damaged = engine.status().damaged_objects().size();
   const auto& lives = view->nodes.lives;
   const auto is_over = [&](const cluster::LifeRow& row) { return !view->nodes.is_live(row.life); };
   const auto unrecovered =
@@ -67,9 +67,9 @@ std::vector<Sample> engine_gauges(const EngineContext& context) {
             core::raw(view->applied)),
       gauge("streams", "Streams in the cluster", streams_of_users(*view)),
       gauge("active_streams", "Streams that are active in this node's memory",
-            context.active.size()),
+            gauges.active_streams),
       gauge("damaged_streams", "Streams that lost records because of corruption",
-            context.stats.damaged_streams),
+            engine.status().stats().damaged_streams),
       gauge("damaged_objects", "Data objects that this node found missing or corrupt when reading",
             damaged),
       gauge("unrecovered_logs",
@@ -79,18 +79,17 @@ std::vector<Sample> engine_gauges(const EngineContext& context) {
       gauge("objects", "Data objects in the cluster", view->objects.size()),
       gauge("backlog_bytes",
             "Bytes in the write-ahead log that are not yet uploaded to the object store",
-            context.active.dirty_bytes()),
-      gauge("log_cache_bytes", "Bytes of record batches in the log cache",
-            context.active.cached_bytes()),
+            gauges.backlog_bytes),
+      gauge("log_cache_bytes", "Bytes of record batches in the log cache", gauges.log_cache_bytes),
       gauge("block_cache_bytes", "Bytes of data object blocks in the block cache",
-            context.blocks.cached_bytes()),
+            gauges.block_cache_bytes),
       gauge("epoch", "Epoch of this node, which increases with each start",
-            core::raw(context.life.epoch)),
+            core::raw(engine.life().epoch)),
       gauge("heartbeat_age_milliseconds",
             "Age of this node's newest heartbeat in the command log, in milliseconds",
-            core::ms_of(context.ports.timers.now() - context.alive_at)),
+            core::ms_of(engine.timers().now() - gauges.alive_at)),
       gauge("fenced", "1 if this node is fenced and about to exit, otherwise 0",
-            view->nodes.is_live(context.life) ? 0 : 1),
+            view->nodes.is_live(engine.life()) ? 0 : 1),
   };
 }
 
@@ -104,7 +103,7 @@ void add_failover_samples(std::vector<Sample>& samples, Node& node) {
                           view->transfers.size()));
   samples.push_back(gauge("wal_stuck_milliseconds",
                           "Age of the oldest pending write to the write-ahead log, in milliseconds",
-                          core::ms_of(node.engine()->wal_stuck_for())));
+                          core::ms_of(node.engine()->status().wal().stuck_for)));
   const TakeoverTotals& totals = node.failover()->totals();
   samples.push_back(counter(
       "takeovers_total", "Takeovers of failed nodes that this node has completed", totals.count));
@@ -165,19 +164,20 @@ std::uint64_t streams_of_users(const stream::View& view) {
 }
 
 std::vector<Sample> node_samples(Node& node, LossCount& losses) {
-  const EngineContext& context = node.engine()->context();
-  const stream::ViewPtr view = context.view();
-  std::vector<Sample> samples = engine_counters(context.stats, context.blocks.stats());
-  std::ranges::move(engine_gauges(context), std::back_inserter(samples));
-  add_backup_samples(samples, *view, node.archive(), context.ports.timers.wall_now());
-  add_cleaner_samples(samples, context);
-  if (const auto lost = losses.get(view, context.ports.executor)) {
+  const Engine& engine = *node.engine();
+  const stream::ViewPtr view = engine.view();
+  std::vector<Sample> samples =
+      engine_counters(engine.status().stats(), engine.status().block_stats());
+  std::ranges::move(engine_gauges(engine), std::back_inserter(samples));
+  add_backup_samples(samples, *view, node.archive(), engine.timers().wall_now());
+  add_cleaner_samples(samples, engine);
+  if (const auto lost = losses.get(view, engine.executor())) {
     samples.push_back(gauge("given_up_streams",
                             "Streams that may have lost records in an abandoned write-ahead log",
                             *lost));
   }
   add_failover_samples(samples, node);
-  if (const Histogram* times = node.engine()->flush_times()) {
+  if (const Histogram* times = node.engine()->status().wal().flush_times) {
     samples.push_back(sample_of(
         "clouduler_wal_flush_seconds",
         "Time that the write-ahead log took to make appends durable, in seconds", *times));

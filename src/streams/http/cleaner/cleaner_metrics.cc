@@ -4,13 +4,13 @@
 
 namespace drivers {
 
-void add_cleaner_samples(std::vector<Sample>& samples, const EngineContext& context) {
+void add_cleaner_samples(std::vector<Sample>& samples, const Engine& engine) {
   const auto add = [&samples](Sample::Kind kind, const char* name, const char* help,
                               std::uint64_t value) {
     samples.push_back(sample_of(name, help, kind, static_cast<double>(value)));
   };
   using enum Sample::Kind;
-  const CleanerStats& stats = context.cleaner_stats;
+  const CleanerStats& stats = engine.status().cleaner_stats();
   add(counter, "clouduler_key_compaction_passes_total",
       "Completed key compaction passes over a partition", stats.passes);
   add(counter, "clouduler_key_compaction_failures_total",
@@ -26,7 +26,7 @@ void add_cleaner_samples(std::vector<Sample>& samples, const EngineContext& cont
       stats.dirty_bytes);
   add(gauge, "clouduler_key_compaction_failing_partitions",
       "Partitions of this node whose last key compaction run failed",
-      context.cleaner_errors.size());
+      engine.status().cleaner_errors().size());
   add(gauge, "clouduler_key_compaction_not_enabled_partitions",
       "Partitions of this node that are compacted only after topic compact --enable",
       stats.not_enabled_partitions);

@@ -13,12 +13,12 @@ namespace drivers {
 namespace {
 
 /// Returns a current view in which compaction is available, for `topic` if there is one.
-ports::Task<core::Result<stream::ViewPtr>> view_for_change(const EngineContext& context,
+ports::Task<core::Result<stream::ViewPtr>> view_for_change(const LocalNode& local,
                                                            std::optional<std::string> topic) {
-  CO_TRY_VOID(co_await context.ports.proposer.sync());
-  stream::ViewPtr view = context.view();
+  CO_TRY_VOID(co_await local.proposer().sync());
+  stream::ViewPtr view = local.view();
   if (topic) {
-    CO_TRY(view, co_await view_with_topic(context, *topic));
+    CO_TRY(view, co_await view_with_topic(local, *topic));
   }
   CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kKeyCompaction));
   if (topic && topic_compaction(*view, *topic) == stream::Compaction::off) {
@@ -38,21 +38,21 @@ tl::unexpected<core::Error> compaction_rejected(const char* action, cmdlog::Verd
 
 }  // namespace
 
-ports::Task<core::Result<void>> enable_compaction(const EngineContext& context,
+ports::Task<core::Result<void>> enable_compaction(const LocalNode& local,
                                                   std::optional<std::string> topic) {
-  CO_TRY(const stream::ViewPtr view, co_await view_for_change(context, topic));
+  CO_TRY(const stream::ViewPtr view, co_await view_for_change(local, topic));
   const core::StreamId first = topic ? stream::partition_of(*view, *topic, 0).id : core::StreamId{};
-  const stream::Command command = stream::EnableCompaction{.life = context.life, .topic = first};
-  CO_TRY(const cmdlog::Outcome outcome, co_await context.ports.proposer.propose(command));
+  const stream::Command command = stream::EnableCompaction{.life = local.life(), .topic = first};
+  CO_TRY(const cmdlog::Outcome outcome, co_await local.proposer().propose(command));
   if (!outcome.holds()) co_return compaction_rejected("enable", outcome.verdict);
-  co_await context.ports.archive.try_make_durable();
+  co_await local.try_make_durable();
   co_return core::Result<void>{};
 }
 
-ports::Task<core::Result<std::uint64_t>> request_compaction(const EngineContext& context,
+ports::Task<core::Result<std::uint64_t>> request_compaction(const LocalNode& local,
                                                             std::string topic) {
   const std::optional<std::string> named = topic;
-  CO_TRY(const stream::ViewPtr view, co_await view_for_change(context, named));
+  CO_TRY(const stream::ViewPtr view, co_await view_for_change(local, named));
   if (topic_compaction(*view, topic) == stream::Compaction::not_enabled) {
     co_return core::fail(
         core::Errc::conflict,
@@ -60,12 +60,12 @@ ports::Task<core::Result<std::uint64_t>> request_compaction(const EngineContext&
                     "superseded records permanently, run `clouduler topic compact --enable {0}`",
                     topic));
   }
-  stream::RequestCompaction request{.life = context.life, .streams = {}};
+  stream::RequestCompaction request{.life = local.life(), .streams = {}};
   for (const stream::Partition& partition : stream::partitions_of(*view, topic)) {
     request.streams.push_back(partition.id);
   }
   const stream::Command command = std::move(request);
-  CO_TRY(const cmdlog::Outcome outcome, co_await context.ports.proposer.propose(command));
+  CO_TRY(const cmdlog::Outcome outcome, co_await local.proposer().propose(command));
   if (outcome.verdict == cmdlog::Verdict::applied) co_return outcome.value;
   // The command is redundant if the topic was deleted or reconfigured in the meantime.
   co_return compaction_rejected("request",

@@ -118,22 +118,20 @@ ports::Task<std::set<std::string>> compacted_topic_names(stream::ViewPtr view,
   co_return names;
 }
 
-StatusJson owned_partition_json(const EngineContext& context, std::size_t index,
+StatusJson owned_partition_json(const Engine& engine, std::size_t index,
                                 stream::Partition partition) {
-  const ActiveStream* active = context.active.find(partition.id);
-  const auto error = context.cleaner_errors.find(partition.id);
-  const core::Offset tail = std::max(partition.row->end, active == nullptr ? 0 : active->durable);
-  const std::uint64_t waiting_bytes = active == nullptr ? 0 : active->dirty_bytes;
-  return {
-      {"partition", index},
-      {"end_offset", tail},
-      {"stored_bytes", extent_bytes(*partition.row) + waiting_bytes},
-      {"error", error == context.cleaner_errors.end() ? StatusJson() : StatusJson(error->second)}};
+  const StreamTail tail = engine.status().tail(partition.id, *partition.row);
+  const auto error = engine.status().cleaner_errors().find(partition.id);
+  return {{"partition", index},
+          {"end_offset", std::max(partition.row->end, tail.end)},
+          {"stored_bytes", extent_bytes(*partition.row) + tail.backlog_bytes},
+          {"error", error == engine.status().cleaner_errors().end() ? StatusJson()
+                                                                    : StatusJson(error->second)}};
 }
 
 }  // namespace
 
-ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const EngineContext& context,
+ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const LocalNode& engine,
                                                            std::string topic) {
   if (!stream::is_topic_name(topic)) {
     co_return core::fail(
@@ -142,10 +140,10 @@ ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const EngineContext& 
                     "underscores or dashes",
                     topic.substr(0, stream::kMaxTopicName + 1), stream::kMaxTopicName));
   }
-  if (!stream::id_of_topic(*context.view(), topic)) {
-    CO_TRY_VOID(co_await context.ports.proposer.sync());
+  if (!stream::id_of_topic(*engine.view(), topic)) {
+    CO_TRY_VOID(co_await engine.proposer().sync());
   }
-  const stream::ViewPtr view = context.view();
+  const stream::ViewPtr view = engine.view();
   if (stream::id_of_topic(*view, topic)) co_return view;
   co_return core::fail(
       core::Errc::not_found,
@@ -160,19 +158,19 @@ stream::Compaction topic_compaction(const stream::View& view, const std::string&
   return stream::compaction_of(view, oldest->id);
 }
 
-CompactionReply topic_compaction_status(const EngineContext& context, std::string topic) {
-  CO_TRY(const stream::ViewPtr view, co_await view_with_topic(context, topic));
-  Slice slice(context.ports.executor);
+CompactionReply topic_compaction_status(const Engine& engine, std::string topic) {
+  CO_TRY(const stream::ViewPtr view, co_await view_with_topic(engine, topic));
+  Slice slice(engine.executor());
   StatusJson status = co_await describe_compaction(view, topic, slice);
   status["applied_index"] = core::raw(view->applied);
   co_return status;
 }
 
-CompactionReply list_compacted_topics(const EngineContext& context, durable::ListQuery query) {
+CompactionReply list_compacted_topics(const Engine& engine, durable::ListQuery query) {
   // During an outage of the command log, the list is as new as this node's view.
-  (void)co_await context.ports.proposer.sync();
-  const stream::ViewPtr view = context.view();
-  Slice slice(context.ports.executor);
+  (void)co_await engine.proposer().sync();
+  const stream::ViewPtr view = engine.view();
+  Slice slice(engine.executor());
   const std::set<std::string> names = co_await compacted_topic_names(view, query, slice);
   StatusJson topics = StatusJson::array();
   for (const std::string& name : names) {
@@ -188,22 +186,22 @@ CompactionReply list_compacted_topics(const EngineContext& context, durable::Lis
   co_return page;
 }
 
-CompactionReply owner_compaction_status(const EngineContext& context, std::string topic) {
-  CO_TRY(const stream::ViewPtr view, co_await view_with_topic(context, topic));
+CompactionReply owner_compaction_status(const Engine& engine, std::string topic) {
+  CO_TRY(const stream::ViewPtr view, co_await view_with_topic(engine, topic));
   const std::size_t count = stream::partitions_of(*view, topic).size();
-  Slice slice(context.ports.executor);
+  Slice slice(engine.executor());
   StatusJson rows = StatusJson::array();
   for (std::size_t index = 0; index < count; ++index) {
     if (slice.is_full(kStepsPerPartition)) co_await slice.pause();
     // An upload during a pause moves bytes from memory to the view.
-    const stream::ViewPtr now = context.view();
+    const stream::ViewPtr now = engine.view();
     const auto partition = stream::partition_of(*now, topic, static_cast<std::int32_t>(index));
-    if (partition.row == nullptr || !context.owns(*partition.row)) continue;
-    rows.push_back(owned_partition_json(context, index, partition));
+    if (partition.row == nullptr || !engine.owns(*partition.row)) continue;
+    rows.push_back(owned_partition_json(engine, index, partition));
   }
   StatusJson status;
-  status["node"] = core::raw(context.life.node);
-  status["failures"] = context.cleaner_stats.failures;
+  status["node"] = core::raw(engine.life().node);
+  status["failures"] = engine.status().cleaner_stats().failures;
   status["partitions"] = std::move(rows);
   co_return status;
 }

@@ -5,7 +5,7 @@
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
-#include "streams/engine/context.h"
+#include "streams/engine/engine.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/protocol/http/list.h"
 
@@ -18,19 +18,19 @@ using CompactionReply = ports::Task<core::Result<nlohmann::ordered_json>>;
 
 /// Returns a view that contains the topic. invalid: the name is malformed. not_found: the topic is
 /// missing even after this node has read the command log to its end.
-ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const EngineContext& context,
+ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const LocalNode& engine,
                                                            std::string topic);
 
 /// A topic is `on` only if all its partitions are.
 stream::Compaction topic_compaction(const stream::View& view, const std::string& topic);
 
 /// The topic and its partitions, as the command log describes them.
-CompactionReply topic_compaction_status(const EngineContext& context, std::string topic);
+CompactionReply topic_compaction_status(const Engine& engine, std::string topic);
 
 /// One page of the topics whose cleanup.policy includes compact, without their partitions.
-CompactionReply list_compacted_topics(const EngineContext& context, durable::ListQuery query);
+CompactionReply list_compacted_topics(const Engine& engine, durable::ListQuery query);
 
 /// The partitions of the topic that this node owns, with the details that no other node has.
-CompactionReply owner_compaction_status(const EngineContext& context, std::string topic);
+CompactionReply owner_compaction_status(const Engine& engine, std::string topic);
 
 }  // namespace drivers

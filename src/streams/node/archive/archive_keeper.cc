@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "streams/node/archive/archive_store.h"
+#include "streams/engine/log/archive_store.h"
 
 namespace drivers {
 

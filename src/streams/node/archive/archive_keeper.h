@@ -5,9 +5,9 @@
 #include <functional>
 #include <optional>
 
+#include "streams/engine/log/log_archive.h"
 #include "streams/node/archive/archive_watch.h"
 #include "streams/node/archive/length_recorder.h"
-#include "streams/node/archive/log_archive.h"
 
 namespace drivers {
 

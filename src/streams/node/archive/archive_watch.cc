@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "streams/node/archive/archive_store.h"
+#include "streams/engine/log/archive_store.h"
 
 namespace drivers {
 namespace {

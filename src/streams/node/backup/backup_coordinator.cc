@@ -20,10 +20,10 @@ constexpr std::size_t kMaxBackupSessions = 4 * stream::kMaxRunningBackups;
 
 }  // namespace
 
-BackupCoordinator::BackupCoordinator(EngineContext& context)
-    : context_(context), changed_(context.ports.executor) {
+BackupCoordinator::BackupCoordinator(const LocalNode& local)
+    : local_(local), changed_(local.executor()) {
   const std::weak_ptr<void> alive = alive_;
-  context_.ports.proposer.on_entry([this, alive](const Proposer::AppliedEntry& entry) {
+  local_.proposer().on_entry([this, alive](const Proposer::AppliedEntry& entry) {
     if (!alive.expired()) on_entry(entry);
   });
 }
@@ -39,19 +39,19 @@ void BackupCoordinator::on_entry(const Proposer::AppliedEntry& entry) {
     if (!session.cut->failure().empty()) fail(session, session.cut->failure());
   }
   for (const auto& [index, backup] : entry.state.backups.running) {
-    if (backup.coordinator != context_.life || sessions_.contains(index)) continue;
+    if (backup.coordinator != local_.life() || sessions_.contains(index)) continue;
     changed_.notify_all();
     if (index != entry.state.applied) continue;  // It began in skipped entries; `run` ends it.
     Session& session = sessions_[index];
     session.began_ms = backup.began_ms;
-    session.began = session.renewed = context_.ports.timers.now();
+    session.began = session.renewed = local_.timers().now();
     session.cut = std::make_shared<stream::BackupCut>(entry.state);
   }
 }
 
 void BackupCoordinator::fail(Session& session, std::string reason) {
   if (!session.failure.empty()) return;
-  context_.log_line("a backup attempt has failed: " + reason);
+  local_.log("a backup attempt has failed: " + reason);
   session.failure = std::move(reason);
   session.cut.reset();
   session.image.reset();
@@ -59,7 +59,7 @@ void BackupCoordinator::fail(Session& session, std::string reason) {
 }
 
 ports::Task<void> BackupCoordinator::run() {
-  ports::Timers& timers = context_.ports.timers;
+  ports::Timers& timers = local_.timers();
   while (!is_stopping_) {
     expire_sessions();
     repairer_.expire_uploads();
@@ -85,7 +85,7 @@ void BackupCoordinator::stop() {
 }
 
 void BackupCoordinator::expire_sessions() {
-  const core::Time now = context_.ports.timers.now();
+  const core::Time now = local_.timers().now();
   for (auto at = sessions_.begin(); at != sessions_.end();) {
     Session& session = at->second;
     if (!session.location && begins_ == 0) {
@@ -104,12 +104,12 @@ void BackupCoordinator::expire_sessions() {
 /// Returns an EndBackup for each backup of this incarnation that no client can use any more.
 std::vector<stream::Command> BackupCoordinator::plan_endings() const {
   std::vector<stream::Command> endings;
-  const stream::ViewPtr view = context_.view();
+  const stream::ViewPtr view = local_.view();
   for (const auto& [index, backup] : view->backups.running) {
-    if (backup.coordinator != context_.life) continue;
+    if (backup.coordinator != local_.life()) continue;
     const auto session = sessions_.find(index);
     if (session != sessions_.end() && session->second.failure.empty()) continue;
-    endings.emplace_back(stream::EndBackup{.life = context_.life, .backup = index});
+    endings.emplace_back(stream::EndBackup{.life = local_.life(), .backup = index});
   }
   return endings;
 }
@@ -117,7 +117,7 @@ std::vector<stream::Command> BackupCoordinator::plan_endings() const {
 ports::Task<core::Result<void>> BackupCoordinator::end_failed() {
   std::vector<stream::Command> endings = plan_endings();
   if (endings.empty()) co_return core::Result<void>{};
-  const auto ended = co_await context_.ports.proposer.propose_all(std::move(endings));
+  const auto ended = co_await local_.proposer().propose_all(std::move(endings));
   if (!ended) co_return core::fail(core::Errc::unavailable, ended.error().context);
   co_return core::Result<void>{};
 }
@@ -139,7 +139,7 @@ ports::Task<void> BackupCoordinator::encode_cuts() {
 
 ports::Task<std::shared_ptr<const BackupCoordinator::Image>> BackupCoordinator::encode(
     std::shared_ptr<stream::BackupCut> cut) {
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   while (!cut->drop_unused_objects(Slice::kSteps)) co_await slice.pause();
   const auto view = std::make_shared<const stream::View>(cut->view());
   auto image = std::make_shared<Image>();

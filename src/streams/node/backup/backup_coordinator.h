@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
+#include "streams/engine/repair/object_repairer.h"
 #include "streams/model/backup/backup_cut.h"
-#include "streams/node/repair/object_repairer.h"
 
 namespace drivers {
 
@@ -62,8 +62,8 @@ struct StoredBackup {
 /// or means that a new attempt would do harm.
 class BackupCoordinator {
  public:
-  /// `context` belongs to an engine that has started.
-  explicit BackupCoordinator(EngineContext& context);
+  /// `local` belongs to an engine that has started.
+  explicit BackupCoordinator(const LocalNode& local);
   BackupCoordinator(const BackupCoordinator&) = delete;
   BackupCoordinator& operator=(const BackupCoordinator&) = delete;
   ~BackupCoordinator() = default;
@@ -87,8 +87,8 @@ class BackupCoordinator {
   /// Returns the repairer for one request. `run` expires the uploads that the request leaves.
   ObjectRepairer& repairer();
 
-  stream::ViewPtr view() const { return context_.view(); }
-  core::WallMs now_ms() const { return context_.ports.timers.wall_now(); }
+  stream::ViewPtr view() const { return local_.view(); }
+  core::WallMs now_ms() const { return local_.timers().wall_now(); }
 
  private:
   /// A finished cut, as the client reads it.
@@ -121,8 +121,8 @@ class BackupCoordinator {
   core::Result<Session*> use(core::Index backup);
   core::Result<std::shared_ptr<const Image>> image_of(core::Index backup);
 
-  EngineContext& context_;
-  ObjectRepairer repairer_{context_};
+  const LocalNode& local_;
+  ObjectRepairer repairer_{local_};
   std::map<core::Index, Session> sessions_;
   std::size_t begins_ = 0;  // Proposals of BeginBackup in flight.
   std::size_t reads_ = 0;

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "base/drivers/metrics_text.h"
+#include "streams/engine/log/log_archive.h"
 #include "streams/model/state/view.h"
-#include "streams/node/archive/log_archive.h"
 
 namespace drivers {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/engine/audit/object_inspection.h"
 #include "streams/model/backup/backup_rules.h"
 #include "streams/model/features.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/rejection_text.h"
 #include "streams/node/backup/backup_coordinator.h"
-#include "streams/node/loss/object_inspection.h"
 
 // The coordinator's calls for clients.
 
@@ -63,7 +63,7 @@ core::Errc backup_failure_code(const std::string& reason) {
 ports::Task<core::Result<void>> BackupCoordinator::check_format() {
   if (!view()->nodes.cluster.supports(stream::feature::kBackups)) {
     // The upgrade may have been finalized through another node a moment ago.
-    const auto synced = co_await context_.ports.proposer.sync();
+    const auto synced = co_await local_.proposer().sync();
     if (!synced) co_return core::fail(core::Errc::unavailable, synced.error().context);
   }
   co_return view()->nodes.cluster.require(stream::feature::kBackups);
@@ -92,9 +92,9 @@ ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string loc
 
 ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupRequester requester) {
   const auto skipped = stream::plan_skipped_wals(*view(), requester.skips_unrecovered_wals);
-  const stream::Command command = stream::BeginBackup{context_.life, now_ms(), skipped};
+  const stream::Command command = stream::BeginBackup{local_.life(), now_ms(), skipped};
   begins_ += 1;
-  const auto outcome = co_await context_.ports.proposer.propose(command);
+  const auto outcome = co_await local_.proposer().propose(command);
   begins_ -= 1;
   if (!outcome && outcome.error().code == core::Errc::full) {
     co_return core::fail(core::Errc::conflict, "the backup cannot begin until space is freed: " +
@@ -126,15 +126,15 @@ core::Result<BackupCoordinator::Session*> BackupCoordinator::use(core::Index bac
     return core::fail(core::Errc::fenced,
                       fmt::format("backup {} is not running on node {}: it has ended, the node has "
                                   "restarted, or the backup began on another node",
-                                  raw(backup), raw(context_.life.node)));
+                                  raw(backup), raw(local_.life().node)));
   }
-  found->second.renewed = context_.ports.timers.now();
+  found->second.renewed = local_.timers().now();
   return &found->second;
 }
 
 core::Result<BackupStatus> BackupCoordinator::renew(core::Index backup) {
   TRY(const Session* session, use(backup));
-  BackupStatus status{.backup = backup, .node = context_.life.node, .began_ms = session->began_ms};
+  BackupStatus status{.backup = backup, .node = local_.life().node, .began_ms = session->began_ms};
   if (session->cut) {
     status.uploads = session->cut->uploads();
     for (const core::Life life : session->cut->pending()) status.pending.push_back(life.node);
@@ -171,19 +171,19 @@ ports::Task<core::Result<core::Bytes>> BackupCoordinator::read_object(core::Inde
         core::Errc::unavailable,
         fmt::format("{} backup reads are in progress, which is the limit", reads_));
   }
-  const std::string name = name_of(stream::DataObject{context_.cluster(), row->life, object});
+  const std::string name = name_of(stream::DataObject{local_.cluster(), row->life, object});
   reads_ += 1;
-  auto bytes = co_await context_.ports.store.get_range(name, position, length);
+  auto bytes = co_await local_.store().get_range(name, position, length);
   reads_ -= 1;
   if (bytes && bytes->size() == length) co_return bytes;
   const bool is_lost = bytes || bytes.error().code == core::Errc::not_found ||
                        bytes.error().code == core::Errc::corrupt;
   if (!is_lost) co_return core::fail(core::Errc::unavailable, bytes.error().context);
   // Without the store's marker, an absent object proves nothing: the disk may be unmounted.
-  const auto marked = co_await check_store_identity(context_.ports.store, context_.cluster());
+  const auto marked = co_await check_store_identity(local_.store(), local_.cluster());
   if (!marked) co_return core::fail(core::Errc::unavailable, marked.error().context);
   // The object may have been deleted because the backup has ended or this node was fenced.
-  const auto synced = co_await context_.ports.proposer.sync();
+  const auto synced = co_await local_.proposer().sync();
   if (!synced) co_return core::fail(core::Errc::unavailable, synced.error().context);
   CO_TRY_VOID(use(backup));
   co_return core::fail(core::Errc::corrupt,
@@ -195,7 +195,7 @@ ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
                                                        std::optional<StoredBackup> stored) {
   if (!stored) {
     const stream::RunningBackup* running = stream::find_running_backup(*view(), backup);
-    if (running != nullptr && running->coordinator != context_.life) CO_TRY_VOID(use(backup));
+    if (running != nullptr && running->coordinator != local_.life()) CO_TRY_VOID(use(backup));
     sessions_.erase(backup);
     co_return co_await end_failed();
   }
@@ -214,8 +214,8 @@ ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
                                             .ended_ms = now_ms(),
                                             .streams = image->contents.streams,
                                             .bytes = stored->bytes};
-    const stream::Command command = stream::EndBackup{context_.life, backup, completed};
-    const auto outcome = co_await context_.ports.proposer.propose(command);
+    const stream::Command command = stream::EndBackup{local_.life(), backup, completed};
+    const auto outcome = co_await local_.proposer().propose(command);
     if (!outcome) co_return core::fail(core::Errc::unavailable, outcome.error().context);
   }
   sessions_.erase(backup);

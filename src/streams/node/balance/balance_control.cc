@@ -53,7 +53,7 @@ std::string mode_refusal(const stream::View& view, core::NodeId node, stream::No
 
 ports::Task<BalanceStatus> BalanceControl::status() {
   BalanceStatus status;
-  status.view = context_.view();
+  status.view = local_.view();
   status.census = co_await take_census(status.view, stream::BalanceScope::all);
   status.plan = stream::plan_balance(status.census, stream::kStopTolerance);
   status.is_balanced =
@@ -68,7 +68,7 @@ ports::Task<BalanceStatus> BalanceControl::status() {
 ports::Task<core::Result<BalanceStep>> BalanceControl::step(stream::BalanceScope scope) {
   CO_TRY_VOID(co_await check_format_level());
   co_await wait_for_transfers();
-  const stream::ViewPtr view = context_.view();
+  const stream::ViewPtr view = local_.view();
   const stream::Census census = co_await take_census(view, scope);
   const stream::BalancePlan plan = stream::plan_balance(census, stream::kStopTolerance);
   BalanceStep step{.remaining = plan.total_moves, .pending = stream::running_transfers(*view)};
@@ -77,8 +77,8 @@ ports::Task<core::Result<BalanceStep>> BalanceControl::step(stream::BalanceScope
     co_return step;
   }
 
-  stream::MoveStreams moving{.life = context_.life, .moves = {}, .seen_moves = view->balance.moves};
-  const stream::ViewPtr newest = context_.view();
+  stream::MoveStreams moving{.life = local_.life(), .moves = {}, .seen_moves = view->balance.moves};
+  const stream::ViewPtr newest = local_.view();
   for (const stream::StreamMove& move : plan.moves) {
     std::string obstacle = obstacle_on(*newest, move.from);
     if (obstacle.empty()) obstacle = obstacle_on(*newest, move.to);
@@ -100,18 +100,18 @@ ports::Task<core::Result<BalanceStep>> BalanceControl::step(stream::BalanceScope
 
 ports::Task<core::Result<void>> BalanceControl::set_automatic(bool is_automatic) {
   CO_TRY_VOID(co_await check_format_level());
-  stream::Command command = stream::SetBalancing{context_.life, is_automatic};
+  stream::Command command = stream::SetBalancing{local_.life(), is_automatic};
   CO_TRY_VOID(co_await propose(std::move(command)));
   co_return core::Result<void>{};
 }
 
 ports::Task<core::Result<void>> BalanceControl::set_mode(core::NodeId node, stream::NodeMode mode) {
   CO_TRY_VOID(co_await check_format_level());
-  stream::Command command = stream::SetNodeMode{context_.life, node, mode};
+  stream::Command command = stream::SetNodeMode{local_.life(), node, mode};
   CO_TRY(const cmdlog::Outcome outcome, co_await propose(std::move(command)));
   if (outcome.holds()) co_return core::Result<void>{};
   if (outcome.verdict == cmdlog::Verdict::changed_since) {
-    co_return core::fail(core::Errc::conflict, mode_refusal(*context_.view(), node, mode));
+    co_return core::fail(core::Errc::conflict, mode_refusal(*local_.view(), node, mode));
   }
   co_return core::fail(
       core::Errc::not_found,
@@ -120,12 +120,12 @@ ports::Task<core::Result<void>> BalanceControl::set_mode(core::NodeId node, stre
 
 ports::Task<core::Result<bool>> BalanceControl::unpin(std::string name) {
   CO_TRY_VOID(co_await check_format_level());
-  CO_TRY_VOID(co_await context_.ports.proposer.sync());
-  const stream::ViewPtr view = context_.view();
+  CO_TRY_VOID(co_await local_.proposer().sync());
+  const stream::ViewPtr view = local_.view();
   const core::StreamId* id = view->names.find(name);
   if (id == nullptr) id = view->names.find(durable::stored_name(name));
   if (id != nullptr) {
-    stream::Command command = stream::PinStream{context_.life, *id, std::nullopt};
+    stream::Command command = stream::PinStream{local_.life(), *id, std::nullopt};
     CO_TRY(const cmdlog::Outcome outcome, co_await propose(std::move(command)));
     if (outcome.holds()) co_return outcome.verdict == cmdlog::Verdict::applied;
   }
@@ -134,16 +134,15 @@ ports::Task<core::Result<bool>> BalanceControl::unpin(std::string name) {
 
 ports::Task<core::Result<void>> BalanceControl::check_format_level() {
   // Another node may have finalized the upgrade a moment ago.
-  if (!stream::supports_balancing(*context_.view())) {
-    CO_TRY_VOID(co_await context_.ports.proposer.sync());
+  if (!stream::supports_balancing(*local_.view())) {
+    CO_TRY_VOID(co_await local_.proposer().sync());
   }
-  if (stream::supports_balancing(*context_.view())) co_return core::Result<void>{};
-  co_return core::fail(core::Errc::conflict, format_level_refusal(*context_.view()));
+  if (stream::supports_balancing(*local_.view())) co_return core::Result<void>{};
+  co_return core::fail(core::Errc::conflict, format_level_refusal(*local_.view()));
 }
 
 ports::Task<core::Result<cmdlog::Outcome>> BalanceControl::propose(stream::Command command) {
-  CO_TRY(const cmdlog::Outcome outcome,
-         co_await context_.ports.proposer.propose(std::move(command)));
+  CO_TRY(const cmdlog::Outcome outcome, co_await local_.proposer().propose(std::move(command)));
   if (outcome.verdict != cmdlog::Verdict::not_live) co_return outcome;
   co_return core::fail(core::Errc::unavailable, "this node is fenced; use another node");
 }
@@ -151,7 +150,7 @@ ports::Task<core::Result<cmdlog::Outcome>> BalanceControl::propose(stream::Comma
 ports::Task<stream::Census> BalanceControl::take_census(stream::ViewPtr view,
                                                         stream::BalanceScope scope) {
   stream::CensusTaker taker(*view, scope);
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   for (const auto& [id, row] : view->streams) {
     if (slice.is_full()) co_await slice.pause();
     taker.add(id, row);
@@ -160,11 +159,11 @@ ports::Task<stream::Census> BalanceControl::take_census(stream::ViewPtr view,
 }
 
 ports::Task<void> BalanceControl::wait_for_transfers() {
-  ports::Timers& timers = context_.ports.timers;
+  ports::Timers& timers = local_.timers();
   const core::Time deadline = timers.now() + kTransferWait;
-  while (stream::running_transfers(*context_.view()) > 0 && timers.now() < deadline) {
-    const core::Index seen = context_.view()->applied;
-    co_await ports::first_of(context_.ports.proposer.changed(seen), timers.sleep_until(deadline));
+  while (stream::running_transfers(*local_.view()) > 0 && timers.now() < deadline) {
+    const core::Index seen = local_.view()->applied;
+    co_await ports::first_of(local_.proposer().changed(seen), timers.sleep_until(deadline));
   }
 }
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/cluster/heartbeat_clock.h"
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/model/balance/balance_plan.h"
 
 namespace drivers {
@@ -35,8 +35,8 @@ struct BalanceStep {
 class BalanceControl {
  public:
   /// `clock` is null on a single node. Both arguments must outlive this.
-  BalanceControl(EngineContext& context, const cluster::HeartbeatClock* clock)
-      : context_(context), clock_(clock) {}
+  BalanceControl(const LocalNode& local, const cluster::HeartbeatClock* clock)
+      : local_(local), clock_(clock) {}
 
   ports::Task<BalanceStatus> status();
 
@@ -56,7 +56,7 @@ class BalanceControl {
   ports::Task<void> wait_for_transfers();
   std::string obstacle_on(const stream::View& view, core::NodeId node) const;
 
-  EngineContext& context_;
+  const LocalNode& local_;
   const cluster::HeartbeatClock* clock_;
 };
 

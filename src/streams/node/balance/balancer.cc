@@ -26,12 +26,12 @@ constexpr core::Time kMaxBalancerTick = std::chrono::seconds(1);
 
 class Balancer {
  public:
-  Balancer(EngineContext& context, const cluster::HeartbeatClock& clock, const NodeOptions& options)
-      : context_(context),
-        timers_(context.ports.timers),
+  Balancer(Engine& engine, const cluster::HeartbeatClock& clock, const NodeOptions& options)
+      : engine_(engine),
+        timers_(engine.timers()),
         heartbeat_(options.heartbeat_interval),
-        control_(context, &clock),
-        reporter_(context,
+        control_(engine, &clock),
+        reporter_(engine,
                   {core::ms_of(options.heartbeat_interval), core::ms_of(options.node_timeout),
                    core::ms_of(options.lease_ttl)},
                   kWindowHeartbeats * heartbeat_),
@@ -44,9 +44,9 @@ class Balancer {
       const core::Time pause = has_moved ? core::Time(0) : std::min(heartbeat_, kMaxBalancerTick);
       co_await timers_.sleep_until(timers_.now() + pause);
       has_moved = false;
-      if (context_.is_stopping || !stream::supports_balancing(*context_.view())) continue;
+      if (engine_.is_stopping() || !stream::supports_balancing(*engine_.view())) continue;
       co_await reporter_.report();
-      log_once(last_warning_, stream::timeouts_warning(*context_.view()));
+      log_once(last_warning_, stream::timeouts_warning(*engine_.view()));
       co_await update_trigger();
       has_moved = co_await move_streams();
     }
@@ -55,9 +55,9 @@ class Balancer {
  private:
   /// Every node follows the membership, so that a new lease holder need not wait again.
   ports::Task<void> update_trigger() {
-    const stream::ViewPtr view = context_.view();
+    const stream::ViewPtr view = engine_.view();
     trigger_.observe(stream::membership_of(*view), timers_.now());
-    if (!view->balance.is_automatic || !context_.is_holder()) {
+    if (!view->balance.is_automatic || !engine_.holds_lease()) {
       trigger_.end_run(timers_.now());
       co_return;
     }
@@ -65,15 +65,15 @@ class Balancer {
     const BalanceStatus status = co_await control_.status();
     trigger_.note_check(status.is_balanced, timers_.now());
     if (!trigger_.is_running()) co_return;
-    context_.log_line(fmt::format("automatic balancing started: about {} streams will move",
-                                  status.plan.total_moves));
+    engine_.log(fmt::format("automatic balancing started: about {} streams will move",
+                            status.plan.total_moves));
   }
 
   /// Returns whether it started any transfer.
   ports::Task<bool> move_streams() {
-    if (!context_.is_holder() || timers_.now() < next_step_) co_return false;
+    if (!engine_.holds_lease() || timers_.now() < next_step_) co_return false;
     // A drain does not wait for the membership to settle.
-    if (stream::has_streams_to_drain(*context_.view())) {
+    if (stream::has_streams_to_drain(*engine_.view())) {
       const BalanceStep drained = co_await step(stream::BalanceScope::drain);
       if (!drained.is_done()) co_return drained.started > 0;
     }
@@ -81,7 +81,7 @@ class Balancer {
     const BalanceStep balanced = co_await step(stream::BalanceScope::all);
     if (balanced.is_done()) {
       trigger_.end_run(timers_.now());
-      context_.log_line("automatic balancing finished");
+      engine_.log("automatic balancing finished");
     }
     co_return balanced.started > 0;
   }
@@ -102,11 +102,11 @@ class Balancer {
   }
 
   void log_once(std::string& last, std::string line) {
-    if (line != last && !line.empty()) context_.log_line(line);
+    if (line != last && !line.empty()) engine_.log(line);
     last = std::move(line);
   }
 
-  EngineContext& context_;
+  Engine& engine_;
   ports::Timers& timers_;
   const core::Time heartbeat_;
   BalanceControl control_;
@@ -119,9 +119,9 @@ class Balancer {
 
 }  // namespace
 
-ports::Task<void> run_balancer(EngineContext& context, const cluster::HeartbeatClock& clock,
+ports::Task<void> run_balancer(Engine& engine, const cluster::HeartbeatClock& clock,
                                const NodeOptions& options) {
-  Balancer balancer(context, clock, options);
+  Balancer balancer(engine, clock, options);
   co_await balancer.run();
 }
 

@@ -5,7 +5,7 @@
 
 namespace drivers {
 
-struct EngineContext;
+class Engine;
 struct NodeOptions;
 
 /// The background work for balancing in a cluster. Every node reports its timeouts and traffic,
@@ -13,7 +13,7 @@ struct NodeOptions;
 /// the cluster if that is switched on.
 ///
 /// Runs until it is cancelled. The arguments must outlive it.
-ports::Task<void> run_balancer(EngineContext& context, const cluster::HeartbeatClock& clock,
+ports::Task<void> run_balancer(Engine& engine, const cluster::HeartbeatClock& clock,
                                const NodeOptions& options);
 
 }  // namespace drivers

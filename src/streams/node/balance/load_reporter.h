@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "streams/engine/context.h"
+#include "streams/engine/engine.h"
 #include "streams/model/balance/balance_trigger.h"
 #include "streams/model/balance/traffic_meter.h"
 
@@ -14,8 +14,8 @@ namespace drivers {
 /// significant changes, so an idle or steady node adds no entries.
 class LoadReporter {
  public:
-  /// Starts measuring. `context` must outlive this.
-  LoadReporter(EngineContext& context, stream::NodeTimeouts timeouts, core::Time window);
+  /// Starts measuring. `engine` must outlive this.
+  LoadReporter(Engine& engine, stream::NodeTimeouts timeouts, core::Time window);
 
   /// Call several times per window, and only at a format level that supports balancing.
   ports::Task<void> report();
@@ -25,7 +25,7 @@ class LoadReporter {
   stream::NodeTraffic current_traffic(const stream::View& view, stream::NodeTraffic reported);
   bool is_upload_failing();
 
-  EngineContext& context_;
+  Engine& engine_;
   const stream::NodeTimeouts timeouts_;
   const core::Time window_;
   // Shared with the engine's callback, which outlives this.

@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/founding/database_marker.h"
 #include "streams/model/recover/rebuilt_log.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/node/fsck/findings.h"
 #include "streams/ports/shared_wal.h"
 

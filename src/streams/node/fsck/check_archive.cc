@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/engine/audit/store_scan.h"
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/features.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/node/fsck/checker.h"
-#include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
 
 namespace drivers {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/engine/audit/object_index.h"
 #include "streams/model/object/data_object.h"
 #include "streams/node/fsck/checker.h"
-#include "streams/node/object_index.h"
 #include "streams/ports/store_claim.h"
 
 namespace drivers {

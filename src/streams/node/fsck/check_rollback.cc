@@ -1,7 +1,7 @@
 #include <utility>
 
+#include "streams/engine/audit/store_scan.h"
 #include "streams/node/fsck/checker.h"
-#include "streams/node/rollback/store_scan.h"
 
 namespace drivers {
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kRecordBytesAtOnce = 4u << 20;
 
-std::string text_of(core::Life life) {
+std::string wal_label(core::Life life) {
   return fmt::format("of node {} epoch {}", raw(life.node), raw(life.epoch));
 }
 
@@ -64,7 +64,7 @@ Task<core::Result<void>> Checker::check_wals(ports::WalStore& wals) {
       co_return core::Result<void>();
     }
     for (const cluster::LifeRow& row : nodes.lives) {
-      sink_.add(damaged_wal(text_of(row.life) + " in " + row.wal.url, place.error().context,
+      sink_.add(damaged_wal(wal_label(row.life) + " in " + row.wal.url, place.error().context,
                             streams_of(view(), row.life.node)));
     }
     co_return core::Result<void>();
@@ -78,7 +78,7 @@ Task<core::Result<void>> Checker::check_wals(ports::WalStore& wals) {
 
 Task<core::Result<void>> Checker::check_life(ports::WalStore& wals, core::WalPlace place,
                                              cluster::LifeRow row) {
-  const std::string where = text_of(row.life) + " in " + row.wal.url;
+  const std::string where = wal_label(row.life) + " in " + row.wal.url;
   std::string rule;
   if (row.wal.store != place.store) {
     rule = fmt::format("it is in store {}, but {} is store {}; pass its location with --wal",
@@ -133,7 +133,7 @@ Task<core::Result<void>> Checker::check_records(ports::WalStore& wals, cluster::
     }
     if (!records) {
       if (!is_damage(records.error())) co_return tl::unexpected<core::Error>(records.error());
-      sink_.add(damaged_wal(text_of(row.life) + " in " + row.wal.url, records.error().context,
+      sink_.add(damaged_wal(wal_label(row.life) + " in " + row.wal.url, records.error().context,
                             streams_of(view(), row.life.node)));
       co_return core::Result<void>();
     }
@@ -148,7 +148,7 @@ void Checker::check_record(core::Life life, const ports::WalRecord& record) {
   sink_.counts().bytes += record.payload.size();
   const bool is_damaged = !record.damage.empty();
   const std::string place =
-      fmt::format("{}, file {}, position {}, record {}", text_of(life), record.location.file,
+      fmt::format("{}, file {}, position {}, record {}", wal_label(life), record.location.file,
                   record.location.position, record.sequence);
   const auto parsed = stream::parse_wal_batch(record.payload, is_damaged);
   if (!parsed) {
@@ -177,7 +177,7 @@ Task<core::Result<void>> Checker::note_other_lives(ports::WalStore& wals) {
     for (const core::Life life : lives) {
       // check_rollback reports a WAL that the command log does not know yet.
       if (view().nodes.find(life) != nullptr || life.epoch > row.opened) continue;
-      note("write-ahead log", text_of(life),
+      note("write-ahead log", wal_label(life),
            view().nodes.is_abandoned(life) ? "it was abandoned with `clouduler admin abandon-wal` "
                                              "or `admin recover`, and has not been deleted"
                                            : "the command log does not need it any more");

@@ -21,12 +21,6 @@ std::string names_of(const std::vector<std::string>& streams) {
 
 }  // namespace
 
-bool is_damage(const core::Error& error) {
-  using core::Errc;
-  return error.code == Errc::corrupt || error.code == Errc::not_found ||
-         error.code == Errc::invalid || error.code == Errc::conflict;
-}
-
 std::string line_of(const Finding& finding) {
   std::string line = finding.is_damage ? "damage: " : "note: ";
   line += finding.what;

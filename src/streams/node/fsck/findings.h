@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "streams/engine/audit/damage.h"
 
 namespace drivers {
 
@@ -22,10 +23,6 @@ struct Finding {
 
 /// `damage: WHAT PLACE: RULE (streams a, b)`, one line.
 std::string line_of(const Finding& finding);
-
-/// Whether an error says that what was looked at is not as it should be; else it could not be
-/// looked at, and the check ends.
-bool is_damage(const core::Error& error);
 
 /// What was looked at, and how much of it is damaged.
 struct FsckCounts {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 
 namespace drivers {
 namespace {

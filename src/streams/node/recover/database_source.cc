@@ -4,8 +4,8 @@
 
 #include <utility>
 
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 
 namespace drivers {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/core/encoding/crc64.h"
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/recover/recovered_view.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/node/founding/database_recorder.h"
 #include "streams/node/recover/cluster_choice.h"
 #include "streams/node/recover/generation_markers.h"

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/engine/audit/object_index.h"
+#include "streams/engine/audit/store_scan.h"
 #include "streams/model/features.h"
 #include "streams/node/fsck/findings.h"
-#include "streams/node/object_index.h"
 #include "streams/node/recover/generation_markers.h"
-#include "streams/node/rollback/store_scan.h"
 
 namespace drivers {
 

@@ -4,12 +4,12 @@
 #include <set>
 #include <vector>
 
+#include "streams/engine/audit/rollback_marker.h"
 #include "streams/model/recover/missing_objects.h"
 #include "streams/model/recover/recovery_plan.h"
 #include "streams/node/recover/archive_source.h"
 #include "streams/node/recover/database_source.h"
 #include "streams/node/recover/wal_source.h"
-#include "streams/node/rollback/marker.h"
 
 namespace drivers {
 

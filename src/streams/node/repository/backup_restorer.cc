@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "base/core/encoding/crc64.h"
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/object/whole_object.h"
 #include "streams/model/repository/restored_view.h"
 #include "streams/model/state/check_view.h"
 #include "streams/model/state/snapshot.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/node/founding/database_recorder.h"
 #include "streams/node/recover/generation_markers.h"
 #include "streams/node/repository/copy_salvage.h"
@@ -117,7 +117,7 @@ Task<core::Result<RestoreResult>> restore_objects(RestorePorts with, const Resto
   co_return result;
 }
 
-ports::LogSnapshot first_snapshot(const stream::ViewPtr& view) {
+ports::LogSnapshot restored_snapshot(const stream::ViewPtr& view) {
   stream::SnapshotWriter writer(view);
   for (bool is_done = false; !is_done;) is_done = writer.step(kRestoredRowsPerStep);
   ports::LogSnapshot snapshot{view->applied, 0, std::move(writer).finish()};
@@ -127,7 +127,7 @@ ports::LogSnapshot first_snapshot(const stream::ViewPtr& view) {
 
 /// Archives the state, and then makes it the content of the command log.
 Task<core::Result<void>> commit_restore(RestorePorts with, stream::ViewPtr view) {
-  ports::LogSnapshot snapshot = first_snapshot(view);
+  ports::LogSnapshot snapshot = restored_snapshot(view);
   CO_TRY_VOID(co_await write_snapshot(with.store, view, snapshot.checksum));
   const core::ClusterIdentity cluster = view->nodes.cluster.identity;
   // The copy keeps the source's generation, and the markers of a cluster have no gaps.

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "streams/engine/audit/store_scan.h"
 #include "streams/node/fsck/findings.h"
-#include "streams/node/rollback/store_scan.h"
 #include "streams/ports/generation.h"
 #include "streams/ports/shared_wal.h"
 

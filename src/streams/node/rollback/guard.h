@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/ports/signal.h"
+#include "streams/engine/log/proposer.h"
 #include "streams/model/state/rollback_audit.h"
-#include "streams/node/proposer.h"
 #include "streams/ports/object_store.h"
 #include "streams/ports/wal.h"
 

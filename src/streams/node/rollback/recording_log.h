@@ -8,7 +8,7 @@
 
 #include "base/ports/command_log.h"
 #include "base/ports/timers.h"
-#include "streams/node/rollback/marker.h"
+#include "streams/engine/audit/rollback_marker.h"
 #include "streams/ports/object_store.h"
 
 namespace drivers {

@@ -41,10 +41,11 @@ class CommittedStreams::Ear final : public TailListener {
   void on_tail(std::shared_ptr<const stream::TailUpdate> update) override {
     const std::shared_ptr<TailListener> whose = whose_.lock();
     if (!whose) return;
-    const bool is_open = stream::is_in_transaction(*engine_.context().view(), stream_);
+    const bool is_open = stream::is_in_transaction(*engine_.view(), stream_);
     if (!update->gone && (is_open || has_transactional(update->slices))) {
       auto decided = std::make_shared<stream::TailUpdate>();
-      decided->tail = std::max(told_, std::min(update->tail, engine_.decided_end_of(stream_)));
+      decided->tail =
+          std::max(told_, std::min(update->tail, engine_.transactions().decided_end_of(stream_)));
       decided->closed = update->closed && decided->tail == update->tail;
       decided->compacted_end = update->compacted_end;
       update = std::move(decided);
@@ -66,7 +67,7 @@ void CommittedStreams::follow(std::string name, std::weak_ptr<TailListener> list
     std::erase_if(ears_, [](const auto& one) { return !one->is_needed(); });
     look_at_ = 2 * ears_.size();
   }
-  const core::StreamId* id = engine_.context().view()->names.find(name);
+  const core::StreamId* id = engine_.view()->names.find(name);
   if (id == nullptr) return engine_.follow(std::move(name), std::move(listener));
   ears_.push_back(std::make_shared<Ear>(engine_, *id, std::move(listener)));
   engine_.follow(std::move(name), ears_.back());
@@ -74,7 +75,7 @@ void CommittedStreams::follow(std::string name, std::weak_ptr<TailListener> list
 
 ports::Task<core::Result<stream::CreateReply>> CommittedStreams::create(
     stream::CreateRequest request) {
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   keep_to_topic(*view, request.name, request.at_ms, request.content, request.invalid_body);
   const stream::TopicRules rules = topic_rules_for(*view, request.name);
   // The engine may prepend a record to a fork's content, which therefore stays uncompressed.
@@ -86,9 +87,8 @@ ports::Task<core::Result<stream::CreateReply>> CommittedStreams::create(
 
 ports::Task<core::Result<stream::AppendReply>> CommittedStreams::append(
     stream::AppendRequest request) {
-  keep_to_topic(*engine_.context().view(), request.name, request.at_ms, request.batch,
-                request.invalid_body);
-  const stream::TopicRules rules = topic_rules_for(*engine_.context().view(), request.name);
+  keep_to_topic(*engine_.view(), request.name, request.at_ms, request.batch, request.invalid_body);
+  const stream::TopicRules rules = topic_rules_for(*engine_.view(), request.name);
   if (rules.compression && request.invalid_body.empty()) {
     request.batch = co_await compress_for_topic(std::move(request.batch), rules, workers_);
   }
@@ -98,9 +98,9 @@ ports::Task<core::Result<stream::AppendReply>> CommittedStreams::append(
 ports::Task<core::Result<stream::StreamFacts>> CommittedStreams::facts(std::string name) {
   auto facts = co_await engine_.facts(name);
   if (!facts || facts->deleted) co_return facts;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   if (!stream::is_in_transaction(*view, facts->id)) co_return facts;
-  CO_TRY(const core::Offset decided, co_await engine_.decided_end(std::move(name)));
+  CO_TRY(const core::Offset decided, co_await engine_.transactions().decided_end(std::move(name)));
   if (decided >= facts->tail) co_return facts;
   facts->tail = std::max(decided, facts->start);
   facts->closed = false;
@@ -109,14 +109,14 @@ ports::Task<core::Result<stream::StreamFacts>> CommittedStreams::facts(std::stri
 
 ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::ReadRequest request) {
   auto reply = co_await engine_.read(request);
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const bool is_plain =
       !reply || reply->status != stream::ReadStatus::ok || view->next_producer == 1 ||
       (!stream::is_in_transaction(*view, reply->facts.id) && !has_transactional(reply->slices));
   if (is_plain) co_return reply;
   const std::uint64_t revision = reply->facts.revision;
   // In this order: whatever is decided has its markers in what is read then.
-  CO_TRY(const core::Offset decided, co_await engine_.decided_end(request.name));
+  CO_TRY(const core::Offset decided, co_await engine_.transactions().decided_end(request.name));
   if (request.from == stream::ReadStart::now) {  // What is open may be committed, and is news then.
     request.from = stream::ReadStart::offset;
     request.offset = decided;
@@ -133,7 +133,7 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
     durable::cut_reply(*reply, reply->facts.tail);
   }
   // What was open at a fork point never ends, whatever its producer does in the fork.
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   const stream::StreamRow* row = now->find(reply->facts.id);
   const auto inherited =
       row == nullptr ? std::nullopt : stream::inherited_until(*now, *row, reply->start);
@@ -147,7 +147,7 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
   }
   const auto aborted = co_await outcomes_.aborted_in(std::move(run));
   if (!aborted) {
-    const stream::ViewPtr after = engine_.context().view();
+    const stream::ViewPtr after = engine_.view();
     const stream::StreamRow* changed = after->find(reply->facts.id);
     const bool was_compacted =
         changed != nullptr && stream::cleaner_row(*changed).revision != reply->facts.revision;

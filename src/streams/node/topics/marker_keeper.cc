@@ -24,16 +24,16 @@ struct MarkerKeeper::Round {
 ports::Task<void> MarkerKeeper::run() {
   std::string told;
   for (;;) {
-    const stream::ViewPtr view = context_.view();
+    const stream::ViewPtr view = local_.view();
     std::vector<stream::MarkerDebt> debts =
-        stream::plan_markers(*view, context_.life, kind_, kAtOnce);
+        stream::plan_markers(*view, local_.life(), kind_, kAtOnce);
     if (debts.empty()) {
-      co_await context_.ports.proposer.changed(view->applied);
+      co_await local_.proposer().changed(view->applied);
       continue;
     }
     const bool has_paid = co_await pay(std::move(debts));
     if (!has_paid) {
-      co_await context_.ports.timers.sleep_until(context_.ports.timers.now() + kTryAgain);
+      co_await local_.timers().sleep_until(local_.timers().now() + kTryAgain);
     }
   }
 }
@@ -48,7 +48,7 @@ ports::Task<void> MarkerKeeper::write_one(stream::MarkerDebt debt, std::shared_p
 
 /// False: nothing could be done.
 ports::Task<bool> MarkerKeeper::pay(std::vector<stream::MarkerDebt> debts) {
-  const ports::asio::any_io_executor executor = context_.ports.executor;
+  const ports::asio::any_io_executor executor = local_.executor();
   const auto round = std::make_shared<Round>(executor);
   round->left = debts.size();
   for (stream::MarkerDebt& debt : debts) {
@@ -56,8 +56,8 @@ ports::Task<bool> MarkerKeeper::pay(std::vector<stream::MarkerDebt> debts) {
   }
   while (round->left > 0) co_await round->ended.wait();
   if (round->marked.empty()) co_return false;
-  const stream::Command command = stream::MarkStreams{context_.life, std::move(round->marked)};
-  const auto outcome = co_await context_.ports.proposer.propose(command);
+  const stream::Command command = stream::MarkStreams{local_.life(), std::move(round->marked)};
+  const auto outcome = co_await local_.proposer().propose(command);
   co_return outcome && outcome->holds();
 }
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/model/plan/transaction_plan.h"
 
 namespace drivers {
@@ -17,8 +17,8 @@ class MarkerKeeper {
   /// Returns once what it says is durable. It may be called again for what it did before.
   using Write = std::function<ports::Task<core::Result<void>>(stream::MarkerDebt debt)>;
 
-  MarkerKeeper(EngineContext& context, stream::MarkerKind kind, Write write)
-      : context_(context), kind_(kind), write_(std::move(write)) {}
+  MarkerKeeper(const LocalNode& local, stream::MarkerKind kind, Write write)
+      : local_(local), kind_(kind), write_(std::move(write)) {}
 
   /// Until it is cancelled.
   ports::Task<void> run();
@@ -28,7 +28,7 @@ class MarkerKeeper {
   ports::Task<void> write_one(stream::MarkerDebt debt, std::shared_ptr<Round> round);
   ports::Task<bool> pay(std::vector<stream::MarkerDebt> debts);
 
-  EngineContext& context_;
+  const LocalNode& local_;
   const stream::MarkerKind kind_;
   const Write write_;
 };

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/model/plan/retention_plan.h"
 
 namespace drivers {
@@ -10,7 +10,7 @@ namespace drivers {
 /// view and does what is missing.
 class TopicRetention {
  public:
-  explicit TopicRetention(EngineContext& context) : context_(context) {}
+  explicit TopicRetention(const LocalNode& local) : local_(local) {}
 
   /// Until it is cancelled: one round every `sweep_interval`.
   ports::Task<void> run();
@@ -18,7 +18,7 @@ class TopicRetention {
   ports::Task<void> round();
 
  private:
-  EngineContext& context_;
+  const LocalNode& local_;
   stream::RetentionPlace from_;
 };
 

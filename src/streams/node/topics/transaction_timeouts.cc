@@ -18,38 +18,38 @@ constexpr std::size_t kAbortsAtOnce = Slice::kSteps;
 
 ports::Task<void> TransactionTimeouts::run() {
   for (;;) {
-    co_await context_.ports.timers.sleep_until(context_.ports.timers.now() + kInterval);
-    if (context_.is_holder() && !context_.is_stopping) co_await round();
+    co_await local_.timers().sleep_until(local_.timers().now() + kInterval);
+    if (local_.holds_lease() && !local_.is_stopping()) co_await round();
   }
 }
 
 /// Once over all producers that have a name, a slice at a time.
 ports::Task<void> TransactionTimeouts::round() {
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   for (std::uint64_t from = stream::kFirstProducer; from != stream::kNoMoreProducers;) {
     std::vector<stream::Command> commands = look(from);
     if (from != stream::kNoMoreProducers) co_await slice.pause();
     // What the log refuses has changed meanwhile, and what it cannot take now is left for later.
     if (!commands.empty()) {
-      (void)co_await context_.ports.proposer.propose_all(std::move(commands));
+      (void)co_await local_.proposer().propose_all(std::move(commands));
     }
   }
 }
 
 /// What is to be said of the next producers.
 std::vector<stream::Command> TransactionTimeouts::look(std::uint64_t& from) {
-  const stream::ViewPtr view = context_.view();
-  const core::WallMs now_ms = context_.now_ms();
+  const stream::ViewPtr view = local_.view();
+  const core::WallMs now_ms = local_.now_ms();
   const core::WallMs used_ms = now_ms - kIdle.count();
   std::vector<std::uint64_t> idle = stream::idle_producers(*view, used_ms, from, kAbortsAtOnce);
   std::vector<stream::Command> commands;
-  const core::Time now = context_.ports.timers.now();
-  for (stream::EndTransaction& late : clock_.look(*view, context_.life, now, from, kAbortsAtOnce)) {
+  const core::Time now = local_.timers().now();
+  for (stream::EndTransaction& late : clock_.look(*view, local_.life(), now, from, kAbortsAtOnce)) {
     late.at_ms = now_ms;
     commands.emplace_back(late);
   }
   if (!idle.empty()) {
-    commands.emplace_back(stream::ForgetProducers{context_.life, std::move(idle), used_ms});
+    commands.emplace_back(stream::ForgetProducers{local_.life(), std::move(idle), used_ms});
   }
   return commands;
 }

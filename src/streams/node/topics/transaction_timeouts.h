@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/model/plan/transaction_plan.h"
 
 namespace drivers {
@@ -12,7 +12,7 @@ namespace drivers {
 /// that are not heard of any more. One node does it for all: two would say the same.
 class TransactionTimeouts {
  public:
-  explicit TransactionTimeouts(EngineContext& context) : context_(context) {}
+  explicit TransactionTimeouts(const LocalNode& local) : local_(local) {}
 
   /// Until it is cancelled.
   ports::Task<void> run();
@@ -22,7 +22,7 @@ class TransactionTimeouts {
  private:
   std::vector<stream::Command> look(std::uint64_t& from);
 
-  EngineContext& context_;
+  const LocalNode& local_;
   stream::TransactionClock clock_;
 };
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "streams/engine/log/archive_store.h"
 #include "streams/model/features.h"
-#include "streams/node/archive/archive_store.h"
 #include "streams/ports/generation.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 

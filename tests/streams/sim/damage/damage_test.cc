@@ -267,15 +267,15 @@ TEST_F(DamageTest, AbandonedProducerStateDoesNotHoldBackTheLastStableOffset) {
   for (const char* key : {"a", "b"}) put(key, key);
   lose("c/0", 1);
   run(front->transactions.join({begin("before"), {{"c", {0}}}}));
-  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), 0U);
+  EXPECT_EQ(run(node.engine()->transactions().decided_end("c/0")).value(), 0U);
   abandon();
   const core::Offset first = view().find("c/0")->end;
   const TransactionalProducer who = begin("after");
   run(front->transactions.join({who, {{"c", {0}}}}));
   put("c", "open", {who.id, who.epoch, 0, true});
-  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), first);
+  EXPECT_EQ(run(node.engine()->transactions().decided_end("c/0")).value(), first);
   restart();
-  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), first);
+  EXPECT_EQ(run(node.engine()->transactions().decided_end("c/0")).value(), first);
 }
 
 TEST_F(DamageTest, LostProducerStateDoesNotHoldBackATransactionThatBeginsAnHourLater) {
@@ -285,7 +285,7 @@ TEST_F(DamageTest, LostProducerStateDoesNotHoldBackATransactionThatBeginsAnHourL
   const TransactionalProducer who = begin("late");
   run(front->transactions.join({who, {{"c", {0}}}}));
   put("c", "open", {who.id, who.epoch, 0, true});
-  EXPECT_EQ(run(node.engine()->decided_end("c/0")).value(), 2U);
+  EXPECT_EQ(run(node.engine()->transactions().decided_end("c/0")).value(), 2U);
 }
 
 TEST_F(DamageTest, ASearchByTimeEndsAtAbandonedRecordsOnlyIfTheyMatched) {

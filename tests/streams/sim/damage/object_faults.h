@@ -9,7 +9,7 @@
 
 #include "sim/streams/store.h"
 #include "sim/streams/stream_node.h"
-#include "streams/node/loss/abandon_objects.h"
+#include "streams/engine/repair/abandon_objects.h"
 #include "tests/streams/sim/stream_client.h"
 
 namespace sim {
@@ -53,7 +53,7 @@ inline core::Result<void> abandon_objects_at(SimWorld& world, StreamNode& node, 
   for (std::optional<core::ObjectId> from = core::ObjectId{}; from;) {
     const drivers::AbandonObjectsRequest request{*from, accepts_loss, timeout};
     TRY(const drivers::AbandonObjectsPage page,
-        world.run(node.id(), drivers::abandon_objects(node.engine()->context(), request)));
+        world.run(node.id(), drivers::abandon_objects(*node.engine(), request)));
     ranges.insert(ranges.end(), page.ranges.begin(), page.ranges.end());
     from = page.next;
   }

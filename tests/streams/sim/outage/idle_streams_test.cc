@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "streams/engine/topic_streams.h"
+#include "streams/engine/engine.h"
 #include "streams/model/features.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
@@ -127,7 +127,7 @@ TEST_F(IdleStreamsTest, AStoppingNodeDoesNotReopenAStreamThatItHasReleased) {
   begin(kFirst, engine.stop(), stopped);
   ASSERT_TRUE(world.run_until([this] { return !view(kFirst).find("empty")->open; }));
   world.run_for(std::chrono::microseconds(1));  // The release returns to the engine.
-  const auto producers = world.run(kFirst, engine.producers_of("empty"));
+  const auto producers = world.run(kFirst, engine.transactions().producers_of("empty"));
   ASSERT_TRUE(world.run_until([&stopped] { return !stopped.empty(); }));
   ASSERT_FALSE(producers);
   EXPECT_EQ(producers.error().code, core::Errc::unavailable);
@@ -139,8 +139,8 @@ TEST_F(IdleStreamsTest, ARestartOpensManyStreamsWithFewEntriesAndLoadsNone) {
   start(kFirst);
   std::vector<std::string> names(kStreams);
   for (std::size_t i = 0; i < kStreams; ++i) names[i] = std::to_string(i);
-  ASSERT_TRUE(world.run(
-      kFirst, drivers::create_streams(node(kFirst).engine()->context(), std::move(names), {})));
+  ASSERT_TRUE(
+      world.run(kFirst, node(kFirst).engine()->admin().create_streams(std::move(names), {})));
   const core::Index before = view(kFirst).applied;
   stop_first();
   start(kFirst);

@@ -49,11 +49,11 @@ class WideRequestsTest : public StreamClusterWorld {
 
 TEST_F(WideRequestsTest, EachRequestWaitsForOneProofOfTheWal) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
-  const std::uint64_t before = node(kFirst).engine()->wal_length();
+  const std::uint64_t before = node(kFirst).engine()->status().wal().length;
   EXPECT_EQ(served(service.fetch(fetch)), kTopics);
   EXPECT_EQ(served(service.list_offsets(offsets)), kTopics);
   EXPECT_EQ(served(service.leader_epoch(epochs)), kTopics);
-  EXPECT_EQ(node(kFirst).engine()->wal_length() - before, 3U);
+  EXPECT_EQ(node(kFirst).engine()->status().wal().length - before, 3U);
 }
 
 TEST_F(WideRequestsTest, NoPartitionIsServedWithoutTheProof) {

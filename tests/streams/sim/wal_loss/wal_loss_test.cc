@@ -103,7 +103,7 @@ TEST_F(WalLossTest, TheStoreHasOneCurrentLengthForEachUnrecoveredWal) {
     const auto stored =
         world.run(kClient, drivers::list_length_markers(store, view().nodes.cluster.identity));
     EXPECT_EQ(stored.value(), expected) << i;
-    EXPECT_EQ(marked_length(*stored, node.life()), node.engine()->wal_length()) << i;
+    EXPECT_EQ(marked_length(*stored, node.life()), node.engine()->status().wal().length) << i;
   }
 }
 

@@ -1,9 +1,0 @@
-#include "streams/node/proposer.h"
-
-#include "base/drivers/log_proposer_definitions.h"
-
-namespace drivers {
-
-template class LogProposer<stream::Machine>;
-
-}  // namespace drivers
