@@ -7,19 +7,15 @@
 
 #include "base/core/check.h"
 #include "base/drivers/access/access_handler.h"
-#include "base/drivers/access/token_handler.h"
 #include "base/web/page_handler.h"
 #include "fuzz/base/api_script.h"
 #include "sim/streams/cluster.h"
 #include "streams/http/admin/node_admin.h"
 #include "streams/http/admin_handler.h"
-#include "streams/http/backup/backup_handler.h"
-#include "streams/http/balance/balance_handler.h"
-#include "streams/http/cleaner/compaction_handler.h"
-#include "streams/http/http_needs.h"
 #include "streams/http/operator_handler.h"
 #include "streams/http/stream_handler.h"
-#include "streams/kafka/groups/group_handler.h"
+#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/node/backup/backup_coordinator.h"
 #include "streams/node/stream_tokens.h"
 #include "tests/streams/sim/chains.h"
 
@@ -35,10 +31,9 @@ void run_script(std::string_view script, sim::Cluster& cluster) {
   const auto logic = world.executor(kNode);
 
   drivers::HttpMetrics metrics;
-  drivers::StreamHandler streams(engine, logic, {logic}, timers, metrics, {});
   drivers::GroupCoordinator coordinator(engine, {}, core::Random(1));
-  drivers::GroupHandler groups(streams, engine, coordinator, logic);
-  drivers::CompactionOwnerHandler owner(groups, engine.context());
+  drivers::StreamHandler streams(engine, logic, {logic}, timers, metrics,
+                                 {.engine = &engine, .groups = &coordinator});
 
   drivers::TokenBook book(fuzz::admin_token());
   drivers::NodeAdmin service(node);
@@ -46,12 +41,8 @@ void run_script(std::string_view script, sim::Cluster& cluster) {
   drivers::StreamTokenKeeper keeper(engine);
 
   // The order is that of StreamNode::admin_front.
-  drivers::AdminHandler admin(service, logic, metrics);
-  drivers::BalanceHandler balance(admin, node, logic);
-  drivers::CompactionHandler compaction(balance, engine.context());
-  drivers::BackupHandler backup(compaction, backups, logic);
-  drivers::TokenHandler tokens(std::string(drivers::kAdminTokens), backup, keeper, book, logic);
-  drivers::OperatorHandler operators(tokens, owner, {});
+  drivers::AdminHandler admin({logic, &service, &metrics, &node, &backups, &keeper, &book});
+  drivers::OperatorHandler operators(admin, streams, {});
   const auto needs = [](const auto& request) { return drivers::admin_needs(request, {}); };
   drivers::AccessHandler access(operators, book, needs, timers, {});
   app::PageHandler page(access);

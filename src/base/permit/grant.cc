@@ -27,14 +27,17 @@ const Word& word_of(Right right) {
 
 bool covers(const Grant& grant, const Need& need) {
   if (grant.right == Right::admin) return true;
-  const bool is_over_names = word_of(grant.right).has_names;
-  if (is_over_names != word_of(need.right).has_names) return false;
-  if (!is_over_names) return need.right == grant.right || need.right == Right::view;
+  if (is_over_names(grant.right) != is_over_names(need.right)) return false;
+  if (!is_over_names(grant.right)) return need.right == grant.right || need.right == Right::view;
   if (!need.name.starts_with(grant.prefix)) return false;
   return need.right == grant.right || need.right == Right::see || grant.right == Right::manage;
 }
 
 }  // namespace
+
+bool is_over_names(Right right) {
+  return word_of(right).has_names;
+}
 
 core::Result<Grant> parse_grant(std::string_view text) {
   const std::size_t colon = text.find(':');

@@ -21,6 +21,8 @@ enum class Right : std::uint8_t {
   manage,  // To make and delete it, and all that the others may.
 };
 
+bool is_over_names(Right right);
+
 struct Grant {
   Right right;
   std::string prefix{};  // Of the names that it is about.

@@ -1,5 +1,7 @@
 #include "streams/http/legacy_name.h"
 
+#include <nlohmann/json.hpp>
+
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/stored_name.h"
 #include "streams/protocol/http/target.h"
@@ -7,13 +9,9 @@
 namespace drivers {
 
 core::HttpResponse answer_reserved() {
-  core::HttpResponse response = durable::answer(404);
-  response.headers.add("Content-Type", "application/json");
-  response.headers.add("Cache-Control", "no-store");
-  response.body.emplace_back(std::string(
-      R"({"error":{"code":"NOT_FOUND","message":"this server does not support subscriptions"}})"
-      "\n"));
-  return response;
+  return durable::answer_json(
+      404, {{"error",
+             {{"code", "NOT_FOUND"}, {"message", "this server does not support subscriptions"}}}});
 }
 
 ports::Task<std::optional<core::HttpResponse>> refuse_unless_stored(ServeThread& thread,

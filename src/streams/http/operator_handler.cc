@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/drivers/http/json_answer.h"
 #include "base/drivers/http/stranger.h"
 #include "base/http/target.h"
-#include "streams/http/json_reply.h"
-#include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/target.h"
 
 namespace drivers {
@@ -55,12 +54,8 @@ std::string OperatorHandler::why_refused(const core::HttpRequest& request) const
 ports::Task<void> OperatorHandler::handle(ports::HttpExchange& exchange) {
   const core::HttpRequest& request = exchange.request();
   const std::string why = why_refused(request);
-  if (!why.empty()) co_return exchange.respond(error_reply(403, "forbidden", why));
+  if (!why.empty()) co_return exchange.respond(error_answer(403, "forbidden", why));
   if (is_for_streams(request)) co_return co_await streams_.handle(exchange);
-  if (request.method == core::HttpMethod::options) {
-    const auto wanted = request.fields.find("Access-Control-Request-Headers").value_or("");
-    co_return exchange.respond(durable::answer_options(wanted));
-  }
   co_await admin_.handle(exchange);
 }
 

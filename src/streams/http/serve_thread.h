@@ -24,6 +24,9 @@
 
 namespace drivers {
 
+class Engine;
+class GroupCoordinator;
+
 struct ServeOptions {
   core::Time long_poll_timeout = std::chrono::seconds(25);
   core::Time sse_max_duration = std::chrono::seconds(55);
@@ -44,6 +47,8 @@ struct ServeOptions {
   /// Frames large bodies, each of which costs up to a third of a second, so that nobody waits for
   /// them but who sent them. None: the network threads do.
   std::optional<ports::asio::any_io_executor> aside{};
+  Engine* engine = nullptr;            // For the node reports. Null: they are not served.
+  GroupCoordinator* groups = nullptr;  // Null without Kafka.
 };
 
 /// What the handlers of one network thread share. Used on that thread only.
@@ -73,6 +78,7 @@ class ServeThread {
   }
 
   StreamService& service() { return service_; }
+  const ports::asio::any_io_executor& logic() const { return logic_; }
 
   ports::Task<core::Result<stream::ReadReply>> read(stream::ReadRequest request) {
     return on_logic(service_.read(std::move(request)));

@@ -1,17 +1,14 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <string>
 #include <vector>
 
-#include "base/http/target.h"
+#include "base/http/route_table.h"
 #include "base/ports/http.h"
 #include "base/ports/timers.h"
 #include "streams/engine/stream_service.h"
 #include "streams/http/metrics.h"
 #include "streams/http/serve_thread.h"
-#include "streams/protocol/http/read.h"
 
 namespace drivers {
 
@@ -32,35 +29,17 @@ class StreamHandler : public ports::HttpHandler {
   void end_live_reads();
 
  private:
-  using Response = core::HttpResponse;
-
-  /// The stream that is meant, empty if they are to be listed; or the answer, whatever else the
-  /// request holds.
-  tl::expected<std::string, Response> name_in(core::HttpMethod method, const http::Target& target);
-  ports::Task<std::optional<Response>> judge_append(ServeThread& thread,
-                                                    const core::HttpRequest& request,
-                                                    std::string name);
-  ports::Task<void> get(ServeThread& thread, ports::HttpExchange& exchange, std::string name,
-                        http::Target target);
-  ports::Task<Response> append(ServeThread& thread, const core::HttpRequest& request,
-                               std::string name, std::string_view query);
-  ports::Task<Response> create(ServeThread& thread, const core::HttpRequest& request,
-                               std::string name, std::string_view path);
-  ports::Task<Response> refuse_for_topic(ServeThread& thread, std::string name, std::size_t bytes);
-  ports::Task<Response> trim(ServeThread& thread, std::string name, core::Offset before,
-                             std::string_view target);
-  ports::Task<Response> head(ServeThread& thread, const core::HttpRequest& request,
-                             std::string name);
-  ports::Task<Response> remove(ServeThread& thread, std::string name, std::string_view target);
-  ports::Task<Response> list(ServeThread& thread, std::string_view target, std::string_view query);
-  void finish(ports::HttpExchange& exchange, core::HttpMethod method, Response response);
-
-  StreamService& service_;
-  const ports::Timers& clock_;
-  HttpMetrics& metrics_;
   ServeOptions options_;
   std::vector<ports::asio::any_io_executor> executors_;
   std::vector<std::unique_ptr<ServeThread>> threads_;
 };
+
+/// The routes of the stream listener.
+const http::RouteTable& stream_routes();
+
+/// The rights that a request to the stream listener needs: its row's grant, over the names that it
+/// uses.
+std::vector<permit::Need> stream_needs(const core::HttpRequest& request,
+                                       const durable::StreamRoots& roots);
 
 }  // namespace drivers

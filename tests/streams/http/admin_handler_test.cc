@@ -7,6 +7,10 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include "base/drivers/http/headers_handler.h"
+#include "streams/http/admin_service.h"
+#include "streams/http/metrics.h"
+#include "streams/protocol/http/answer.h"
 #include "tests/base/support/lone_exchange.h"
 
 namespace drivers {
@@ -92,7 +96,8 @@ class AdminHandlerTest : public testing::Test {
   core::HttpResponse call(std::string target, core::HttpMethod method = core::HttpMethod::get,
                           std::string body = {}) {
     boost::asio::io_context io;
-    AdminHandler handler(service, io.get_executor(), metrics);
+    AdminHandler admin({io.get_executor(), &service, &metrics});
+    HeadersHandler handler(admin, durable::common_headers());
     tests::LoneExchange exchange;
     exchange.request_.method = method;
     exchange.request_.target = std::move(target);
@@ -111,6 +116,17 @@ class AdminHandlerTest : public testing::Test {
 
 TEST_F(AdminHandlerTest, AnyPageMayReadIt) {
   EXPECT_EQ(call("/health").headers.value_of("Access-Control-Allow-Origin"), "*");
+}
+
+TEST_F(AdminHandlerTest, APreflightListsTheAllowedHeaders) {
+  const auto preflight = call("/admin/nodes", core::HttpMethod::options);
+  EXPECT_EQ(preflight.status, 204u);
+  EXPECT_NE(preflight.headers.value_of("Access-Control-Allow-Headers"), "");
+}
+
+TEST_F(AdminHandlerTest, TheOpenApiDocumentHasTheRoutesOfBothListeners) {
+  EXPECT_THAT(body("/admin/openapi.json"), AllOf(HasSubstr(R"("/admin/nodes/{id}")"),
+                                                 HasSubstr(R"("x-grant":"append:PREFIX")")));
 }
 
 TEST_F(AdminHandlerTest, HealthAndReadinessAreTold) {

@@ -1,6 +1,7 @@
-#include "streams/http/http_needs.h"
-
 #include <gtest/gtest.h>
+
+#include "streams/http/admin_handler.h"
+#include "streams/http/stream_handler.h"
 
 namespace drivers {
 namespace {

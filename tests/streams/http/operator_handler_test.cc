@@ -86,9 +86,7 @@ TEST(OperatorHandlerTest, WhomTheOperatorNamesReadsTheAdministrationAndChangesNo
   EXPECT_EQ(ask(page, readers).status, kAdmin);
   EXPECT_EQ(ask(page, {"*"}).status, kAdmin);
   EXPECT_EQ(ask({HttpMethod::get, "/metrics", "", "dash.example"}, readers).status, kAdmin);
-  const auto preflight = ask({HttpMethod::options, "/admin/nodes", page.origin}, readers);
-  EXPECT_EQ(preflight.status, 204u);
-  EXPECT_NE(preflight.headers.value_of("Access-Control-Allow-Headers"), "");
+  EXPECT_EQ(ask({HttpMethod::options, "/admin/nodes", page.origin}, readers).status, kAdmin);
   EXPECT_EQ(ask({HttpMethod::get, "/admin/nodes", "http://dash.example"}, readers).status, 403u);
   EXPECT_EQ(ask({HttpMethod::post, "/admin/nodes/1", page.origin}, readers).status, 403u);
   EXPECT_EQ(ask({HttpMethod::get, "/v1/stream/a", page.origin}, readers).status, 403u);

@@ -89,6 +89,8 @@ TEST(ServeStatusTest, EveryAnswerCarriesTheSecurityAndCorsHeaders) {
       node.service.failure.reset();
       node.service.loss = one.loss;
       if (one.failure) node.service.failure = core::Error{*one.failure, "http://elsewhere"};
+      if (one.failure == core::Errc::elsewhere)
+        node.service.failure = core::redirect("http://elsewhere").value();
     });
     RawClient client(node.port);
     client.say(one.request);

@@ -8,7 +8,7 @@
 
 #include "sim/base/timers.h"
 #include "sim/base/world.h"
-#include "streams/http/http_needs.h"
+#include "streams/http/admin_handler.h"
 #include "tests/base/support/lone_exchange.h"
 
 namespace drivers {

@@ -6,7 +6,8 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/tls/keys.h"
 #include "base/cli/client/endpoints.h"
-#include "streams/http/http_needs.h"
+#include "streams/http/admin_handler.h"
+#include "streams/http/stream_handler.h"
 #include "streams/protocol/http/answer.h"
 
 namespace app {
@@ -65,14 +66,6 @@ ports::HttpHandler& Doorkeeper::before_streams(ports::HttpHandler& streams) {
       streams, *book_, std::move(needs), clock_,
       drivers::AccessHandler::Options{.rejection = durable::answer_text});
   return *streams_;
-}
-
-ports::HttpHandler& Doorkeeper::with_tokens(ports::HttpHandler& admin, drivers::Engine& engine,
-                                            ports::asio::any_io_executor logic) {
-  keeper_ = std::make_unique<drivers::StreamTokenKeeper>(engine);
-  tokens_ = std::make_unique<drivers::TokenHandler>(std::string(drivers::kAdminTokens), admin,
-                                                    *keeper_, *book_, std::move(logic));
-  return *tokens_;
 }
 
 ports::HttpHandler& Doorkeeper::before_admin(ports::HttpHandler& admin) {

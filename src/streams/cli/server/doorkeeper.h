@@ -6,12 +6,10 @@
 #include "base/core/result.h"
 #include "base/drivers/access/access_handler.h"
 #include "base/drivers/access/token_book.h"
-#include "base/drivers/access/token_handler.h"
 #include "base/permit/token.h"
 #include "base/ports/http.h"
 #include "base/ports/timers.h"
 #include "streams/cli/server/serve_options.h"
-#include "streams/engine/engine.h"
 #include "streams/kafka/kafka_door.h"
 #include "streams/node/stream_tokens.h"
 
@@ -35,10 +33,6 @@ class Doorkeeper {
   /// Before streams. `streams` itself, if nobody is asked: then nothing is in the way.
   ports::HttpHandler& before_streams(ports::HttpHandler& streams);
 
-  /// Administration with tokens, behind what keeps web pages from elsewhere out...
-  ports::HttpHandler& with_tokens(ports::HttpHandler& admin, drivers::Engine& engine,
-                                  ports::asio::any_io_executor logic);
-  /// ...and what stands before that.
   ports::HttpHandler& before_admin(ports::HttpHandler& admin);
 
   ports::FrameHandler& before_kafka(drivers::KafkaHandler& kafka);
@@ -48,8 +42,6 @@ class Doorkeeper {
   const ports::Timers& clock_;
   std::unique_ptr<drivers::TokenBook> book_;
   std::unique_ptr<drivers::StreamTokens> following_;
-  std::unique_ptr<drivers::StreamTokenKeeper> keeper_;
-  std::unique_ptr<drivers::TokenHandler> tokens_;
   std::unique_ptr<drivers::AccessHandler> streams_;
   std::unique_ptr<drivers::AccessHandler> admin_;
   std::unique_ptr<drivers::KafkaDoor> kafka_;

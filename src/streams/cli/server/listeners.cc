@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/cli/server/take_port.h"
@@ -19,12 +20,8 @@ core::HttpResponse streams_closed() {
 }
 
 core::HttpResponse admin_closed() {
-  core::HttpResponse response = durable::answer(503);
-  response.headers.add("Content-Type", "application/json");
+  auto response = durable::answer_json(503, {{"error", "unavailable"}, {"message", kStarting}});
   response.headers.add("Retry-After", "1");
-  response.headers.add("Cache-Control", "no-store");
-  response.body.emplace_back(fmt::format(R"({{"error":"unavailable","message":"{}"}})", kStarting) +
-                             "\n");
   return response;
 }
 

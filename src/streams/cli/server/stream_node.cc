@@ -179,8 +179,6 @@ void StreamNode::make_kafka() {
                                                                     how.max_transaction_timeout);
   kafka_handler_ = std::make_unique<drivers::KafkaHandler>(
       *node_->engine(), *kafka_service_, *groups_, *transactions_, logic_.get_executor(), how);
-  group_handler_ = std::make_unique<drivers::GroupHandler>(*stream_handler_, *node_->engine(),
-                                                           *groups_, logic_.get_executor());
 }
 
 void StreamNode::serve_kafka() {
@@ -294,13 +292,14 @@ ports::Task<core::Result<void>> StreamNode::start() {
   committed_ = std::make_unique<drivers::CommittedStreams>(engine, aside_.get_executor());
   drivers::ServeOptions serving = serving_options(options_, engine);
   serving.aside = aside_.get_executor();
+  make_kafka();
+  serving.engine = &engine;
+  serving.groups = groups_.get();
   stream_handler_ = std::make_unique<drivers::StreamHandler>(
       *committed_, executor, server.executors(), timers_, metrics_, std::move(serving));
-  make_kafka();
   // If this fails, the first producer that needs an ID retries it.
   if (kafka_service_ && engine.has_wal()) (void)co_await kafka_service_->reserve_producer_ids();
   make_admin();
-  admin_handler_ = std::make_unique<drivers::AdminHandler>(*admin_, executor, metrics_);
   backups_ = std::make_unique<drivers::BackupCoordinator>(engine.context());
   ports::spawn(logic_.get_executor(), backups_->run());
   // From here on a signal asks for a stop; before, it ends the process at once.
@@ -336,14 +335,9 @@ ports::HttpHandler& StreamNode::front() {
   relaying.trust->follow_file();
   relay_ =
       std::make_unique<adapters::HttpRelay>(listeners_.http().executors(), std::move(relaying));
-  ports::HttpHandler& streams = group_handler_ ? static_cast<ports::HttpHandler&>(*group_handler_)
-                                               : static_cast<ports::HttpHandler&>(*stream_handler_);
-  compaction_owner_handler_ =
-      std::make_unique<drivers::CompactionOwnerHandler>(streams, node_->engine()->context());
-  ports::HttpHandler& own = *compaction_owner_handler_;
-  relay_handler_ = std::make_unique<drivers::RelayHandler>(own, *relay_);
+  relay_handler_ = std::make_unique<drivers::RelayHandler>(*stream_handler_, *relay_);
   if (options_.relays) return *relay_handler_;
-  return own;
+  return *stream_handler_;
 }
 
 /// Who answers operators first.
@@ -351,18 +345,12 @@ ports::HttpHandler& StreamNode::admin_front() {
   drivers::OperatorHandler::Options how;
   how.is_loopback = options_.admin_listen.is_loopback();
   how.readers = options_.admin_origins;
-  balance_handler_ =
-      std::make_unique<drivers::BalanceHandler>(*admin_handler_, *node_, logic_.get_executor());
-  compaction_handler_ =
-      std::make_unique<drivers::CompactionHandler>(*balance_handler_, node_->engine()->context());
-  abandon_handler_ =
-      std::make_unique<drivers::AbandonHandler>(*compaction_handler_, node_->engine()->context());
-  backup_handler_ =
-      std::make_unique<drivers::BackupHandler>(*abandon_handler_, *backups_, logic_.get_executor());
-  ports::HttpHandler& admin =
-      doorkeeper_.with_tokens(*backup_handler_, *node_->engine(), logic_.get_executor());
+  token_keeper_ = std::make_unique<drivers::StreamTokenKeeper>(*node_->engine());
+  admin_handler_ = std::make_unique<drivers::AdminHandler>(
+      drivers::AdminParts{logic_.get_executor(), admin_.get(), &metrics_, node_.get(),
+                          backups_.get(), token_keeper_.get(), &doorkeeper_.book()});
   operator_handler_ =
-      std::make_unique<drivers::OperatorHandler>(admin, *relay_handler_, std::move(how));
+      std::make_unique<drivers::OperatorHandler>(*admin_handler_, *relay_handler_, std::move(how));
   page_handler_ = std::make_unique<PageHandler>(doorkeeper_.before_admin(*operator_handler_));
   admin_front_ =
       std::make_unique<drivers::HeadersHandler>(*page_handler_, durable::common_headers());

@@ -21,16 +21,12 @@
 #include "streams/cli/server/serve_options.h"
 #include "streams/http/admin/node_admin.h"
 #include "streams/http/admin_handler.h"
-#include "streams/http/backup/backup_handler.h"
-#include "streams/http/balance/balance_handler.h"
-#include "streams/http/cleaner/compaction_handler.h"
-#include "streams/http/loss/abandon_handler.h"
 #include "streams/http/metrics.h"
 #include "streams/http/operator_handler.h"
 #include "streams/http/relay_handler.h"
 #include "streams/http/stream_handler.h"
-#include "streams/kafka/groups/group_handler.h"
 #include "streams/kafka/kafka_handler.h"
+#include "streams/node/backup/backup_coordinator.h"
 #include "streams/node/node.h"
 #include "streams/node/topics/committed_streams.h"
 #include "streams/ports/lease.h"
@@ -106,22 +102,17 @@ class StreamNode {
   drivers::HttpMetrics metrics_;
   std::unique_ptr<drivers::CommittedStreams> committed_;  // What HTTP sees of the engine.
   std::unique_ptr<drivers::StreamHandler> stream_handler_;
-  std::unique_ptr<drivers::CompactionOwnerHandler> compaction_owner_handler_;
   std::unique_ptr<adapters::HttpRelay> relay_;
   std::unique_ptr<drivers::RelayHandler> relay_handler_;
   std::unique_ptr<drivers::KafkaService> kafka_service_;  // Null: --no-kafka, as the next ones.
   std::unique_ptr<drivers::GroupCoordinator> groups_;
   std::unique_ptr<drivers::TransactionCoordinator> transactions_;
   std::unique_ptr<drivers::KafkaHandler> kafka_handler_;
-  std::unique_ptr<drivers::GroupHandler> group_handler_;
   std::unique_ptr<OnlineFsck> fsck_;  // The latest one.
   std::unique_ptr<drivers::NodeAdmin> admin_;
+  std::unique_ptr<drivers::StreamTokenKeeper> token_keeper_;
   std::unique_ptr<drivers::AdminHandler> admin_handler_;
-  std::unique_ptr<drivers::BalanceHandler> balance_handler_;
-  std::unique_ptr<drivers::CompactionHandler> compaction_handler_;
-  std::unique_ptr<drivers::AbandonHandler> abandon_handler_;
   std::unique_ptr<drivers::BackupCoordinator> backups_;
-  std::unique_ptr<drivers::BackupHandler> backup_handler_;
   std::unique_ptr<drivers::OperatorHandler> operator_handler_;
   std::unique_ptr<PageHandler> page_handler_;
   std::unique_ptr<drivers::HeadersHandler> admin_front_;

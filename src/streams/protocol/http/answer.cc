@@ -1,6 +1,8 @@
 #include "streams/protocol/http/answer.h"
 
 #include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
 #include <string>
 
 namespace durable {
@@ -23,21 +25,13 @@ constexpr std::string_view kRequestHeaders =
     "Stream-Closed, Stream-Expected-Offset, Producer-Id, Producer-Epoch, "
     "Producer-Seq, Stream-Forked-From, Stream-Fork-Offset, Stream-Fork-Sub-Offset";
 
-unsigned status_of(core::Errc code) {
-  switch (code) {
-    case core::Errc::unavailable:
-    case core::Errc::unknown:
-    case core::Errc::conflict:  // Among nodes or stores; one with the client is no error.
-    case core::Errc::fenced: return 503;
-    case core::Errc::not_found: return 404;
-    case core::Errc::invalid:  // Stored data that this build cannot read; nothing that was asked.
-    case core::Errc::corrupt: return 500;
-    case core::Errc::limit: return 429;
-    case core::Errc::full: return 507;
-    case core::Errc::elsewhere: return 307;
-  }
-  return 500;
-}
+constexpr auto kStreamErrors = std::to_array<http::ErrorStatus>({
+    {core::Errc::conflict, 503},  // Among nodes or stores; one with the client is no error.
+    {core::Errc::invalid, 500},   // Stored data that this build cannot read.
+    {core::Errc::corrupt, 500},
+    {core::Errc::limit, 429},
+    {core::Errc::elsewhere, 307},
+});
 
 constexpr std::size_t kMostWanted = 2048;
 
@@ -72,6 +66,19 @@ core::HttpResponse answer_text(unsigned status, std::string_view text) {
   return response;
 }
 
+core::HttpResponse answer_json(unsigned status, const nlohmann::ordered_json& json) {
+  core::HttpResponse response = answer(status);
+  response.headers.add("Content-Type", "application/json");
+  response.headers.add("Cache-Control", "no-store");
+  response.body.emplace_back(
+      json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n");
+  return response;
+}
+
+http::ErrorOverrides error_statuses() {
+  return kStreamErrors;
+}
+
 core::HttpResponse answer_refusal(const Refusal& refusal) {
   return answer_text(refusal.status, refusal.text);
 }
@@ -89,10 +96,10 @@ core::HttpResponse answer_unknown(std::string_view text) {
 }
 
 core::HttpResponse answer_error(const core::Error& error, std::string_view target) {
-  const unsigned status = status_of(error.code);
+  const unsigned status = http::status_of(error.code, kStreamErrors).status;
   if (error.code == core::Errc::unknown) return answer_unknown(error.context);
   if (status == 503) return answer_unavailable(error.context);
-  if (error.code == core::Errc::elsewhere) return answer_elsewhere(error.context, target);
+  if (error.code == core::Errc::elsewhere) return answer_elsewhere(error.address(), target);
   core::HttpResponse response = answer_text(status, error.context);
   if (status == 429 || status == 507) response.headers.add("Retry-After", "1");
   return response;

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
 #include "base/core/result.h"
+#include "base/http/error_status.h"
 #include "base/http/http_message.h"
 #include "streams/protocol/http/parsed.h"
 
@@ -38,6 +40,11 @@ core::HttpResponse answer(unsigned status);
 /// The same with a line of text that says why.
 core::HttpResponse answer_text(unsigned status, std::string_view text);
 core::HttpResponse answer_refusal(const Refusal& refusal);
+
+core::HttpResponse answer_json(unsigned status, const nlohmann::ordered_json& json);
+
+/// The statuses that answer_error() uses.
+http::ErrorOverrides error_statuses();
 
 /// A failure of the node, mapped to a status once for all requests. `target` is what was asked for,
 /// as it was sent.

@@ -79,11 +79,7 @@ core::HttpResponse answer_list(const ListQuery& query, const std::vector<ListIte
   Json body{{"streams", std::move(streams)}};
   if (items.size() >= query.limit)
     body["next_start_after"] = cursor_of(public_name(items.back().name));
-  core::HttpResponse response = answer(200);
-  response.headers.add("Content-Type", "application/json");
-  response.headers.add("Cache-Control", "no-store");
-  response.body.emplace_back(body.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
-  return response;
+  return answer_json(200, body);
 }
 
 }  // namespace durable

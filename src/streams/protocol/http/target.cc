@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/percent.h"
+#include "base/core/path.h"
 #include "streams/model/topic.h"
 
 namespace durable {
@@ -86,12 +87,8 @@ std::string stream_path(std::string_view name) {
 }
 
 bool is_reserved(std::string_view name) {
-  const auto is_at_or_below = [name](std::string_view reserved) {
-    return name.starts_with(reserved) &&
-           (name.size() == reserved.size() || name[reserved.size()] == '/');
-  };
-  return is_at_or_below("__ds") || is_at_or_below(stream::kGroupStreams) ||
-         is_at_or_below("__access");  // Where tokens are (docs/internals/decisions/0031).
+  return core::is_within(name, "__ds") || core::is_within(name, stream::kGroupStreams) ||
+         core::is_within(name, "__access");  // Where tokens are (docs/internals/decisions/0031).
 }
 
 }  // namespace durable

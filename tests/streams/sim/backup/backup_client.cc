@@ -2,11 +2,12 @@
 
 #include <utility>
 
-#include "streams/http/backup/backup_handler.h"
+#include "streams/http/admin_handler.h"
 #include "streams/model/object/index.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/state/snapshot.h"
+#include "streams/node/backup/backup_coordinator.h"
 #include "tests/base/support/lone_exchange.h"
 
 namespace sim {
@@ -39,20 +40,10 @@ ports::Task<core::Result<bool>> complete_backup(Coordinator& coordinator, core::
   co_return true;
 }
 
-class NoOtherRoutes final : public ports::HttpHandler {
- public:
-  ports::Task<void> handle(ports::HttpExchange& exchange) override {
-    ports::HttpResponse response;
-    response.status = 404;
-    co_return exchange.respond(std::move(response));
-  }
-};
-
 ports::Task<core::Result<ports::AdminResponse>> serve_backup_route(Coordinator& coordinator,
                                                                    ports::AdminRequest request) {
   const auto executor = co_await asio::this_coro::executor;
-  NoOtherRoutes other;
-  drivers::BackupHandler handler(other, coordinator, executor);
+  drivers::AdminHandler handler({.logic = executor, .backups = &coordinator});
   tests::LoneExchange exchange;
   exchange.request_.method = core::HttpMethod::post;
   exchange.request_.target = request.target;

@@ -3,8 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "streams/http/backup/backup_handler.h"
-#include "streams/http/http_needs.h"
+#include "streams/http/admin_handler.h"
 #include "streams/http/operator_handler.h"
 #include "streams/model/object/data_object.h"
 #include "streams/node/backup/backup_metrics.h"
@@ -97,8 +96,8 @@ class BackupTest : public StreamClusterWorld {
   Response ask(HttpMethod method, const std::string& path, const std::string& body = "{}",
                std::string_view origin = {}) {
     OtherRoutes other;
-    drivers::BackupHandler handler(other, backups.coordinator_of(*node(kFirst).node()),
-                                   world.executor(kFirst));
+    drivers::AdminHandler handler({.logic = world.executor(kFirst),
+                                   .backups = &backups.coordinator_of(*node(kFirst).node())});
     drivers::OperatorHandler front(handler, other, {.is_loopback = true, .readers = {"*"}});
     tests::LoneExchange exchange;
     exchange.request_.method = method;
@@ -269,7 +268,7 @@ TEST_F(BackupTest, BadRequestsAreRefusedAndChangeNothing) {
   EXPECT_EQ(post(backup, "other").status, 404u);
   EXPECT_EQ(post(next(backup), "renew").json()["error"], "backup_failed");
   EXPECT_EQ(ask(HttpMethod::post, "").status, 405u);
-  EXPECT_EQ(ask(HttpMethod::get, "x").status, OtherRoutes::kStatus);
+  EXPECT_EQ(ask(HttpMethod::get, "x").status, 404u);
   EXPECT_EQ(read(id, 0, size), 200u);
 
   store.erase(object_name(pulled));

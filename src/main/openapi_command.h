@@ -1,0 +1,9 @@
+#pragma once
+
+#include "base/cli/command.h"
+
+namespace app {
+
+CommandSpec openapi_command();
+
+}  // namespace app

@@ -1,0 +1,96 @@
+#include "streams/http/routes/node_reports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "base/core/encoding/number.h"
+#include "streams/engine/engine.h"
+#include "streams/http/cleaner/compaction_status.h"
+#include "streams/http/routes/admin_sections.h"
+#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/model/balance/node_status.h"
+#include "streams/protocol/http/answer.h"
+
+namespace drivers {
+namespace {
+
+/// Limits the size of a report. `is_all` is false in a truncated one.
+constexpr std::size_t kMaxReportedOffsets = 10'000;
+
+AdminJson group_json(const GroupStanding& group) {
+  AdminJson positions = AdminJson::array();
+  for (const GroupStanding::Position& one : group.positions) {
+    positions.push_back(AdminJson{{"topic", one.topic},
+                                  {"partition", one.partition},
+                                  {"committed", one.committed},
+                                  {"end", one.end},
+                                  {"lag", one.end - std::min(one.end, one.committed)}});
+  }
+  return AdminJson{{"name", group.name},
+                   {"state", group.state},
+                   {"members", group.members},
+                   {"positions", std::move(positions)}};
+}
+
+core::HttpResponse report_response(const JsonResult& result) {
+  if (result) return durable::answer_json(200, *result);
+  const http::ErrorStatus mapped = http::status_of(result.error().code, kAdminErrors);
+  return durable::answer_json(mapped.status,
+                              {{"error", mapped.code}, {"message", result.error().context}});
+}
+
+/// Returns an error or a redirect to `target`, unless `id` is the ID of this node.
+std::optional<core::HttpResponse> unless_local(const Engine& engine, const std::string& id,
+                                               std::string_view target) {
+  const auto number = core::parse_number<std::uint32_t>(id);
+  if (!number) {
+    return report_response(core::fail(core::Errc::invalid,
+                                      fmt::format("invalid node ID '{}': expected a number", id)));
+  }
+  const core::NodeId node{*number};
+  if (node == engine.context().life.node) return std::nullopt;
+  const stream::ViewPtr view = engine.context().view();
+  if (!stream::is_member(*view, node)) {
+    return report_response(
+        core::fail(core::Errc::not_found, fmt::format("there is no node {}", *number)));
+  }
+  return durable::answer_elsewhere(view->nodes.find(node)->address, target);
+}
+
+}  // namespace
+
+ports::Task<core::HttpResponse> group_report(Engine& engine, GroupCoordinator& groups,
+                                             std::string query) {
+  const auto parsed = http::Query::parse(query);
+  if (const std::string id = parsed ? parsed->first("node") : "?"; !id.empty()) {
+    if (auto response = unless_local(engine, id, kGroupReportPath)) co_return std::move(*response);
+  }
+  const auto standings = co_await groups.standings(kMaxReportedOffsets);
+  if (!standings) {
+    co_return report_response(core::fail(core::Errc::unavailable, standings.error().context));
+  }
+  AdminJson list = AdminJson::array();
+  std::size_t offsets = 0;
+  for (const GroupStanding& group : *standings) {
+    offsets += group.positions.size();
+    list.push_back(group_json(group));
+  }
+  AdminJson report{{"groups", std::move(list)}, {"is_all", offsets < kMaxReportedOffsets}};
+  co_return report_response(std::move(report));
+}
+
+ports::Task<core::HttpResponse> compaction_report(Engine& engine, std::string query) {
+  const auto parsed = http::Query::parse(query);
+  if (!parsed) co_return report_response(core::fail(core::Errc::invalid, parsed.error().text));
+  // The redirect keeps `node`. Otherwise a misconfigured address would report on the wrong node.
+  const std::string target = fmt::format("{}?{}", kCompactionReportPath, query);
+  if (auto response = unless_local(engine, parsed->first("node"), target)) {
+    co_return std::move(*response);
+  }
+  std::string topic = parsed->first("topic");
+  co_return report_response(co_await owner_compaction_status(engine.context(), std::move(topic)));
+}
+
+}  // namespace drivers
