@@ -37,7 +37,7 @@ void run_script(std::string_view script, sim::Cluster& cluster) {
 
   drivers::TokenBook book(fuzz::admin_token());
   drivers::NodeAdmin service(node);
-  drivers::BackupCoordinator backups(engine.context());
+  drivers::BackupCoordinator backups(engine);
   drivers::StreamTokenKeeper keeper(engine);
 
   // The order is that of StreamNode::admin_front.

@@ -74,7 +74,7 @@ drivers::ServeOptions serving_options(const ServeOptions& options, const drivers
   serving.roots = durable::StreamRoots(options.stream_prefixes);
   serving.seed = draw_from_system();
   serving.topic_refusal = [&engine](const std::string& name, std::size_t bytes) {
-    const stream::ViewPtr view = engine.context().view();
+    const stream::ViewPtr view = engine.view();
     const auto refusal = drivers::topic_refusal(drivers::topic_rules_for(*view, name), bytes);
     // The rules have changed meanwhile.
     return refusal.value_or(durable::Refusal{
@@ -298,9 +298,10 @@ ports::Task<core::Result<void>> StreamNode::start() {
   stream_handler_ = std::make_unique<drivers::StreamHandler>(
       *committed_, executor, server.executors(), timers_, metrics_, std::move(serving));
   // If this fails, the first producer that needs an ID retries it.
-  if (kafka_service_ && engine.has_wal()) (void)co_await kafka_service_->reserve_producer_ids();
+  if (kafka_service_ && engine.status().wal().is_open)
+    (void)co_await kafka_service_->reserve_producer_ids();
   make_admin();
-  backups_ = std::make_unique<drivers::BackupCoordinator>(engine.context());
+  backups_ = std::make_unique<drivers::BackupCoordinator>(engine);
   ports::spawn(logic_.get_executor(), backups_->run());
   // From here on a signal asks for a stop; before, it ends the process at once.
   guard_.arm([this](int number) { asio::post(logic_, [this, number] { on_signal(number); }); },
@@ -315,7 +316,7 @@ ports::Task<core::Result<void>> StreamNode::start() {
       descriptors_.limit, descriptors_.streams, descriptors_.admin);
   // What loading the view and replaying needed for a moment is given back to the system.
   release_free_memory();
-  const drivers::EngineStats& stats = engine.context().stats;
+  const drivers::EngineStats& stats = engine.status().stats();
   spdlog::info(
       "ready: node {} at epoch {}, {} streams, {} write-ahead log records replayed "
       "({} bytes)",

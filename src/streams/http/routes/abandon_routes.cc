@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "streams/engine/repair/abandon_objects.h"
 #include "streams/http/routes/admin_sections.h"
-#include "streams/node/loss/abandon_objects.h"
 #include "streams/node/node.h"
 #include "streams/protocol/http/offset_text.h"
 
@@ -56,7 +56,7 @@ AdminJson abandon_page_json(const AbandonObjectsPage& page) {
 JsonTask post_abandon(AdminParts& parts, JsonRequest& request) {
   Engine& engine = *parts.node->engine();
   CO_TRY(const AbandonObjectsRequest wanted, parse_abandon_request(request.body));
-  auto page = co_await abandon_objects(engine.context(), wanted);
+  auto page = co_await abandon_objects(engine, wanted);
   if (page) co_return abandon_page_json(*page);
   // The request was valid, so this error is about the store and must not become a 400.
   if (page.error().code == core::Errc::invalid) page.error().code = core::Errc::unavailable;

@@ -66,7 +66,7 @@ AdminJson balance_json(const BalanceStatus& status) {
 
 BalanceControl balance_control(Node& node) {
   const Failover* failover = node.failover();
-  return {node.engine()->context(), failover == nullptr ? nullptr : &failover->clock()};
+  return {*node.engine(), failover == nullptr ? nullptr : &failover->clock()};
 }
 
 JsonTask get_balance(AdminParts& parts, JsonRequest& /*request*/) {

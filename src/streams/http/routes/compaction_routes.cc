@@ -17,10 +17,10 @@ JsonTask get_compaction(AdminParts& parts, JsonRequest& request) {
   if (!query) co_return core::fail(core::Errc::invalid, query.error().text);
   const auto topic = query->single("topic");
   if (!topic) co_return core::fail(core::Errc::invalid, topic.error().text);
-  if (*topic) co_return co_await topic_compaction_status(engine.context(), **topic);
+  if (*topic) co_return co_await topic_compaction_status(engine, **topic);
   const auto page = durable::parse_list(request.query);
   if (!page) co_return core::fail(core::Errc::invalid, page.error().text);
-  co_return co_await list_compacted_topics(engine.context(), *page);
+  co_return co_await list_compacted_topics(engine, *page);
 }
 
 /// Returns the topic if it is the only field.
@@ -35,14 +35,14 @@ JsonTask post_enable(AdminParts& parts, JsonRequest& request) {
   const std::optional<std::string> topic = topic_in_body(request.body);
   const AdminJson all{{"all", true}};
   if (!topic && request.body != all) co_return body_must_be(R"({"topic":NAME} or {"all":true})");
-  co_return done_json(co_await enable_compaction(engine.context(), topic));
+  co_return done_json(co_await enable_compaction(engine, topic));
 }
 
 JsonTask post_run(AdminParts& parts, JsonRequest& request) {
   Engine& engine = *parts.node->engine();
   const std::optional<std::string> topic = topic_in_body(request.body);
   if (!topic) co_return body_must_be(R"({"topic":NAME})");
-  CO_TRY(const std::uint64_t index, co_await request_compaction(engine.context(), *topic));
+  CO_TRY(const std::uint64_t index, co_await request_compaction(engine, *topic));
   AdminJson reply{{"request_index", index}};
   co_return reply;
 }

@@ -50,8 +50,8 @@ std::optional<core::HttpResponse> unless_local(const Engine& engine, const std::
                                       fmt::format("invalid node ID '{}': expected a number", id)));
   }
   const core::NodeId node{*number};
-  if (node == engine.context().life.node) return std::nullopt;
-  const stream::ViewPtr view = engine.context().view();
+  if (node == engine.life().node) return std::nullopt;
+  const stream::ViewPtr view = engine.view();
   if (!stream::is_member(*view, node)) {
     return report_response(
         core::fail(core::Errc::not_found, fmt::format("there is no node {}", *number)));
@@ -90,7 +90,7 @@ ports::Task<core::HttpResponse> compaction_report(Engine& engine, std::string qu
     co_return std::move(*response);
   }
   std::string topic = parsed->first("topic");
-  co_return report_response(co_await owner_compaction_status(engine.context(), std::move(topic)));
+  co_return report_response(co_await owner_compaction_status(engine, std::move(topic)));
 }
 
 }  // namespace drivers
