@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "streams/kafka/kafka_judge.h"
+#include "streams/kafka/api/kafka_sender.h"
 #include "streams/protocol/kafka/cluster.h"
 #include "streams/protocol/kafka/groups/consumer_groups.h"
 #include "streams/protocol/kafka/groups/group_admin.h"

@@ -42,13 +42,14 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
 
   Task<FrameReply> handle(core::Bytes frame, const std::string& from) override {
     if (talk_ && has_bare_words_) co_return co_await answer_bare(frame.view());
-    const auto read = kafka::read_header(frame.view());
-    if (!read || !read->header.is_supported || read->header.api->key == ApiKey::api_versions) {
+    const auto read = kafka::read_header(frame.view(), kafka_apis());
+    if (!read || !read->header.is_supported) {
       co_return co_await door_.handler_.handle(std::move(frame), from);
     }
     const RequestHeader& header = read->header;
-    if (header.api->key == kafka::kSaslHandshake) co_return shake_hands(header, read->rest);
-    if (header.api->key == kafka::kSaslAuthenticate) co_return co_await talk(header, read->rest);
+    if (ApiKey{header.key} == kafka::kSaslHandshake) co_return shake_hands(header, read->rest);
+    if (ApiKey{header.key} == kafka::kSaslAuthenticate) co_return co_await talk(header, read->rest);
+    if (!needs_token(*header.api)) co_return co_await door_.handler_.handle(std::move(frame), from);
     if (!who_) co_return close("the client is not authenticated; set security.protocol=SASL_SSL");
     if (must_close()) co_return closing_reply();
     const TokenBook::TokensPtr tokens = door_.book_.tokens();

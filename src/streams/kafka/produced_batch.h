@@ -28,4 +28,10 @@ struct ProducedBatch {
 ProducedBatch check_produced(std::string topic, std::int32_t partition, std::string_view records,
                              std::int16_t version, std::size_t max_batch);
 
+/// A Produce request whose batches have been through check_produced().
+struct CheckedProduce {
+  std::vector<ProducedBatch> batches;
+  std::int16_t acks = 0;
+};
+
 }  // namespace drivers

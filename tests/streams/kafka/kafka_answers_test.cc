@@ -2,6 +2,8 @@
 
 #include "streams/kafka/allowed_operations.h"
 #include "streams/kafka/answer_errors.h"
+#include "streams/protocol/kafka/groups/group_offsets.h"
+#include "streams/protocol/kafka/produce.h"
 #include "streams/protocol/kafka/sasl.h"
 
 namespace drivers {

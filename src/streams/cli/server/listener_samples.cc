@@ -47,24 +47,24 @@ void add_kafka_samples(std::vector<drivers::Sample>& samples, const drivers::Kaf
   samples.push_back(counter("kafka_connections_cut_total",
                             "Kafka connections closed because a request was too large or too slow",
                             stats.cut));
-  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+  for (std::size_t i = 0; i < drivers::kafka_apis().size(); ++i) {
     samples.push_back(counter("kafka_requests_total", "Kafka requests received",
                               handler.meter(i).requests.load()));
-    samples.back().labels = {{"api", kafka::apis()[i].name}};
+    samples.back().labels = {{"api", drivers::kafka_apis()[i].name}};
   }
-  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+  for (std::size_t i = 0; i < drivers::kafka_apis().size(); ++i) {
     samples.push_back(counter("kafka_malformed_total", "Malformed Kafka requests received",
                               handler.meter(i).malformed.load()));
-    samples.back().labels = {{"api", kafka::apis()[i].name}};
+    samples.back().labels = {{"api", drivers::kafka_apis()[i].name}};
   }
-  for (std::size_t i = 0; i < kafka::apis().size(); ++i) {
+  for (std::size_t i = 0; i < drivers::kafka_apis().size(); ++i) {
     const auto& errors = handler.meter(i).errors;
     for (std::size_t place = 0; place < errors.size(); ++place) {
       const std::uint64_t count = errors[place].load();
       if (count == 0) continue;  // Most APIs never return most error codes.
       samples.push_back(
           counter("kafka_errors_total", "Error codes returned in Kafka responses", count));
-      samples.back().labels = {{"api", kafka::apis()[i].name},
+      samples.back().labels = {{"api", drivers::kafka_apis()[i].name},
                                {"error", kafka::name_of(drivers::KafkaApiMeter::code_at(place))}};
     }
   }

@@ -5,11 +5,10 @@
 #include <utility>
 
 #include "base/drivers/slice.h"
-#include "streams/kafka/admin/admin_access.h"
 #include "streams/kafka/admin/quorum_report.h"
 #include "streams/kafka/admin/topic_pager.h"
 #include "streams/kafka/admin/topic_scan.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/partition_leaders.h"
 
 namespace drivers {
 namespace {
@@ -31,13 +30,11 @@ void sort_unique_names(std::vector<std::string>& names) {
 
 }  // namespace
 
-ports::Task<std::vector<std::string>> ClusterReports::visible_topics(const KafkaSender* sender,
-                                                                     stream::ViewPtr view,
-                                                                     std::string from,
-                                                                     std::size_t limit) {
-  TopicScan scan(*view, std::move(from), limit, [sender](const std::string& topic) {
-    return sender_may(sender, permit::Right::see, topic);
-  });
+ports::Task<std::vector<std::string>> ClusterReports::find_topics(TopicScan::Filter filter,
+                                                                  stream::ViewPtr view,
+                                                                  std::string from,
+                                                                  std::size_t limit) {
+  TopicScan scan(*view, std::move(from), limit, std::move(filter));
   Slice slice(context_.ports.executor);
   while (scan.step()) {
     if (slice.is_full()) co_await slice.pause();
@@ -45,14 +42,14 @@ ports::Task<std::vector<std::string>> ClusterReports::visible_topics(const Kafka
   co_return scan.take();
 }
 
-ports::Task<kafka::TopicPage> ClusterReports::topic_page(const KafkaSender* sender,
-                                                         kafka::TopicPageRequest request) {
+ports::Task<kafka::TopicPage> ClusterReports::topic_page(kafka::TopicPageRequest request) {
   if (!has_valid_cursor(request)) co_return refuse_cursor(request);
   const stream::ViewPtr view = context_.view();
-  TopicPager pager(*view, sender, request);
+  TopicPager pager(*view, request);
   if (request.topics.empty()) {
     std::string from = request.cursor ? request.cursor->topic : std::string();
-    request.topics = co_await visible_topics(sender, view, std::move(from), pager.topics_needed());
+    request.topics =
+        co_await find_topics(request.is_visible, view, std::move(from), pager.topics_needed());
   } else {
     sort_unique_names(request.topics);
   }
@@ -64,8 +61,8 @@ ports::Task<kafka::TopicPage> ClusterReports::topic_page(const KafkaSender* send
 }
 
 ports::Task<kafka::ConfigResources> ClusterReports::config_resources(
-    const KafkaSender* sender, kafka::ConfigResourcesRequest request) {
-  using Type = kafka::ConfigResourceType;
+    kafka::ConfigResourcesRequest request) {
+  using Type = kafka::ConfigKind;
   kafka::ConfigResources response;
   if (!kafka::has_known_types(request)) {
     response.error = kafka::ErrorCode::unsupported_version;
@@ -77,11 +74,10 @@ ports::Task<kafka::ConfigResources> ClusterReports::config_resources(
     for (auto next = view->group_configs.begin(); next != std::default_sentinel; ++next) {
       if (slice.is_full()) co_await slice.pause();
       const std::string& group = (*next).key;
-      if (!sender_may(sender, permit::Right::see, group)) continue;
       response.resources.push_back({Type::group, group});
     }
   }
-  for (const kafka::Broker& broker : KafkaService::brokers(*view)) {
+  for (const kafka::Broker& broker : kafka_brokers(*view)) {
     for (const Type type : {Type::broker_logger, Type::broker}) {
       if (!request.types.contains(type)) continue;
       response.resources.push_back({type, std::to_string(broker.id)});
@@ -89,21 +85,16 @@ ports::Task<kafka::ConfigResources> ClusterReports::config_resources(
   }
   if (request.types.contains(Type::topic)) {
     std::string from;
-    std::vector<std::string> topics = co_await visible_topics(
-        sender, view, std::move(from), std::numeric_limits<std::size_t>::max());
+    const TopicScan::Filter all = [](const std::string&) { return true; };
+    std::vector<std::string> topics =
+        co_await find_topics(all, view, std::move(from), std::numeric_limits<std::size_t>::max());
     for (std::string& topic : topics) response.resources.push_back({Type::topic, std::move(topic)});
   }
   co_return response;
 }
 
-ports::Task<kafka::Quorum> ClusterReports::quorum(const KafkaSender* sender,
-                                                  kafka::QuorumRequest request) {
+ports::Task<kafka::Quorum> ClusterReports::quorum(kafka::QuorumRequest request) {
   kafka::Quorum refused;
-  if (!sender_may(sender, permit::Right::view)) {
-    refused.error = kafka::ErrorCode::cluster_authorization_failed;
-    refused.message = "describing the quorum needs an access token with the viewer grant";
-    co_return refused;
-  }
   // A node that cannot read the command log must not report a healthy quorum.
   const core::Result<void> synced = co_await context_.ports.proposer.sync();
   if (!synced) {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/drivers/slice.h"
-#include "streams/kafka/admin/admin_access.h"
+#include "streams/kafka/admin/partition_refusal.h"
 #include "streams/kafka/admin/topic_scan.h"
 #include "streams/kafka/admin/transfer_plan.h"
 #include "streams/model/topic.h"
@@ -20,37 +20,11 @@ namespace {
 /// Keeps a proposal well below the proposer's batch limit.
 constexpr std::size_t kTransfersPerProposal = 500;
 
-std::int32_t partition_index(std::int32_t index) {
-  return index;
-}
-std::int32_t partition_index(const kafka::ReassignRequest::Partition& partition) {
-  return partition.index;
-}
-
 template <class Topic>
 std::size_t count_named_partitions(const std::vector<Topic>& topics) {
   std::size_t count = 0;
   for (const Topic& topic : topics) count += topic.partitions.size();
   return count;
-}
-
-/// Repeats the error for each partition, because ElectLeaders has no top-level message.
-template <class Topic>
-kafka::PartitionResults refuse_partitions(const std::vector<Topic>& topics, kafka::ErrorCode error,
-                                          const std::string& message) {
-  kafka::PartitionResults results{error, message, {}};
-  for (const Topic& topic : topics) {
-    results.topics.push_back({topic.name, {}});
-    for (const auto& partition : topic.partitions) {
-      results.topics.back().partitions.push_back({partition_index(partition), error, message});
-    }
-  }
-  return results;
-}
-
-/// The viewer grant covers all topics here, as it does in the admin API.
-bool may_see_transfers(const KafkaSender* sender, const std::string& topic) {
-  return sender_may(sender, permit::Right::view) || sender_may(sender, permit::Right::see, topic);
 }
 
 /// As in Kafka, the target of a pending reassignment already counts as a replica.
@@ -126,12 +100,7 @@ ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::sync() {
 }
 
 ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::admit_change(
-    const KafkaSender* sender, std::size_t partitions) {
-  if (!sender_may(sender, permit::Right::operate)) {
-    Refusal refusal{kafka::ErrorCode::cluster_authorization_failed,
-                    "moving partitions needs an access token with the operator grant"};
-    co_return refusal;
-  }
+    std::size_t partitions) {
   if (partitions > kafka::kMaxChangedPartitions) {
     Refusal refusal{kafka::ErrorCode::policy_violation,
                     fmt::format("the request names {} partitions; send at most {} at a time",
@@ -143,9 +112,8 @@ ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::admit_change
   co_return refusal;
 }
 
-ports::Task<kafka::PartitionResults> PartitionMover::reassign(const KafkaSender* sender,
-                                                              kafka::ReassignRequest request) {
-  const auto refusal = co_await admit_change(sender, count_named_partitions(request.topics));
+ports::Task<kafka::PartitionResults> PartitionMover::reassign(kafka::ReassignRequest request) {
+  const auto refusal = co_await admit_change(count_named_partitions(request.topics));
   if (refusal) co_return refuse_partitions(request.topics, refusal->error, refusal->message);
   Batch batch(context_);
   for (const kafka::ReassignRequest::Topic& topic : request.topics) {
@@ -160,8 +128,8 @@ ports::Task<kafka::PartitionResults> PartitionMover::reassign(const KafkaSender*
 }
 
 ports::Task<kafka::PartitionResults> PartitionMover::confirm_log_dirs(
-    const KafkaSender* sender, std::vector<kafka::LogDirMove> moves) {
-  const auto refusal = co_await admit_change(sender, count_named_partitions(moves));
+    std::vector<kafka::LogDirMove> moves) {
+  const auto refusal = co_await admit_change(count_named_partitions(moves));
   if (refusal) co_return refuse_partitions(moves, refusal->error, refusal->message);
   Batch batch(context_);
   for (const kafka::LogDirMove& move : moves) {
@@ -197,12 +165,11 @@ ports::Task<std::vector<kafka::TopicPartitions>> PartitionMover::all_partitions(
   co_return topics;
 }
 
-ports::Task<kafka::PartitionResults> PartitionMover::elect(const KafkaSender* sender,
-                                                           kafka::ElectRequest request) {
+ports::Task<kafka::PartitionResults> PartitionMover::elect(kafka::ElectRequest request) {
   const bool is_of_all = !request.topics;
   std::vector<kafka::TopicPartitions> topics;
   if (request.topics) topics = std::move(*request.topics);
-  const auto refusal = co_await admit_change(sender, count_named_partitions(topics));
+  const auto refusal = co_await admit_change(count_named_partitions(topics));
   if (refusal) co_return refuse_partitions(topics, refusal->error, refusal->message);
   const kafka::ElectionType type = request.type;
   if (type != kafka::ElectionType::preferred && type != kafka::ElectionType::unclean) {
@@ -228,8 +195,7 @@ ports::Task<kafka::PartitionResults> PartitionMover::elect(const KafkaSender* se
   co_return batch.take();
 }
 
-ports::Task<std::vector<kafka::Reassignments::Topic>> PartitionMover::list_all(
-    const KafkaSender* sender) {
+ports::Task<std::vector<kafka::Reassignments::Topic>> PartitionMover::list_all() {
   const stream::ViewPtr view = context_.view();
   std::map<std::string, std::vector<kafka::Reassignments::Partition>> moving;
   Slice slice(context_.ports.executor);
@@ -237,7 +203,7 @@ ports::Task<std::vector<kafka::Reassignments::Topic>> PartitionMover::list_all(
     if (slice.is_full()) co_await slice.pause();
     const stream::StreamRow& row = *view->find((*next).key);
     const std::optional<std::string> topic = stream::topic_of(*view, row);
-    if (row.deleted || !topic || !may_see_transfers(sender, *topic)) continue;
+    if (row.deleted || !topic) continue;
     if (const auto partition = reassignment_of(row)) moving[*topic].push_back(*partition);
   }
   std::vector<kafka::Reassignments::Topic> topics;
@@ -246,8 +212,7 @@ ports::Task<std::vector<kafka::Reassignments::Topic>> PartitionMover::list_all(
   co_return topics;
 }
 
-ports::Task<kafka::Reassignments> PartitionMover::list(const KafkaSender* sender,
-                                                       kafka::ListReassignmentsRequest request) {
+ports::Task<kafka::Reassignments> PartitionMover::list(kafka::ListReassignmentsRequest request) {
   kafka::Reassignments response;
   const auto refusal = co_await sync();
   if (refusal) {
@@ -256,21 +221,12 @@ ports::Task<kafka::Reassignments> PartitionMover::list(const KafkaSender* sender
     co_return response;
   }
   if (!request.topics) {
-    response.topics = co_await list_all(sender);
+    response.topics = co_await list_all();
     co_return response;
   }
   const stream::ViewPtr view = context_.view();
   Slice slice(context_.ports.executor);
   for (const kafka::TopicPartitions& wanted : *request.topics) {
-    // The response has no errors for topics, and omitting one would mean that it is not moving.
-    if (!may_see_transfers(sender, wanted.name)) {
-      response.error = kafka::ErrorCode::cluster_authorization_failed;
-      response.message = fmt::format(
-          "listing reassignments of topic '{:.249}' needs the viewer grant or a grant on the topic",
-          wanted.name);
-      response.topics.clear();
-      break;
-    }
     kafka::Reassignments::Topic topic{wanted.name, {}};
     for (const std::int32_t index : wanted.partitions) {
       if (slice.is_full()) co_await slice.pause();

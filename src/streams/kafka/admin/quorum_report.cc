@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/partition_leaders.h"
 
 namespace drivers {
 namespace {
@@ -34,7 +34,7 @@ kafka::Quorum report_quorum(const stream::View& view, core::Life self, core::Wal
   kafka::Quorum quorum;
   if (request.topics.size() == 1 && request.topics.front() == metadata_log) {
     quorum.topics.push_back({metadata_log.name, {command_log_partition(view, self, now_ms)}});
-    quorum.nodes = KafkaService::brokers(view);
+    quorum.nodes = kafka_brokers(view);
     return quorum;
   }
   for (const kafka::TopicPartitions& wanted : request.topics) {

@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "streams/kafka/admin/admin_access.h"
-
 namespace drivers {
 namespace {
 
@@ -68,19 +66,6 @@ void add_acls_of(const permit::Token& token, const kafka::AclFilter& filter, kaf
   }
 }
 
-bool may_see_token(const KafkaSender* sender, std::string_view name) {
-  return sender_may(sender, Right::admin) || name == sender->name;
-}
-
-std::vector<const permit::Token*> visible_tokens(const KafkaSender* sender) {
-  std::vector<const permit::Token*> visible;
-  if (sender == nullptr || sender->tokens == nullptr) return visible;
-  for (const auto& [name, token] : *sender->tokens) {
-    if (may_see_token(sender, name)) visible.push_back(&token);
-  }
-  return visible;
-}
-
 kafka::ScramUsers::User scram_user(const permit::Token& token) {
   using Mechanism = kafka::ScramUsers::Mechanism;
   kafka::ScramUsers::User user{token.name};
@@ -89,48 +74,44 @@ kafka::ScramUsers::User scram_user(const permit::Token& token) {
   return user;
 }
 
-kafka::ScramUsers::User find_scram_user(const KafkaSender* sender, const std::string& name) {
-  // This check comes first, so that the error does not reveal whether the token exists.
-  if (!may_see_token(sender, name)) {
-    return {name, kafka::ErrorCode::cluster_authorization_failed,
-            "describing another user needs an access token with the admin grant"};
-  }
-  if (sender == nullptr || sender->tokens == nullptr) {
+kafka::ScramUsers::User find_scram_user(const permit::Tokens* tokens, const std::string& name) {
+  if (tokens == nullptr) {
     return {name, kafka::ErrorCode::resource_not_found,
             "this listener does not authenticate clients, so it has no users"};
   }
-  const auto token = sender->tokens->find(name);
-  if (token != sender->tokens->end()) return scram_user(token->second);
+  const auto token = tokens->find(name);
+  if (token != tokens->end()) return scram_user(token->second);
   return {name, kafka::ErrorCode::resource_not_found, "there is no access token with this name"};
 }
 
 }  // namespace
 
-kafka::Acls report_acls(const KafkaSender* sender, const kafka::AclFilter& filter) {
+kafka::Acls report_acls(const permit::Tokens* tokens, const kafka::AclFilter& filter) {
   kafka::Acls acls;
-  if (sender == nullptr) {
+  if (tokens == nullptr) {
     acls.error = kafka::ErrorCode::security_disabled;
     acls.message =
         "this listener does not authenticate clients, so no ACLs apply; `clouduler serve "
         "--require-token` enables authentication";
+    return acls;
   }
-  for (const permit::Token* token : visible_tokens(sender)) add_acls_of(*token, filter, acls);
+  for (const auto& [name, token] : *tokens) add_acls_of(token, filter, acls);
   return acls;
 }
 
-kafka::ScramUsers report_scram_users(const KafkaSender* sender,
+kafka::ScramUsers report_scram_users(const permit::Tokens* tokens,
                                      const kafka::ScramUsersRequest& request) {
   kafka::ScramUsers response;
-  if (request.users.empty()) {
-    for (const permit::Token* token : visible_tokens(sender)) {
-      response.users.push_back(scram_user(*token));
+  if (request.users.empty() && tokens != nullptr) {
+    for (const auto& [name, token] : *tokens) {
+      response.users.push_back(scram_user(token));
     }
   }
   std::map<std::string, int> counts;
   for (const std::string& name : request.users) ++counts[name];
   for (const auto& [name, count] : counts) {
     if (count == 1) {
-      response.users.push_back(find_scram_user(sender, name));
+      response.users.push_back(find_scram_user(tokens, name));
     } else {
       response.users.push_back(
           {name, kafka::ErrorCode::duplicate_resource, "the request names this user twice"});

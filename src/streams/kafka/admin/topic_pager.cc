@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "base/core/encoding/number.h"
-#include "streams/kafka/admin/admin_access.h"
-#include "streams/kafka/allowed_operations.h"
+#include "streams/kafka/partition_leaders.h"
 #include "streams/model/topic.h"
 #include "streams/protocol/kafka/sasl.h"
 
@@ -35,10 +34,9 @@ bool has_valid_cursor(const kafka::TopicPageRequest& request) {
           std::find(topics.begin(), topics.end(), request.cursor->topic) != topics.end());
 }
 
-TopicPager::TopicPager(const stream::View& view, const KafkaSender* sender,
-                       const kafka::TopicPageRequest& request)
+TopicPager::TopicPager(const stream::View& view, const kafka::TopicPageRequest& request)
     : view_(view),
-      sender_(sender),
+      is_visible_(request.is_visible),
       start_(request.cursor.value_or(kafka::TopicCursor{})),
       remaining_(static_cast<std::size_t>(
           std::clamp(request.partition_limit, 1, kafka::kMaxPagePartitions))) {}
@@ -46,7 +44,7 @@ TopicPager::TopicPager(const stream::View& view, const KafkaSender* sender,
 std::size_t TopicPager::add(const std::string& topic) {
   // As in Kafka, a page has only the denied topics that precede its end.
   if (topic < start_.topic || page_.next) return 0;
-  if (!sender_may(sender_, permit::Right::see, topic)) {
+  if (!is_visible_(topic)) {
     denied_.push_back(topic);
     return 0;
   }
@@ -58,7 +56,6 @@ std::size_t TopicPager::add(const std::string& topic) {
 std::size_t TopicPager::describe(const std::string& topic) {
   kafka::MetadataAnswer::Topic& described = page_.topics.emplace_back();
   described.name = topic;
-  described.operations = topic_operations(sender_, topic);
   const auto id = stream::id_of_topic(view_, topic);
   if (!id) {
     described.error = stream::is_topic_name(topic) ? kafka::ErrorCode::unknown_topic_or_partition
@@ -72,7 +69,7 @@ std::size_t TopicPager::describe(const std::string& topic) {
   const std::vector<stream::Partition> partitions = stream::partitions_of(view_, topic);
   std::size_t index = topic == start_.topic ? static_cast<std::size_t>(start_.partition) : 0;
   for (; index < partitions.size() && remaining_ > 0; ++index, --remaining_) {
-    const kafka::Leader leader = KafkaService::reported_leader(view_, *partitions[index].row);
+    const kafka::Leader leader = reported_leader(view_, *partitions[index].row);
     described.partitions.push_back({.index = static_cast<std::int32_t>(index),
                                     .leader = leader.id,
                                     .leader_epoch = leader.epoch});

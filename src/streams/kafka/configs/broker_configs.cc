@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/kafka/groups/group_shards.h"
 #include "streams/model/features.h"
 #include "streams/model/groups/consumer_group.h"
 
@@ -116,7 +116,7 @@ void add_group_entries(BrokerEntries& entries, const GroupOptions& groups) {
   entries.fixed("group.consumer.migration.policy", "disabled", ConfigType::string);
   const auto retention = std::chrono::duration_cast<std::chrono::minutes>(groups.offsets_kept);
   entries.fixed("offsets.retention.minutes", std::to_string(retention.count()));
-  entries.fixed("offsets.topic.num.partitions", std::to_string(GroupCoordinator::kStreams));
+  entries.fixed("offsets.topic.num.partitions", std::to_string(kGroupShards));
   entries.fixed("offsets.topic.replication.factor", "1", ConfigType::int16);
 }
 

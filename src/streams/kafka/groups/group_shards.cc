@@ -1,10 +1,14 @@
+#include "streams/kafka/groups/group_shards.h"
+
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/core/encoding/crc32c.h"
-#include "base/ports/concurrency.h"
-#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/kafka/partition_leaders.h"
 #include "streams/model/groups/classic_record.h"
+#include "streams/model/plan/time_plan.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/topic.h"
@@ -17,22 +21,20 @@ using kafka::ErrorCode;
 const char kType[] = "application/octet-stream";
 constexpr std::size_t kReadBytes = 4u << 20;
 constexpr std::size_t kRewrittenAtOnce = 500;  // Records of one batch.
-// Streams go all the time, and few of them with positions.
-constexpr core::Time kLeftoversLook = std::chrono::seconds(10);
 
 }  // namespace
 
-std::string GroupCoordinator::stream_name(std::size_t index) {
+std::string GroupShards::stream_name(std::size_t index) {
   return std::string(stream::kGroupStreams) + "/" + std::to_string(index);
 }
 
-std::size_t GroupCoordinator::index_of(const std::string& group) {
-  return core::crc32c(group) % kStreams;
+std::size_t GroupShards::index_of(const std::string& group) {
+  return core::crc32c(group) % kGroupShards;
 }
 
-ports::Task<bool> GroupCoordinator::make_streams() {
+ports::Task<bool> GroupShards::make_streams() {
   if (has_streams_) co_return true;
-  for (std::size_t index = 0; index < kStreams; ++index) {
+  for (std::size_t index = 0; index < kGroupShards; ++index) {
     const std::string name = stream_name(index);
     if (engine_.context().view()->names.find(name) != nullptr) continue;
     const auto made = co_await engine_.create_anywhere(name);
@@ -42,7 +44,7 @@ ports::Task<bool> GroupCoordinator::make_streams() {
   co_return true;
 }
 
-bool GroupCoordinator::is_mine(const Shard& shard) const {
+bool GroupShards::is_mine(const GroupShard& shard) const {
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = view->find(shard.stream);
   return !shard.is_gone && row != nullptr && !row->deleted &&
@@ -50,24 +52,18 @@ bool GroupCoordinator::is_mine(const Shard& shard) const {
          view->nodes.abandoned.size() == shard.rewinds;
 }
 
-void GroupCoordinator::drop(Shard& shard) {
-  shard.is_gone = true;
-  for (const auto& [name, entry] : shard.entries) entry->moved.notify_all();
-  shard.changed.notify_all();
-}
-
 /// elsewhere, unavailable: another node has it, or nobody yet.
-ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(std::size_t index) {
+ports::Task<core::Result<GroupShardPtr>> GroupShards::shard(std::size_t index) {
   for (;;) {
     if (is_ending_) co_return core::fail(core::Errc::elsewhere, "this node is shutting down");
-    ShardPtr& held = shards_[index];
+    GroupShardPtr& held = shards_[index];
     if (held && held->is_loaded && !is_mine(*held)) {
-      drop(*held);
+      held->drop();
       held.reset();
     }
     if (held && held->is_loaded) co_return held;
     if (held) {
-      const ShardPtr loading = held;
+      const GroupShardPtr loading = held;
       co_await loading->changed.wait();
       if (loading->is_gone)
         co_return core::fail(core::Errc::unavailable,
@@ -82,11 +78,11 @@ ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(st
     if (row->owner != engine_.context().life || row->transfer) {
       co_return core::fail(core::Errc::elsewhere, "another node is the coordinator of this group");
     }
-    held = std::make_shared<Shard>(row->name, engine_.context().ports.executor);
-    const ShardPtr loading = held;
+    held = std::make_shared<GroupShard>(row->name, engine_.context().ports.executor);
+    const GroupShardPtr loading = held;
     const auto loaded = co_await load(loading);
     if (!loaded) {
-      drop(*loading);
+      loading->drop();
       shards_[index].reset();
       co_return tl::unexpected<core::Error>(loaded.error());
     }
@@ -95,8 +91,8 @@ ports::Task<core::Result<GroupCoordinator::ShardPtr>> GroupCoordinator::shard(st
   }
 }
 
-ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& shard,
-                                                                 std::vector<std::string> values) {
+ports::Task<core::Result<core::Offset>> GroupShards::append(const GroupShard& shard,
+                                                            std::vector<std::string> values) {
   // The engine would wait for a stream that comes back, and put this behind what others wrote.
   if (shard.is_loaded && !is_mine(shard)) {
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
@@ -116,7 +112,7 @@ ports::Task<core::Result<core::Offset>> GroupCoordinator::append(const Shard& sh
 }
 
 /// Its own record first: with it the stream is this life's, and what is read then is all there is.
-ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
+ports::Task<core::Result<void>> GroupShards::load(GroupShardPtr shard) {
   shard->rewinds = engine_.context().view()->nodes.abandoned.size();
   const auto opening =
       stream::opening_of(*engine_.context().view(), engine_.context().life.node, shard->rewinds);
@@ -151,8 +147,8 @@ ports::Task<core::Result<void>> GroupCoordinator::load(ShardPtr shard) {
   co_return core::Result<void>{};
 }
 
-core::Result<void> GroupCoordinator::take_in(Shard& shard, stream::GroupReplay& replay,
-                                             const stream::ReadReply& read) {
+core::Result<void> GroupShards::take_in(GroupShard& shard, stream::GroupReplay& replay,
+                                        const stream::ReadReply& read) {
   for (const stream::BatchSlice& slice : read.slices) {
     std::string_view rest = slice.batches.view();
     while (!rest.empty()) {
@@ -173,9 +169,9 @@ core::Result<void> GroupCoordinator::take_in(Shard& shard, stream::GroupReplay& 
   return {};
 }
 
-void GroupCoordinator::restore_entries(Shard& shard) {
+void GroupShards::restore_entries(GroupShard& shard) {
   for (const auto& [name, stored] : shard.ledger.groups()) {
-    const auto entry = std::make_shared<Entry>(name, engine_.context().ports.executor);
+    const auto entry = std::make_shared<GroupEntry>(name, engine_.context().ports.executor);
     entry->used_ms = stored.used_ms;
     if (stored.classic) {
       entry->group = stream::group_of(*stored.classic, now());
@@ -188,15 +184,10 @@ void GroupCoordinator::restore_entries(Shard& shard) {
   }
 }
 
-bool GroupCoordinator::is_listed(const Shard& shard, const Entry& entry) {
-  const auto found = shard.entries.find(entry.group.name());
-  return found != shard.entries.end() && found->second.get() == &entry;
-}
-
 /// Makes a record durable and applies it to the ledger. Records are stored in the order of the
 /// calls. unavailable: the stream is not this node's any more.
-ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
-                                                        stream::GroupRecord record) {
+ports::Task<core::Result<void>> GroupShards::store(GroupShardPtr shard,
+                                                   stream::GroupRecord record) {
   AppendLine::Place place(shard->line, shard->stream);
   co_await place.turn();
   while (shard->is_rewriting && !shard->is_gone) co_await shard->changed.wait();
@@ -211,7 +202,7 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
   shard->records += 1;
   shard->changed.notify_all();
   // It may be in the stream and will not be in memory: only loading says what counts.
-  if (!stored && stored.error().code == core::Errc::unknown) drop(*shard);
+  if (!stored && stored.error().code == core::Errc::unknown) shard->drop();
   if (!stored) co_return tl::unexpected<core::Error>(stored.error());
   if (!is_mine(*shard))
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
@@ -220,7 +211,7 @@ ports::Task<core::Result<void>> GroupCoordinator::store(ShardPtr shard,
 
 /// Writes a snapshot of the ledger and trims the records before it, so that loading stays short.
 /// Nothing else is stored meanwhile.
-ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
+ports::Task<void> GroupShards::rewrite(GroupShardPtr shard) {
   shard->is_rewriting = true;
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
   std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
@@ -249,8 +240,8 @@ ports::Task<void> GroupCoordinator::rewrite(ShardPtr shard) {
   (void)co_await engine_.trim(shard->stream, *first);
 }
 
-ports::Task<GroupCoordinator::Found> GroupCoordinator::look_up(std::string group, bool may_create) {
-  Found found;
+ports::Task<FoundGroup> GroupShards::look_up(std::string group, bool may_create) {
+  FoundGroup found;
   if (group.empty()) {
     found.error = ErrorCode::invalid_group_id;
     co_return found;
@@ -262,9 +253,9 @@ ports::Task<GroupCoordinator::Found> GroupCoordinator::look_up(std::string group
     co_return found;
   }
   found.shard = *held;
-  EntryPtr& entry = found.shard->entries[group];
+  GroupEntryPtr& entry = found.shard->entries[group];
   if (!entry && may_create) {
-    entry = std::make_shared<Entry>(group, engine_.context().ports.executor);
+    entry = std::make_shared<GroupEntry>(group, engine_.context().ports.executor);
     entry->used_ms = wall_now();
   }
   found.entry = entry;
@@ -272,76 +263,126 @@ ports::Task<GroupCoordinator::Found> GroupCoordinator::look_up(std::string group
   co_return found;
 }
 
-/// Ends sessions, stores what became empty, forgets what is old.
-ports::Task<void> GroupCoordinator::look_after(ShardPtr shard) {
-  const std::map<std::string, EntryPtr> entries = shard->entries;
-  for (const auto& [name, entry] : entries) {
-    if (shard->is_gone) co_return;
-    if (!is_listed(*shard, *entry)) continue;
-    if (entry->consumers) {
-      co_await look_after_consumers(shard, entry);
-    } else if (entry->group.tick(now())) {
-      entry->moved.notify_all();
-    }
-    const bool is_empty =
-        !entry->has_members() && entry->group.state() == stream::GroupState::empty;
-    if (!is_empty) entry->used_ms = wall_now();
-    const bool is_new = !entry->consumers && entry->group.generation() != entry->stored_generation;
-    if (is_empty && is_new && !entry->is_storing) {
-      entry->is_storing = true;
-      const std::int32_t generation = entry->group.generation();
-      const auto done = co_await store(shard, stream::record_of(entry->group, wall_now()));
-      entry->is_storing = false;
-      if (done) entry->stored_generation = generation;
-    }
-    if (!shard->lost.unreadable.empty()) continue;  // The group may have been used since.
-    const auto age_ms = wall_now() - entry->used_ms;
-    const auto kept_ms =
-        std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
-    const bool is_old = is_deserted(*entry) && age_ms > kept_ms.count() &&
-                        !shard->ledger.offsets(name).has_transactions();
-    if (is_old && is_listed(*shard, *entry)) (void)co_await remove_group(shard, name);
-  }
-  // A removal or a snapshot would supersede the records that a repair brings back.
-  if (!shard->lost.unreadable.empty()) co_return;
-  const stream::ViewPtr view = engine_.context().view();
-  const std::uint64_t removals = raw(view->next_stream) - view->streams.size();
-  if (shard->removals != removals && now() >= shard->leftovers_look && !shard->is_gone) {
-    shard->removals = removals;
-    shard->leftovers_look = now() + kLeftoversLook;
-    co_await forget_leftovers(shard);
-  }
-  const bool is_long =
-      shard->records > options_.snapshot_records && shard->records > 4 * shard->entries.size();
-  const bool is_due = is_long || shard->has_corrections;
-  if (is_due && !shard->is_rewriting && !shard->is_gone) co_await rewrite(shard);
-}
-
-ports::Task<void> GroupCoordinator::run_groups() {
-  constexpr core::Time kInterval = std::chrono::milliseconds(200);
-  ports::Timers& timers = engine_.context().ports.timers;
-  while (!is_ending_) {
-    const core::Time wake = timers.now() + kInterval;
-    co_await ports::first_of(ending_.wait(), timers.sleep_until(wake));
-    for (std::size_t index = 0; index < kStreams && !is_ending_; ++index) {
-      const ShardPtr held = shards_[index];
-      if (!held || !held->is_loaded) continue;
-      if (!is_mine(*held) || needs_reload(*held)) {
-        drop(*held);
-        shards_[index].reset();
-        continue;
-      }
-      co_await look_after(held);
-    }
-  }
-}
-
-void GroupCoordinator::end() {
+void GroupShards::end() {
   is_ending_ = true;
-  ending_.notify_all();
-  for (const ShardPtr& held : shards_) {
-    if (held) drop(*held);
+  for (const GroupShardPtr& held : shards_) {
+    if (held) held->drop();
   }
+}
+
+ports::Task<core::Result<std::vector<GroupShardPtr>>> GroupShards::own_shards() {
+  std::vector<GroupShardPtr> own;
+  for (std::size_t index = 0; index < kGroupShards; ++index) {
+    auto held = co_await shard(index);
+    if (held) {
+      own.push_back(std::move(*held));
+      continue;
+    }
+    const core::Errc code = held.error().code;
+    const bool is_others = code == core::Errc::elsewhere || code == core::Errc::not_found;
+    if (!is_others) co_return core::fail(core::Errc::unavailable, held.error().context);
+  }
+  co_return own;
+}
+
+ports::Task<core::Result<void>> GroupShards::remove_group(GroupShardPtr shard, std::string name) {
+  const auto removed = shard->entries.extract(name);
+  shard->lost_groups.erase(name);
+  stream::GroupRecord removal = stream::StoredRemoval{name};
+  const auto done = co_await store(shard, std::move(removal));
+  if (!done && !removed.empty()) shard->entries.try_emplace(name, removed.mapped());
+  co_return done;
+}
+
+stream::ConsumerGroup::FindTopics GroupShards::finder() const {
+  return [this](const stream::TopicWishes& wishes) {
+    return stream::find_topics(*engine_.context().view(), wishes);
+  };
+}
+
+stream::ConsumerTimes GroupShards::times_of(const std::string& group) const {
+  const stream::ViewPtr view = engine_.context().view();
+  return stream::consumer_times(view->group_configs.find(group), limits_);
+}
+
+ports::Task<std::optional<core::StreamId>> GroupShards::stream_of(std::string group) {
+  if (group.empty() || !co_await make_streams()) co_return std::nullopt;
+  const core::StreamId* id = engine_.context().view()->names.find(stream_name(index_of(group)));
+  co_return id == nullptr ? std::nullopt : std::optional(*id);
+}
+
+ports::Task<std::vector<kafka::Coordinator>> GroupShards::find(
+    kafka::FindCoordinatorRequest request) {
+  std::vector<kafka::Coordinator> found;
+  const bool there_are_streams = co_await make_streams();
+  for (const std::string& key : request.keys) {
+    kafka::Coordinator one;
+    one.key = key;
+    if (key.empty()) {
+      one.error = ErrorCode::invalid_group_id;
+    } else if (!there_are_streams) {
+      one.error = ErrorCode::coordinator_not_available;
+    } else {
+      const stream::ViewPtr view = engine_.context().view();
+      const stream::StreamRow* row = view->find(stream_name(index_of(key)));
+      const std::int32_t leader = row == nullptr ? -1 : serving_leader(*view, *row).id;
+      one.error = ErrorCode::coordinator_not_available;
+      for (const kafka::Broker& broker : kafka_brokers(*view)) {
+        if (broker.id != leader) continue;
+        one.error = ErrorCode::none;
+        one.node = broker;
+      }
+    }
+    found.push_back(std::move(one));
+  }
+  co_return found;
+}
+
+/// Returns the offset at which a load continues after a read from `from` returned no records.
+core::Result<core::Offset> GroupShards::skip_unreadable(
+    GroupShard& shard, core::Offset from, const core::Result<stream::ReadReply>& read) {
+  const EngineContext& context = engine_.context();
+  const stream::ViewPtr view = context.view();
+  const core::StreamId* id = view->names.find(shard.stream);
+  const auto run = id == nullptr ? std::nullopt : stream::stored_run_at(*view, *id, from);
+  const bool is_corrupt = !read && read.error().code == core::Errc::corrupt;
+  if (run && run->extent.is_lost()) {
+    shard.lost.abandoned_ms = wall_now();
+  } else if (run && is_corrupt && context.blocks.damaged().affects(*id, run->extent)) {
+    shard.lost.unreadable.push_back(run->extent);
+  } else if (read) {
+    return core::fail(core::Errc::unavailable, "the internal consumer group stream cannot be read");
+  } else {
+    return tl::unexpected<core::Error>(read.error());
+  }
+  stream::discard_staged_offsets(shard.ledger);
+  context.log_line(fmt::format(
+      "consumer groups may have lost committed offsets: records {} to {} of {} {}; its groups "
+      "resume at their last readable offsets, or else at the start of each partition",
+      from, run->end - 1, shard.stream,
+      run->extent.is_lost() ? "were abandoned" : "are unreadable"));
+  return run->end;
+}
+
+/// Whether records that the load skipped have been repaired or abandoned since.
+bool GroupShards::needs_reload(const GroupShard& shard) const {
+  const EngineContext& context = engine_.context();
+  return std::ranges::any_of(shard.lost.unreadable, [&](const stream::Extent& extent) {
+    const core::StreamId* id = context.view()->names.find(shard.stream);
+    if (id == nullptr) return true;
+    const auto run = stream::stored_run_at(*context.view(), *id, extent.end - 1);
+    return !run || run->extent != extent || !context.blocks.damaged().affects(*id, extent);
+  });
+}
+
+GroupShardPtr GroupShards::keep_if_current(std::size_t index) {
+  GroupShardPtr& held = shards_[index];
+  if (!held || !held->is_loaded) return nullptr;
+  if (!is_mine(*held) || needs_reload(*held)) {
+    held->drop();
+    held.reset();
+  }
+  return held;
 }
 
 }  // namespace drivers

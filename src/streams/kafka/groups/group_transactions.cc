@@ -1,8 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/ports/concurrency.h"
-#include "streams/kafka/groups/group_coordinator.h"
+#include "streams/kafka/groups/group_commits.h"
 #include "streams/model/state/participation.h"
 #include "streams/model/topic.h"
 
@@ -13,21 +12,9 @@ namespace drivers {
 
 using kafka::ErrorCode;
 
-ports::Task<void> GroupCoordinator::run() {
-  MarkerKeeper keeper(engine_.context(), stream::MarkerKind::groups,
-                      [this](stream::MarkerDebt debt) { return end_transaction(std::move(debt)); });
-  co_await ports::first_of(run_groups(), keeper.run());
-}
-
-ports::Task<std::optional<core::StreamId>> GroupCoordinator::stream_of(std::string group) {
-  if (group.empty() || !co_await make_streams()) co_return std::nullopt;
-  const core::StreamId* id = engine_.context().view()->names.find(stream_name(index_of(group)));
-  co_return id == nullptr ? std::nullopt : std::optional(*id);
-}
-
 /// Whether the producer may commit positions here, by what this node knows.
-ErrorCode GroupCoordinator::standing_of(const Shard& shard,
-                                        const kafka::TransactionalProducer& who) const {
+ErrorCode GroupCommits::standing_of(const GroupShard& shard,
+                                    const kafka::TransactionalProducer& who) const {
   const stream::ViewPtr view = engine_.context().view();
   const core::StreamId* stream = view->names.find(shard.stream);
   const auto producer = static_cast<std::uint64_t>(who.id);
@@ -41,15 +28,16 @@ ErrorCode GroupCoordinator::standing_of(const Shard& shard,
   return has_part ? ErrorCode::none : ErrorCode::invalid_txn_state;
 }
 
-ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
+ports::Task<kafka::OffsetCommitAnswer> GroupCommits::commit_in_transaction(
     kafka::TransactionOffsetsRequest request) {
   const kafka::OffsetCommitRequest& commit = request.commit;
-  Found found = co_await look_up(commit.group, true);
+  FoundGroup found = co_await shards_.look_up(commit.group, true);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
     // Another node may have heard of the transaction a moment ago.
     const auto heard = co_await engine_.context().ports.proposer.sync();
-    found = co_await look_up(commit.group, true);  // The group may have been deleted meanwhile.
+    found =
+        co_await shards_.look_up(commit.group, true);  // The group may have been deleted meanwhile.
     error = heard ? found.error : ErrorCode::coordinator_not_available;
   }
   // From here to the log nothing may come between: the end of the transaction is behind it there,
@@ -69,7 +57,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   }
   if (error == ErrorCode::none) error = standing_of(*found.shard, request.producer);
   stream::StoredPending record{static_cast<std::uint64_t>(request.producer.id),
-                               {commit.group, {}, wall_now()}};
+                               {commit.group, {}, shards_.wall_now()}};
   kafka::OffsetCommitAnswer answer = answer_to(commit, error, record.commit.offsets);
   if (error != ErrorCode::none || record.commit.offsets.empty()) co_return answer;
   found.shard->pending_in_flight += 1;
@@ -81,21 +69,21 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit_in_transaction(
   co_return answer;
 }
 
-ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::MarkerDebt debt) {
+ports::Task<core::Result<void>> GroupCommits::end_transaction(stream::MarkerDebt debt) {
   const stream::ViewPtr view = engine_.context().view();
   const stream::StreamRow* row = view->find(debt.stream);
   if (row == nullptr)
     co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
   const std::string name = row->name;
   std::size_t index = 0;
-  while (index < kStreams && stream_name(index) != name) ++index;
-  if (index == kStreams) co_return core::Result<void>{};  // Of no group that anybody can have.
-  CO_TRY(const ShardPtr held, co_await shard(index));
+  while (index < kGroupShards && GroupShards::stream_name(index) != name) ++index;
+  if (index == kGroupShards) co_return core::Result<void>{};  // Of no group that anybody can have.
+  CO_TRY(const GroupShardPtr held, co_await shards_.shard(index));
   while ((held->pending_in_flight > 0 || held->is_rewriting) && !held->is_gone) {
     co_await held->changed.wait();
   }
   // Then the stream may have positions that are not in memory.
-  if (!is_mine(*held))
+  if (!shards_.is_mine(*held))
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
@@ -104,7 +92,7 @@ ports::Task<core::Result<void>> GroupCoordinator::end_transaction(stream::Marker
       held->ledger.has_transaction(producer) || !held->lost.unreadable.empty();
   if (!may_have_offsets) co_return core::Result<void>{};
   stream::GroupRecord record = stream::StoredOutcome{producer, debt.marker.commits};
-  co_return co_await store(held, std::move(record));
+  co_return co_await shards_.store(held, std::move(record));
 }
 
 }  // namespace drivers

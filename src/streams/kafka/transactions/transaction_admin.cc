@@ -4,7 +4,7 @@
 
 #include "base/core/encoding/crc32c.h"
 #include "base/core/encoding/number.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/partition_leaders.h"
 #include "streams/kafka/transactions/transaction_coordinator.h"
 #include "streams/model/features.h"
 #include "streams/model/topic.h"
@@ -68,7 +68,7 @@ const kafka::Broker* coordinator_of(const std::vector<kafka::Broker>& brokers,
 ports::Task<std::vector<kafka::Coordinator>> TransactionCoordinator::find(
     kafka::FindCoordinatorRequest request) {
   std::vector<kafka::Coordinator> found;
-  const std::vector<kafka::Broker> brokers = KafkaService::brokers(*view());
+  const std::vector<kafka::Broker> brokers = kafka_brokers(*view());
   for (const std::string& name : request.keys) {
     kafka::Coordinator one;
     one.key = name;
@@ -119,7 +119,7 @@ ports::Task<kafka::ListedTransactions> TransactionCoordinator::list(
   const auto self = static_cast<std::int32_t>(raw(engine_.context().life.node));
   const core::WallMs now_ms = engine_.context().now_ms();
   const stream::ViewPtr now = view();
-  const std::vector<kafka::Broker> brokers = KafkaService::brokers(*now);
+  const std::vector<kafka::Broker> brokers = kafka_brokers(*now);
   for (const auto& [id, row] : now->transactions) {
     const kafka::Broker* node = coordinator_of(brokers, row.name);
     if (node == nullptr || node->id != self) continue;

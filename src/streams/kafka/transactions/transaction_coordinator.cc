@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
-#include "streams/kafka/kafka_service.h"
 #include "streams/model/features.h"
+#include "streams/model/topic.h"
 
 namespace drivers {
 
@@ -196,7 +196,7 @@ ports::Task<std::vector<kafka::OffsetCommitAnswer::Topic>> TransactionCoordinato
 }
 
 ports::Task<ErrorCode> TransactionCoordinator::join_offsets(kafka::AddOffsetsRequest request) {
-  const auto stream = co_await groups_.stream_of(request.group);
+  const auto stream = co_await groups_.shards.stream_of(request.group);
   if (!stream) co_return ErrorCode::coordinator_not_available;
   std::vector<core::StreamId> streams{*stream};
   co_return co_await join_streams(std::move(request.producer), std::move(streams));

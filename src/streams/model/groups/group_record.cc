@@ -7,21 +7,22 @@
 namespace stream {
 namespace {
 
-constexpr char kVersion = 1;
+constexpr char kGroupRecordVersion = 1;
 
 }  // namespace
 
 std::string encode_group_record(const GroupRecord& record) {
-  return std::string(1, kVersion) + core::encoded(record);
+  return std::string(1, kGroupRecordVersion) + core::encoded(record);
 }
 
 core::Result<GroupRecord> decode_group_record(std::string_view bytes) {
   if (bytes.empty()) return core::fail(core::Errc::corrupt, "consumer group record is empty");
-  if (bytes.front() != kVersion) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("consumer group record has unsupported format version {}; this "
-                                  "release reads version {}",
-                                  static_cast<int>(bytes.front()), static_cast<int>(kVersion)));
+  if (bytes.front() != kGroupRecordVersion) {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("consumer group record has unsupported format version {}; this "
+                    "release reads version {}",
+                    static_cast<int>(bytes.front()), static_cast<int>(kGroupRecordVersion)));
   }
   return core::decoded<GroupRecord>(bytes.substr(1));
 }

@@ -42,14 +42,14 @@ std::string quoted_setting(std::string_view text) {
   return fmt::format("'{}{}'", text.substr(0, end), is_long ? "..." : "");
 }
 
-tl::unexpected<core::Error> must_be(std::string rule) {
+tl::unexpected<core::Error> group_setting_must_be(std::string rule) {
   return core::fail(core::Errc::invalid, std::move(rule));
 }
 
 core::Result<std::string> canonical_number(const GroupSetting& setting, std::string_view text) {
   const auto number = parse_config_long(text);
   if (number && *number >= setting.min && *number <= setting.max) return std::to_string(*number);
-  return must_be(fmt::format("an integer from {} to {}", setting.min, setting.max));
+  return group_setting_must_be(fmt::format("an integer from {} to {}", setting.min, setting.max));
 }
 
 core::Result<std::string> canonical_list(std::string_view text) {
@@ -57,7 +57,7 @@ core::Result<std::string> canonical_list(std::string_view text) {
   std::set<std::string_view> seen;
   for (const std::string_view item : split_config_list(text)) {
     if (item.empty() || !seen.insert(item).second) {
-      return must_be("a comma-separated list without empty or duplicate items");
+      return group_setting_must_be("a comma-separated list without empty or duplicate items");
     }
     list.append(list.empty() ? "" : ",").append(item);
   }
@@ -76,14 +76,15 @@ core::Result<std::string> canonical_text(std::string_view name, std::string_view
   constexpr std::string_view kByDuration = "by_duration:";
   if (name == "share.auto.offset.reset" && text != "latest" && text != "earliest" &&
       !(text.starts_with(kByDuration) && is_iso_duration(text.substr(kByDuration.size())))) {
-    return must_be("latest, earliest or by_duration: followed by a duration such as PT1H");
+    return group_setting_must_be(
+        "latest, earliest or by_duration: followed by a duration such as PT1H");
   }
   if (name == "share.isolation.level" && text != "read_committed" && text != "read_uncommitted") {
-    return must_be("read_committed or read_uncommitted");
+    return group_setting_must_be("read_committed or read_uncommitted");
   }
-  if (name == "streams.assignor.name" && text != "sticky") return must_be("sticky");
+  if (name == "streams.assignor.name" && text != "sticky") return group_setting_must_be("sticky");
   if (name == "errors.deadletterqueue.topic.name" && text.starts_with("__")) {
-    return must_be("a name that does not start with __");
+    return group_setting_must_be("a name that does not start with __");
   }
   return std::string(text);
 }
@@ -91,7 +92,7 @@ core::Result<std::string> canonical_text(std::string_view name, std::string_view
 /// invalid: the context completes "must be".
 core::Result<std::string> canonical_value(const GroupSetting& setting, std::string_view value) {
   if (value.size() > kMaxSettingBytes) {
-    return must_be(fmt::format("at most {} bytes long", kMaxSettingBytes));
+    return group_setting_must_be(fmt::format("at most {} bytes long", kMaxSettingBytes));
   }
   const std::string_view text = trim_config(value);
   switch (setting.type) {
@@ -102,7 +103,7 @@ core::Result<std::string> canonical_value(const GroupSetting& setting, std::stri
     case GroupSettingType::boolean: break;
   }
   const std::optional<bool> is_on = parse_config_boolean(text);
-  if (!is_on) return must_be("true or false");
+  if (!is_on) return group_setting_must_be("true or false");
   return std::string(*is_on ? "true" : "false");
 }
 

@@ -11,6 +11,7 @@
 
 namespace kafka {
 
+/// The keys that the client and the codecs refer to. The server's table of APIs does not need them.
 enum class ApiKey : std::int16_t {
   produce = 0,
   fetch = 1,
@@ -20,59 +21,35 @@ enum class ApiKey : std::int16_t {
   offset_fetch = 9,
   find_coordinator = 10,
   join_group = 11,
-  heartbeat = 12,
-  leave_group = 13,
-  sync_group = 14,
   describe_groups = 15,
   list_groups = 16,
   api_versions = 18,
   create_topics = 19,
   delete_topics = 20,
-  delete_records = 21,
   init_producer_id = 22,
-  offset_for_leader_epoch = 23,
   add_partitions_to_txn = 24,
-  add_offsets_to_txn = 25,
   end_txn = 26,
   txn_offset_commit = 28,
-  describe_acls = 29,
   describe_configs = 32,
-  alter_configs = 33,
-  alter_replica_log_dirs = 34,
-  describe_log_dirs = 35,
-  create_partitions = 37,
   delete_groups = 42,
-  elect_leaders = 43,
   incremental_alter_configs = 44,
-  alter_partition_reassignments = 45,
-  list_partition_reassignments = 46,
-  offset_delete = 47,
-  describe_client_quotas = 48,
-  describe_user_scram_credentials = 50,
-  describe_quorum = 55,
-  describe_cluster = 60,
-  describe_producers = 61,
-  describe_transactions = 65,
   list_transactions = 66,
   consumer_group_heartbeat = 68,
   consumer_group_describe = 69,
-  list_config_resources = 74,
-  describe_topic_partitions = 75,
 };
 
-/// What this server speaks of an API.
+/// The versions of an API that a server supports.
 struct Api {
-  ApiKey key;
-  std::int16_t oldest;  // As it is advertised; `served` says what is really answered.
+  std::int16_t key;
+  const char* name;     // For messages and metrics.
+  std::int16_t oldest;  // The oldest version that is advertised.
   std::int16_t newest;
-  std::int16_t flexible;  // The first version with compact lengths and tagged fields.
-  std::int16_t served;    // The oldest version that is answered.
-  const char* name;       // For people and metrics.
+  std::int16_t flexible;         // The first version with compact lengths and tagged fields.
+  std::int16_t served = oldest;  // The oldest version that is accepted.
 };
 
-/// All of them, by key.
-std::span<const Api> apis();
-const Api* find_api(std::int16_t key);
+/// Returns null if no API has the key.
+const Api* find_api(std::span<const Api> apis, std::int16_t key);
 
 struct RequestHeader {
   std::int16_t key = 0;
@@ -92,7 +69,7 @@ struct ReadHeader {
   RequestHeader header;
   std::string_view rest;
 };
-core::Result<ReadHeader> read_header(std::string_view frame);
+core::Result<ReadHeader> read_header(std::string_view frame, std::span<const Api> apis);
 
 /// What every answer begins with.
 void write_header(Writer& out, const RequestHeader& header);

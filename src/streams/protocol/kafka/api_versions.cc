@@ -5,10 +5,10 @@
 namespace kafka {
 namespace {
 
-void write_ranges(Writer& out) {
-  out.array(apis().size());
-  for (const Api& api : apis()) {
-    out.i16(static_cast<std::int16_t>(api.key));
+void write_ranges(Writer& out, std::span<const Api> apis) {
+  out.array(apis.size());
+  for (const Api& api : apis) {
+    out.i16(api.key);
     out.i16(api.oldest);
     out.i16(api.newest);
     out.end_struct();
@@ -26,18 +26,18 @@ core::Result<void> check_api_versions(std::string_view body, const RequestHeader
   return in.finish();
 }
 
-void write_api_versions(Writer& out, std::int16_t version) {
+void write_api_versions(Writer& out, std::int16_t version, std::span<const Api> apis) {
   out.i16(0);
-  write_ranges(out);
+  write_ranges(out, apis);
   if (version >= 1) out.i32(0);
   out.end_struct();
 }
 
-std::string unknown_api_version(std::int32_t correlation) {
+std::string unknown_api_version(std::int32_t correlation, std::span<const Api> apis) {
   Writer out(false);
   out.i32(correlation);
   out.i16(static_cast<std::int16_t>(ErrorCode::unsupported_version));
-  write_ranges(out);
+  write_ranges(out, apis);
   return out.take();
 }
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "streams/kafka/api/special_rules.h"
 #include "streams/protocol/kafka/sasl.h"
 
 namespace drivers {
@@ -31,14 +32,24 @@ class TokenReportsTest : public testing::Test {
     const permit::Token& token = tokens.at(name);
     return {token.grants, refusals, token.name, &tokens};
   }
-  std::set<std::string> principals(const std::string& name, const kafka::AclFilter& filter = {}) {
+  std::set<std::string> principals(const std::string& name, kafka::AclFilter filter = {}) {
     const KafkaSender caller = sender(name);
-    const kafka::Acls acls = report_acls(&caller, filter);
+    rule::Check check{caller};
+    kafka::Acls acls;
+    if (rule::OwnAcls::admit(check, filter, acls)) acls = report_acls(&tokens, filter);
     std::set<std::string> found;
     for (const auto& [resource, entries] : acls.entries) {
       for (const kafka::AclEntry& entry : entries) found.insert(entry.principal);
     }
     return found;
+  }
+  kafka::ScramUsers scram_users(const KafkaSender& caller, kafka::ScramUsersRequest request) {
+    rule::Check check{caller};
+    kafka::ScramUsers users;
+    EXPECT_TRUE(rule::OwnUser::admit(check, request, users));
+    users = report_scram_users(&tokens, request);
+    rule::OwnUser::filter(check, users);
+    return users;
   }
 
   permit::Tokens tokens;
@@ -84,13 +95,13 @@ TEST_F(TokenReportsTest, TheAclsAllowExactlyTheOperationsThatTheGrantsAllow) {
 
 TEST_F(TokenReportsTest, ScramUsersDoNotRevealWhetherAnotherTokenExists) {
   const KafkaSender app = sender("app");
-  const kafka::ScramUsers named = report_scram_users(&app, {{"none", "root"}});
+  const kafka::ScramUsers named = scram_users(app, {{"none", "root"}});
   ASSERT_EQ(named.users.size(), 2U);
   for (const auto& user : named.users) {
     EXPECT_EQ(user.error, ErrorCode::cluster_authorization_failed);
     EXPECT_TRUE(user.credentials.empty());
   }
-  const kafka::ScramUsers all = report_scram_users(&app, {});
+  const kafka::ScramUsers all = scram_users(app, {});
   ASSERT_EQ(all.users.size(), 1U);
   EXPECT_EQ(all.users[0].name, "app");
 }
@@ -99,8 +110,8 @@ TEST_F(TokenReportsTest, AnAdminSeesTheMechanismsOfEveryToken) {
   using Credential = kafka::ScramUsers::Credential;
   using Mechanism = kafka::ScramUsers::Mechanism;
   const KafkaSender root = sender("root");
-  EXPECT_EQ(report_scram_users(&root, {}).users.size(), 4U);
-  const kafka::ScramUsers named = report_scram_users(&root, {{"app", "none", "ops", "ops"}});
+  EXPECT_EQ(scram_users(root, {}).users.size(), 4U);
+  const kafka::ScramUsers named = scram_users(root, {{"app", "none", "ops", "ops"}});
   ASSERT_EQ(named.users.size(), 3U);
   EXPECT_EQ(named.users[0].credentials,
             (std::vector<Credential>{{Mechanism::sha256, 4096}, {Mechanism::sha512, 8192}}));
@@ -117,11 +128,12 @@ TEST_F(TokenReportsTest, AListenerWithoutAuthenticationRevealsNoTokens) {
 
 TEST_F(TokenReportsTest, GroupConfigsNeedManageAndLogLevelsNeedOperator) {
   const auto denied = [this](const std::string& token, kafka::ConfigKind kind, const char* name) {
-    KafkaJudge judge(tokens.at(token).grants, std::make_shared<const stream::View>());
+    const KafkaSender caller = sender(token);
+    rule::Check check{caller};
     kafka::AlterConfigsRequest request;
     request.resources.push_back({static_cast<std::int8_t>(kind), name, {}});
     std::vector<kafka::AlteredResource> response;
-    judge.withhold(request, response);
+    rule::AlterConfigs::admit(check, request, response);
     EXPECT_EQ(request.resources.size() + response.size(), 1U);
     return response.empty() ? ErrorCode::none : response[0].error;
   };

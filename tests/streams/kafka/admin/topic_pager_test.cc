@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "streams/kafka/admin/topic_scan.h"
+#include "streams/kafka/api/special_rules.h"
 #include "streams/model/topic.h"
 #include "streams/protocol/kafka/sasl.h"
 #include "tests/streams/model/balance/balance_world.h"
@@ -30,9 +31,14 @@ class TopicPagerTest : public testing::Test, public stream::BalanceWorld {
     return scan.take();
   }
 
-  kafka::TopicPage page(const kafka::TopicPageRequest& request,
+  kafka::TopicPage page(kafka::TopicPageRequest request,
                         const KafkaSender* sender = nullptr) const {
-    TopicPager pager(view, sender, request);
+    if (sender != nullptr) {
+      rule::Check check{*sender};
+      kafka::TopicPage denied;
+      EXPECT_TRUE(rule::TopicPage::admit(check, request, denied));
+    }
+    TopicPager pager(view, request);
     const std::string from = request.cursor ? request.cursor->topic : "";
     const Names topics =
         request.topics.empty() ? scan(from, pager.topics_needed()) : request.topics;

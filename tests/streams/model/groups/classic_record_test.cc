@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-const GroupLimits kLimits{.initial_delay = seconds(0)};
+const GroupLimits kGroupLimits{.initial_delay = seconds(0)};
 constexpr core::Time kSession = seconds(10);
 
 JoinRequest join_of(const std::string& fresh_id, std::vector<GroupProtocol> protocols) {
@@ -29,19 +29,19 @@ JoinRequest join_of(const std::string& fresh_id, std::vector<GroupProtocol> prot
   return request;
 }
 
-Group reloaded(const Group& group, core::Time now) {
+Group reloaded_group(const Group& group, core::Time now) {
   const std::string bytes = encode_group_record(record_of(group, 5));
   return group_of(std::get<StoredGroup>(decode_group_record(bytes).value()), now);
 }
 
 TEST(ClassicRecordTest, AMemberStillSupportsItsOtherProtocolsAfterAReload) {
   Group group("g");
-  (void)group.join(join_of("a", {{"range", "one"}, {"sticky", "two"}}), {}, kLimits);
+  (void)group.join(join_of("a", {{"range", "one"}, {"sticky", "two"}}), {}, kGroupLimits);
   ASSERT_TRUE(group.tick({}));
   group.assign({{"a", "all"}}, {});
   const std::string bytes = encode_group_record(record_of(group, 5));
   EXPECT_EQ(tests::golden("streams/group_records_1_member_extensions.bin", bytes), bytes);
-  EXPECT_EQ(reloaded(group, {}).join(join_of("b", {{"sticky", ""}}), {}, kLimits).error,
+  EXPECT_EQ(reloaded_group(group, {}).join(join_of("b", {{"sticky", ""}}), {}, kGroupLimits).error,
             GroupError::none);
 }
 
@@ -77,7 +77,7 @@ class ClassicHistory {
     const bool is_stored =
         live_.state() == GroupState::stable || live_.state() == GroupState::empty;
     if (is_stored && random_.chance(30)) {
-      copy_ = reloaded(live_, now_);
+      copy_ = reloaded_group(live_, now_);
       if (live_.members().size() > 1) shared_reloads += 1;
     }
     expect_equal();
@@ -108,7 +108,7 @@ class ClassicHistory {
 
   void join(const JoinRequest& request) {
     both([&](Group& group) {
-      const JoinVerdict verdict = group.join(request, now_, kLimits);
+      const JoinVerdict verdict = group.join(request, now_, kGroupLimits);
       return std::tuple(verdict.error, verdict.member, verdict.is_waiting, verdict.is_replaced);
     });
   }

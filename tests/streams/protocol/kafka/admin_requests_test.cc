@@ -91,7 +91,7 @@ TEST(AdminRequestsTest, AMovingPartitionHasBothNodesAsReplicas) {
 
 TEST(AdminRequestsTest, ConfigResourcesDefaultToClientMetricsInVersion0AndToAllTypesLater) {
   const auto old = read_config_resources(std::string(1, '\0'), flexible_header(0));
-  EXPECT_THAT(old.value().types, ElementsAre(ConfigResourceType::client_metrics));
+  EXPECT_THAT(old.value().types, ElementsAre(ConfigKind::client_metrics));
   const auto all = read_config_resources(std::string("\1\0", 2), flexible_header(1));
   EXPECT_EQ(all.value().types.size(), 5U);
   EXPECT_TRUE(has_known_types(*all));

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "streams/kafka/api/api_table.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/protocol/kafka/client/batch.h"
@@ -18,7 +19,7 @@ namespace {
 /// As the server gets it: its header read, its length checked.
 struct Arrived {
   explicit Arrived(const Question& question) : frame(frame_of(question, 7).substr(4)) {
-    const auto read = read_header(frame);
+    const auto read = read_header(frame, drivers::kafka_apis());
     EXPECT_TRUE(read && read->header.is_supported);
     if (read) header = read->header;
     if (read) body = read->rest;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "streams/kafka/api/api_table.h"
 #include "streams/protocol/kafka/client/groups.h"
 
 namespace kafka {
@@ -9,7 +10,8 @@ namespace {
 
 RequestHeader header_of(std::int16_t version) {
   RequestHeader header;
-  header.api = find_api(static_cast<std::int16_t>(ApiKey::consumer_group_heartbeat));
+  header.api =
+      find_api(drivers::kafka_apis(), static_cast<std::int16_t>(ApiKey::consumer_group_heartbeat));
   header.version = version;
   header.flexible = true;
   return header;

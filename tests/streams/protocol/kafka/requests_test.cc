@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "streams/kafka/api/api_table.h"
 #include "streams/protocol/kafka/api.h"
 #include "streams/protocol/kafka/api_versions.h"
 #include "streams/protocol/kafka/fetch.h"
@@ -46,7 +47,7 @@ constexpr std::string_view kMetadataOfNone = "0003000c00000002000772646b61666b61
 
 TEST(RequestsTest, AClientsHeaderIsRead) {
   const std::string frame = from_hex(kApiVersions);
-  const auto read = read_header(frame);
+  const auto read = read_header(frame, drivers::kafka_apis());
   ASSERT_TRUE(read);
   EXPECT_TRUE(read->header.is_supported);
   EXPECT_EQ(read->header.version, 3);
@@ -57,14 +58,14 @@ TEST(RequestsTest, AClientsHeaderIsRead) {
 
 TEST(RequestsTest, MetadataIsAskedOfAllTopicsOrOfNone) {
   const std::string all = from_hex(kMetadataOfAll);
-  const auto of_all = read_header(all);
+  const auto of_all = read_header(all, drivers::kafka_apis());
   ASSERT_TRUE(of_all);
   const auto everything = read_metadata(of_all->rest, of_all->header);
   ASSERT_TRUE(everything) << everything.error().context;  // Three bytes too many are forgiven.
   EXPECT_FALSE(everything->topics);
 
   const std::string none = from_hex(kMetadataOfNone);
-  const auto of_none = read_header(none);
+  const auto of_none = read_header(none, drivers::kafka_apis());
   const auto nothing = read_metadata(of_none->rest, of_none->header);
   ASSERT_TRUE(nothing);
   ASSERT_TRUE(nothing->topics);
@@ -83,28 +84,29 @@ TEST(RequestsTest, InTheOldestVersionNoTopicsAreAllOfThem) {
 }
 
 TEST(RequestsTest, AVersionThatIsNotServedIsToldApartFromNonsense) {
-  const auto newer = read_header(from_hex("001200630000000a"));
+  const auto newer = read_header(from_hex("001200630000000a"), drivers::kafka_apis());
   ASSERT_TRUE(newer);
   EXPECT_FALSE(newer->header.is_supported);
   EXPECT_EQ(newer->header.correlation, 10);
-  EXPECT_FALSE(read_header(from_hex("0012")));
-  const auto unknown = read_header(from_hex("03e700000000000a"));
+  EXPECT_FALSE(read_header(from_hex("0012"), drivers::kafka_apis()));
+  const auto unknown = read_header(from_hex("03e700000000000a"), drivers::kafka_apis());
   ASSERT_TRUE(unknown);
   EXPECT_EQ(unknown->header.api, nullptr);
   // Produce is advertised from 0 on for old clients' sake, and answered from 3 on.
-  EXPECT_FALSE(read_header(from_hex("000000020000000affff"))->header.is_supported);
+  EXPECT_FALSE(
+      read_header(from_hex("000000020000000affff"), drivers::kafka_apis())->header.is_supported);
 }
 
 /// Clients parse it in whatever version they asked for, and must fail to: only exactly these bytes
 /// make all of them ask again.
 TEST(RequestsTest, AnUnknownVersionOfApiVersionsIsAnsweredAsItsFirst) {
-  const std::string answer = unknown_api_version(7);
+  const std::string answer = unknown_api_version(7, drivers::kafka_apis());
   EXPECT_EQ(to_hex(answer).substr(0, 20),
             "00000007"
             "0023"
             "00000030"
             "");
-  EXPECT_EQ(answer.size(), 4u + 2 + 4 + 6 * apis().size());
+  EXPECT_EQ(answer.size(), 4u + 2 + 4 + 6 * drivers::kafka_apis().size());
 }
 
 TEST(RequestsTest, ApiVersionsHasNoTagsInItsHeader) {
@@ -232,12 +234,12 @@ TEST(RequestsTest, AMemberSaysWhichTopicsItWants) {
 
 /// In every version that is advertised, whatever is cut off: an error, and nothing else.
 TEST(RequestsTest, ARequestThatIsCutOffIsAnError) {
-  for (const Api& api : apis()) {
+  for (const Api& api : drivers::kafka_apis()) {
     for (std::int16_t version = api.served; version <= api.newest; ++version) {
       RequestHeader header;
       header.version = version;
       header.flexible = version >= api.flexible;
-      switch (api.key) {
+      switch (ApiKey{api.key}) {
         case ApiKey::produce: EXPECT_FALSE(read_produce("\x01", header)); break;
         case ApiKey::fetch: EXPECT_FALSE(read_fetch("\x01", header)); break;
         case ApiKey::create_topics: EXPECT_FALSE(read_create_topics("\x05", header)); break;

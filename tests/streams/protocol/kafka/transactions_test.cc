@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "streams/kafka/api/api_table.h"
 #include "streams/protocol/kafka/fetch.h"
 #include "streams/protocol/kafka/transactions/transaction_admin.h"
 
@@ -13,7 +14,7 @@ namespace transactions_test {
 
 RequestHeader header_of(ApiKey key, std::int16_t version) {
   RequestHeader header;
-  header.api = find_api(static_cast<std::int16_t>(key));
+  header.api = find_api(drivers::kafka_apis(), static_cast<std::int16_t>(key));
   header.version = version;
   header.flexible = version >= header.api->flexible;
   return header;

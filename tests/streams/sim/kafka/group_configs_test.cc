@@ -43,8 +43,8 @@ class GroupConfigsTest : public StreamNodeWorld {
     service = std::make_unique<drivers::KafkaService>(*node.engine(), how);
     groups = std::make_unique<drivers::GroupCoordinator>(*node.engine(), how.groups,
                                                          core::Random(node.lives()));
-    EXPECT_TRUE(run(groups->stream_of("g")));
-    world.spawn(kNode, groups->run());
+    EXPECT_TRUE(run(groups->shards.stream_of("g")));
+    world.spawn(kNode, groups->janitor.run());
   }
   void restart() {
     node.crash();
@@ -56,14 +56,14 @@ class GroupConfigsTest : public StreamNodeWorld {
   }
 
   ErrorCode alter(kafka::AlterConfigsRequest request) {
-    return run(service->alter_configs(std::move(request))).at(0).error;
+    return run(service->configs.alter_configs(std::move(request))).at(0).error;
   }
   kafka::DescribeConfigsAnswer::Resource describe(ConfigKind kind, const std::string& resource,
                                                   const std::vector<std::string>& keys = {}) {
     kafka::DescribeConfigsRequest request;
     request.resources.push_back({static_cast<std::int8_t>(kind), resource, keys});
     request.wants_synonyms = true;
-    return run(service->describe_configs(std::move(request))).resources.at(0);
+    return run(service->configs.describe_configs(std::move(request))).resources.at(0);
   }
   kafka::ConfigEntry entry(const std::string& name) {
     return describe(ConfigKind::group, "g", {name}).entries.at(0);
@@ -81,12 +81,12 @@ class GroupConfigsTest : public StreamNodeWorld {
       request.rebalance_ms = 60'000;
       request.topics = {"t"};
     }
-    return run(groups->beat(std::move(request), {"client"}));
+    return run(groups->consumers.beat(std::move(request), {"client"}));
   }
   std::size_t members(const std::string& group) {
     kafka::GroupNames names;
     names.groups = {group};
-    return run(groups->describe_consumers(std::move(names))).at(0).members.size();
+    return run(groups->consumers.describe_consumers(std::move(names))).at(0).members.size();
   }
 
   drivers::KafkaOptions how;
@@ -133,7 +133,7 @@ TEST_F(GroupConfigsTest, ConcurrentChangesOfOneGroupAreAllKept) {
   for (const auto& request : {setting(kSessionName, "50000"), setting(kHeartbeatName, "4000"),
                               setting("share.isolation.level", "read_committed")}) {
     asio::co_spawn(
-        world.executor(kNode), service->alter_configs(request),
+        world.executor(kNode), service->configs.alter_configs(request),
         [&results](const std::exception_ptr&, const std::vector<kafka::AlteredResource>& altered) {
           results.push_back(altered.at(0).error);
         });
@@ -214,7 +214,7 @@ TEST_F(GroupConfigsTest, OneResponseDescribesALimitedNumberOfGroups) {
   kafka::DescribeConfigsRequest request;
   const std::vector<std::string> keys{kSessionName};
   request.resources.assign(15'000, {static_cast<std::int8_t>(ConfigKind::group), "g", keys});
-  const auto described = run(service->describe_configs(std::move(request))).resources;
+  const auto described = run(service->configs.describe_configs(std::move(request))).resources;
   EXPECT_EQ(described.at(stream::kMaxConfiguredGroups).error, ErrorCode::none);
   EXPECT_EQ(described.back().error, ErrorCode::invalid_request);
 }

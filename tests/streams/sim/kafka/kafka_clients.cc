@@ -41,11 +41,11 @@ ports::Task<ErrorCode> create_topic(KafkaCluster& cluster) {
   KafkaCluster::Connection any;
   kafka::FindCoordinatorRequest finding;  // The first one makes the streams of groups.
   finding.keys = {"any"};
-  const auto find = [finding](KafkaFront& at) { return at.groups.find(finding); };
+  const auto find = [finding](KafkaFront& at) { return at.groups.shards.find(finding); };
   (void)co_await insist(cluster, any, find);
   kafka::CreateTopicsRequest request;
   request.topics.push_back({.name = kTopic, .partitions = kPartitions, .configs = {}});
-  const auto ask = [request](KafkaFront& at) { return at.service.create_topics(request); };
+  const auto ask = [request](KafkaFront& at) { return at.service.topics.create_topics(request); };
   co_return error_in(co_await insist(cluster, any, ask));
 }
 
@@ -54,7 +54,7 @@ ports::Task<kafka::FetchAnswer::Partition> fetch_from(KafkaCluster& cluster,
                                                       std::int32_t partition, std::int64_t offset) {
   kafka::FetchRequest request = fetch_of(kTopic, offset, true);
   request.topics[0].partitions[0].index = partition;
-  const auto ask = [request](KafkaFront& at) { return at.service.fetch(request); };
+  const auto ask = [request](KafkaFront& at) { return at.service.reader.fetch(request); };
   const kafka::FetchAnswer answer = co_await insist(cluster, leader, ask);
   co_return answer.topics.at(0).partitions.at(0);
 }
@@ -78,8 +78,9 @@ ports::Task<kafka::JoinGroupAnswer> SimMember::ask_to_join() {
   request.member = id_;
   request.protocol_type = "consumer";
   request.protocols = {{"turns", ""}};
-  return insist(cluster_, coordinator_,
-                [request](KafkaFront& at) { return at.groups.join(request, 9, {"client"}); });
+  return insist(cluster_, coordinator_, [request](KafkaFront& at) {
+    return at.groups.classic.join(request, 9, {"client"});
+  });
 }
 
 ports::Task<kafka::SyncGroupAnswer> SimMember::sync(const kafka::JoinGroupAnswer& joined) {
@@ -93,7 +94,7 @@ ports::Task<kafka::SyncGroupAnswer> SimMember::sync(const kafka::JoinGroupAnswer
     request.assignments[turn % joined.members.size()].second += partition;
   }
   return insist(cluster_, coordinator_,
-                [request](KafkaFront& at) { return at.groups.sync(request); });
+                [request](KafkaFront& at) { return at.groups.classic.sync(request); });
 }
 
 ports::Task<std::vector<std::int32_t>> SimMember::join() {
@@ -115,7 +116,7 @@ ports::Task<std::vector<std::int32_t>> SimMember::join() {
 ports::Task<ErrorCode> SimMember::beat() {
   if (is_classic_) {
     const kafka::HeartbeatRequest request{group_, generation_, id_, std::nullopt};
-    const auto ask = [request](KafkaFront& at) { return at.groups.heartbeat(request); };
+    const auto ask = [request](KafkaFront& at) { return at.groups.classic.heartbeat(request); };
     co_return co_await insist(cluster_, coordinator_, ask);
   }
   id_ = "member";
@@ -124,7 +125,9 @@ ports::Task<ErrorCode> SimMember::beat() {
     request.rebalance_ms = 60'000;
     request.topics = {kTopic};
   }
-  const auto ask = [request](KafkaFront& at) { return at.groups.beat(request, {"client"}); };
+  const auto ask = [request](KafkaFront& at) {
+    return at.groups.consumers.beat(request, {"client"});
+  };
   const kafka::ConsumerHeartbeatAnswer answer = co_await insist(cluster_, coordinator_, ask);
   if (generation_ == 0) generation_ = answer.epoch;
   EXPECT_EQ(answer.epoch, generation_) << "nobody came or went";
@@ -140,7 +143,9 @@ ports::Task<std::vector<std::int32_t>> SimMember::reconcile(std::string id, std:
   request.assignor = std::move(assignor);
   request.owned.emplace();
   if (!owned.empty()) request.owned->push_back({topic_, owned});
-  const auto ask = [request](KafkaFront& at) { return at.groups.beat(request, {"client"}); };
+  const auto ask = [request](KafkaFront& at) {
+    return at.groups.consumers.beat(request, {"client"});
+  };
   const kafka::ConsumerHeartbeatAnswer answer = co_await insist(cluster_, coordinator_, ask);
   // Lost responses can leave a member behind its epoch, but no failover removes a member.
   EXPECT_TRUE(answer.error == ErrorCode::none || answer.error == ErrorCode::fenced_member_epoch)
@@ -154,11 +159,13 @@ ports::Task<std::vector<std::int32_t>> SimMember::reconcile(std::string id, std:
 ports::Task<void> SimMember::leave() {
   if (is_classic_) {
     const kafka::LeaveGroupRequest request{group_, {{id_, std::nullopt}}};
-    const auto ask = [request](KafkaFront& at) { return at.groups.leave(request); };
+    const auto ask = [request](KafkaFront& at) { return at.groups.classic.leave(request); };
     (void)co_await insist(cluster_, coordinator_, ask);
   } else {
     const kafka::ConsumerHeartbeatRequest request{.group = group_, .member = id_, .epoch = -1};
-    const auto ask = [request](KafkaFront& at) { return at.groups.beat(request, {"client"}); };
+    const auto ask = [request](KafkaFront& at) {
+      return at.groups.consumers.beat(request, {"client"});
+    };
     (void)co_await insist(cluster_, coordinator_, ask);
   }
   id_.clear();
@@ -174,7 +181,7 @@ ports::Task<ErrorCode> SimMember::commit(std::int32_t partition, std::int64_t of
 }
 
 ports::Task<ErrorCode> SimMember::commit(kafka::OffsetCommitRequest request) {
-  const auto ask = [request](KafkaFront& at) { return at.groups.commit(request); };
+  const auto ask = [request](KafkaFront& at) { return at.groups.commits.commit(request); };
   co_return error_in(co_await insist(cluster_, coordinator_, ask));
 }
 
@@ -182,7 +189,7 @@ ports::Task<std::int64_t> SimMember::position(std::int32_t partition) {
   kafka::OffsetFetchRequest request;
   request.groups.push_back({group_, std::vector<kafka::TopicPartitions>{{kTopic, {partition}}}});
   request.wants_stable = true;
-  const auto ask = [request](KafkaFront& at) { return at.groups.offsets(request); };
+  const auto ask = [request](KafkaFront& at) { return at.groups.commits.offsets(request); };
   const kafka::OffsetFetchAnswer answer = co_await insist(cluster_, coordinator_, ask);
   co_return std::max<std::int64_t>(answer.groups.at(0).topics.at(0).partitions.at(0).offset, 0);
 }
@@ -190,7 +197,7 @@ ports::Task<std::int64_t> SimMember::position(std::int32_t partition) {
 ports::Task<ErrorCode> SimProducer::begin() {
   const kafka::ProducerIdRequest request{who_.transactional_id, 5'000};
   const auto ask = [request](KafkaFront& at) {
-    return request.transactional_id->empty() ? at.service.producer_id()
+    return request.transactional_id->empty() ? at.service.producers.producer_id()
                                              : at.transactions.begin(request);
   };
   const kafka::ProducerIdAnswer answer = co_await insist(cluster_, coordinator_, ask);
@@ -211,7 +218,8 @@ ports::Task<ErrorCode> SimProducer::send(std::int32_t partition, std::string val
   }
   const std::string batch = transactional_batch(who_, sequences_[partition]++, value, is_named);
   const auto produce = [batch, partition](KafkaFront& at) {
-    return at.service.produce({drivers::check_produced(kTopic, partition, batch, 9, 1u << 20)});
+    return at.service.writer.produce(
+        {drivers::check_produced(kTopic, partition, batch, 9, 1u << 20)});
   };
   const ErrorCode sent = error_in(co_await insist(cluster_, leaders_[partition], produce));
   co_return sent == ErrorCode::duplicate_sequence ? ErrorCode::none : sent;
@@ -223,7 +231,9 @@ ports::Task<ErrorCode> SimProducer::send_position(kafka::OffsetCommitRequest com
   const ErrorCode added = co_await insist(cluster_, coordinator_, add);
   if (added != ErrorCode::none) co_return added;
   const kafka::TransactionOffsetsRequest request{who_, std::move(commit)};
-  const auto ask = [request](KafkaFront& at) { return at.groups.commit_in_transaction(request); };
+  const auto ask = [request](KafkaFront& at) {
+    return at.groups.commits.commit_in_transaction(request);
+  };
   co_return error_in(co_await insist(cluster_, group_, ask));
 }
 

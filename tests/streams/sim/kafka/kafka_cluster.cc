@@ -95,7 +95,7 @@ KafkaFront& KafkaCluster::front_of(StreamNode& node) {
   drivers::GroupOptions groups;
   groups.snapshot_records = kSnapshotRecords;
   front = std::make_unique<KafkaFront>(*node.engine(), world.random().next(), groups);
-  world.spawn(node.id(), front->groups.run());
+  world.spawn(node.id(), front->groups.janitor.run());
   return *front;
 }
 
@@ -173,7 +173,7 @@ void KafkaCluster::strike(ClusterNode& victim) {
   if (is(5, "hung WAL")) victim.wal_objects().faults().is_hung = true;
   if (is(6, "slow WAL")) victim.wal_objects().faults().delay = milliseconds(100);
   if (node.is_up() && is(7, "stop")) {
-    front_of(node).groups.end();
+    front_of(node).groups.janitor.end();
     node.stop();
   }
 }

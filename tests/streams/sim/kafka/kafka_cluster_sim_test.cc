@@ -15,13 +15,13 @@ namespace sim {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 5;
+constexpr std::uint64_t kKafkaSeeds = 5;
 constexpr std::uint64_t kRecoverySeeds = 10;
 #else
-constexpr std::uint64_t kSeeds = 150;
+constexpr std::uint64_t kKafkaSeeds = 150;
 constexpr std::uint64_t kRecoverySeeds = 25;
 #endif
-constexpr std::uint64_t kEnoughToReachAll = 50;
+constexpr std::uint64_t kKafkaSeedsToReachAll = 50;
 // The recovery test runs only a fifth of its seeds, which keeps the long run within its time limit.
 constexpr std::uint64_t kRecoveryDivisor = 5;
 constexpr int kCounters = 3;
@@ -186,8 +186,8 @@ std::uint64_t run_seeds(std::uint64_t usual_seeds, bool has_disasters, Reached& 
 
 TEST(KafkaClusterSimTest, AnyGroupCountsExactlyOnceWhateverBefallsTheNodes) {
   Reached reached;
-  const std::uint64_t seeds = run_seeds(kSeeds, false, reached);
-  if (seeds < kEnoughToReachAll || HasFailure()) return;
+  const std::uint64_t seeds = run_seeds(kKafkaSeeds, false, reached);
+  if (seeds < kKafkaSeedsToReachAll || HasFailure()) return;
   EXPECT_GT(reached["committed"], 20 * seeds) << "hardly anything happened";
   for (const char* what : {"aborted", "a late request", "crash", "pause", "stop", "hung WAL",
                            "cut log", "stand-in leader", "PRODUCER_FENCED", "UNKNOWN_MEMBER_ID"}) {

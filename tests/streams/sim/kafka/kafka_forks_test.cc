@@ -60,7 +60,7 @@ class KafkaForksTest : public KafkaTest {
   kafka::LeaderEpochAnswer::Partition end_of(const std::string& topic, std::int32_t epoch) {
     kafka::LeaderEpochRequest request;
     request.topics.push_back({topic, {{0, -1, epoch}}});
-    return world.run(kNode, service->leader_epoch(std::move(request)))
+    return world.run(kNode, service->offsets.leader_epoch(std::move(request)))
         .topics.at(0)
         .partitions.at(0);
   }

@@ -38,11 +38,11 @@ kafka::ConsumerHeartbeatRequest heartbeat_of(const std::string& group, const std
 class GroupReloadTest : public ReloadWorld {
  protected:
   ErrorCode commit(const kafka::OffsetCommitRequest& request) {
-    return run(front->groups.commit(request)).topics.at(0).partitions.at(0).second;
+    return run(front->groups.commits.commit(request)).topics.at(0).partitions.at(0).second;
   }
   ErrorCode stage(const TransactionalProducer& who, const kafka::OffsetCommitRequest& request) {
     EXPECT_EQ(run(front->transactions.join_offsets({who, request.group})), ErrorCode::none);
-    const auto answer = run(front->groups.commit_in_transaction({who, request}));
+    const auto answer = run(front->groups.commits.commit_in_transaction({who, request}));
     return answer.topics.at(0).partitions.at(0).second;
   }
   void commit_transaction(const TransactionalProducer& who) {
@@ -54,22 +54,21 @@ class GroupReloadTest : public ReloadWorld {
     kafka::OffsetFetchRequest request;
     request.groups.push_back({group, std::vector<kafka::TopicPartitions>{{"t", {partition}}}});
     request.wants_stable = wants_stable;
-    return run(front->groups.offsets(request)).groups.at(0).topics.at(0).partitions.at(0);
+    return run(front->groups.commits.offsets(request)).groups.at(0).topics.at(0).partitions.at(0);
   }
   kafka::ConsumerHeartbeatAnswer beat(const kafka::ConsumerHeartbeatRequest& request) {
-    return run(front->groups.beat(request, {"client"}));
+    return run(front->groups.consumers.beat(request, {"client"}));
   }
   /// The internal stream that stores the group.
   const stream::StreamRow& stream_of(const std::string& group) {
-    const auto id = run(front->groups.stream_of(group));
+    const auto id = run(front->groups.shards.stream_of(group));
     return *view().find(id.value());
   }
   /// Another group in the internal stream of "g".
   std::string neighbour() {
     for (int i = 0;; ++i) {
       const std::string name = "n" + std::to_string(i);
-      if (core::crc32c(name) % drivers::GroupCoordinator::kStreams ==
-          core::crc32c("g") % drivers::GroupCoordinator::kStreams) {
+      if (core::crc32c(name) % drivers::kGroupShards == core::crc32c("g") % drivers::kGroupShards) {
         return name;
       }
     }
@@ -107,20 +106,21 @@ TEST_F(GroupReloadTest, AGroupThatCommitsOnlyInTransactionsKeepsItsOffsetsAfterA
 }
 
 TEST_F(GroupReloadTest, AStreamIsRewrittenWhileOneOfItsGroupsRebalances) {
-  const auto first = run(front->groups.join(join_of("g"), 3, {"client"}));
+  const auto first = run(front->groups.classic.join(join_of("g"), 3, {"client"}));
   kafka::SyncGroupRequest sync;
   sync.group = "g";
   sync.generation = first.generation;
   sync.member = first.member;
   sync.assignments = {{first.member, "all"}};
-  ASSERT_EQ(run(front->groups.sync(sync)).assignment, "all");
+  ASSERT_EQ(run(front->groups.classic.sync(sync)).assignment, "all");
   kafka::JoinGroupRequest again = join_of("g");
   again.member = first.member;
   // The leader starts the next generation and never completes it.
-  ASSERT_GT(run(front->groups.join(again, 3, {"client"})).generation, first.generation);
+  ASSERT_GT(run(front->groups.classic.join(again, 3, {"client"})).generation, first.generation);
   EXPECT_TRUE(rewrite());
   restart();
-  EXPECT_EQ(run(front->groups.sync(sync)).assignment, "all") << "the last complete generation";
+  EXPECT_EQ(run(front->groups.classic.sync(sync)).assignment, "all")
+      << "the last complete generation";
 }
 
 TEST_F(GroupReloadTest, AnEarlierEpochCommitsOnlyPartitionsThatTheMemberHasOwnedSince) {
@@ -152,7 +152,9 @@ TEST_F(GroupReloadTest, OffsetsThatAPatternMatchesCanBeDeletedOnlyAfterItsMember
   request.pattern = "t.*";
   ASSERT_EQ(commit(commit_of("g", 0, 5, "a", beat(request).epoch)), ErrorCode::none);
   const auto remove = [this] {
-    return run(front->groups.forget_offsets({"g", {{"t", {0}}}})).topics.at(0).partitions.at(0);
+    return run(front->groups.admin.forget_offsets({"g", {{"t", {0}}}}))
+        .topics.at(0)
+        .partitions.at(0);
   };
   restart();
   EXPECT_EQ(remove().second, ErrorCode::group_subscribed_to_topic);
@@ -174,7 +176,7 @@ class GroupHistoryTest : public GroupReloadTest, public testing::WithParamInterf
     kafka::ConsumerHeartbeatRequest request = heartbeat_of(group, id, leaves ? -1 : member.epoch);
     request.owned = member.owned;
     const drivers::GroupClient from{"client"};
-    const auto answer = co_await front->groups.beat(request, from);
+    const auto answer = co_await front->groups.consumers.beat(request, from);
     member.epoch = std::max(answer.epoch, 0);
     member.owned.clear();
     if (answer.assigned) member.owned = *answer.assigned;
@@ -186,11 +188,11 @@ class GroupHistoryTest : public GroupReloadTest, public testing::WithParamInterf
     std::string& id = classic[group];
     if (!id.empty()) {
       const kafka::LeaveGroupRequest request{group, {{std::exchange(id, ""), std::nullopt}}};
-      (void)co_await front->groups.leave(request);
+      (void)co_await front->groups.classic.leave(request);
     } else {
       const kafka::JoinGroupRequest request = join_of(group);
       const drivers::GroupClient from{"client"};
-      const auto joined = co_await front->groups.join(request, 3, from);
+      const auto joined = co_await front->groups.classic.join(request, 3, from);
       id = joined.member;
       kafka::SyncGroupRequest sync;
       sync.group = group;
@@ -198,7 +200,7 @@ class GroupHistoryTest : public GroupReloadTest, public testing::WithParamInterf
       sync.member = id;
       sync.assignments = {{id, std::to_string(chance.next())}};
       for (bool is_done = id.empty(); !is_done;) {
-        const auto synced = co_await front->groups.sync(sync);
+        const auto synced = co_await front->groups.classic.sync(sync);
         is_done = synced.error != ErrorCode::not_coordinator;
       }
     }
@@ -215,21 +217,21 @@ class GroupHistoryTest : public GroupReloadTest, public testing::WithParamInterf
     if (kind < 3) {
       request.member = id;
       if (members[{group, id}].epoch > 0) request.generation = members[{group, id}].epoch;
-      (void)co_await front->groups.commit(request);
+      (void)co_await front->groups.commits.commit(request);
     } else if (kind < 5) {
       const kafka::AddOffsetsRequest adding{who, group};
       (void)co_await front->transactions.join_offsets(adding);
       const kafka::TransactionOffsetsRequest staging{who, request};
-      (void)co_await front->groups.commit_in_transaction(staging);
+      (void)co_await front->groups.commits.commit_in_transaction(staging);
     } else if (kind < 6) {
       const kafka::EndTransactionRequest ending{who, chance.chance(70)};
       (void)co_await front->transactions.end(ending);
     } else if (kind < 7) {
       const kafka::OffsetDeleteRequest deleting{group, {{"t", {partition}}}};
-      (void)co_await front->groups.forget_offsets(deleting);
+      (void)co_await front->groups.admin.forget_offsets(deleting);
     } else if (kind < 8) {
       const kafka::GroupNames names{{group}};
-      (void)co_await front->groups.remove(names);
+      (void)co_await front->groups.admin.remove(names);
     } else if (kind < 9) {
       co_await toggle_classic(group);
     } else {
@@ -246,12 +248,12 @@ class GroupHistoryTest : public GroupReloadTest, public testing::WithParamInterf
                           kafka::name_of(fetch(group, partition, true).error));
     }
     const kafka::GroupNames names{{group}};
-    const auto old = run(front->groups.describe(names, 5)).at(0);
+    const auto old = run(front->groups.admin.describe(names, 5)).at(0);
     for (const auto& one : old.members) {
       text += fmt::format("{} {} {} {} {}\n", old.state, old.protocol, one.id, one.metadata,
                           one.assignment);
     }
-    const auto modern = run(front->groups.describe_consumers(names)).at(0);
+    const auto modern = run(front->groups.consumers.describe_consumers(names)).at(0);
     for (const auto& one : modern.members) {
       text += fmt::format("{} {} {} {}", modern.state, modern.epoch, one.id, one.epoch);
       for (const auto* topics : {&one.assigned, &one.target}) {

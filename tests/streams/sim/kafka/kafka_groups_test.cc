@@ -43,7 +43,7 @@ TEST_F(KafkaTest, WhoWaitsForItsShareHearsThatSomebodyElseJoins) {
   const auto first = join("");
   ASSERT_EQ(sync(first.member, first.generation).error, ErrorCode::none);
   std::optional<kafka::JoinGroupAnswer> second;
-  begin(groups->join(to_join(""), 3, {"client"}), second);
+  begin(groups->classic.join(to_join(""), 3, {"client"}), second);
   world.run_for(seconds(1));
   const auto again = join(first.member);
   ASSERT_TRUE(world.run_until([&] { return second.has_value(); }));
@@ -54,14 +54,14 @@ TEST_F(KafkaTest, WhoWaitsForItsShareHearsThatSomebodyElseJoins) {
   request.group = "g";
   request.generation = again.generation;
   request.member = second->member;
-  begin(groups->sync(std::move(request)), share);
+  begin(groups->classic.sync(std::move(request)), share);
   world.run_for(seconds(1));
   ASSERT_FALSE(share);
   std::optional<kafka::JoinGroupAnswer> third;
-  begin(groups->join(to_join(""), 3, {"client"}), third);
+  begin(groups->classic.join(to_join(""), 3, {"client"}), third);
   ASSERT_TRUE(world.run_until([&] { return share.has_value(); }, seconds(1)));
   EXPECT_EQ(share->error, ErrorCode::rebalance_in_progress);
-  groups->end();
+  groups->janitor.end();
   EXPECT_TRUE(world.run_until([&] { return third.has_value(); }));
 }
 
@@ -71,7 +71,7 @@ TEST_F(KafkaTest, AStaticMembersOldProcessIsToldToStopWhateverItWaitsFor) {
   const auto join_as = [this](const std::string& member) {
     kafka::JoinGroupRequest request = to_join(member);
     request.instance = "one";
-    return groups->join(std::move(request), 9, {"client"});
+    return groups->classic.join(std::move(request), 9, {"client"});
   };
   const auto first = world.run(kNode, join_as(""));
   ASSERT_EQ(first.error, ErrorCode::none);
@@ -81,14 +81,16 @@ TEST_F(KafkaTest, AStaticMembersOldProcessIsToldToStopWhateverItWaitsFor) {
   EXPECT_TRUE(second.skips_assignment);
 
   restart();  // Whoever coordinates next knows as much.
-  EXPECT_EQ(world.run(kNode, groups->heartbeat({"g", first.generation, first.member, "one"})),
-            ErrorCode::fenced_instance_id);
-  EXPECT_EQ(world.run(kNode, groups->heartbeat({"g", first.generation, second.member, "one"})),
-            ErrorCode::none);
+  EXPECT_EQ(
+      world.run(kNode, groups->classic.heartbeat({"g", first.generation, first.member, "one"})),
+      ErrorCode::fenced_instance_id);
+  EXPECT_EQ(
+      world.run(kNode, groups->classic.heartbeat({"g", first.generation, second.member, "one"})),
+      ErrorCode::none);
   EXPECT_EQ(world.run(kNode, join_as(first.member)).error, ErrorCode::fenced_instance_id);
 
   std::optional<kafka::JoinGroupAnswer> other;
-  begin(groups->join(to_join(""), 3, {"client"}), other);
+  begin(groups->classic.join(to_join(""), 3, {"client"}), other);
   world.run_for(seconds(1));
   const auto both = world.run(kNode, join_as(second.member));
   ASSERT_TRUE(world.run_until([&] { return other.has_value(); }));
@@ -102,7 +104,7 @@ TEST_F(KafkaTest, AStaticMembersOldProcessIsToldToStopWhateverItWaitsFor) {
   begin(join_as(""), next);
   ASSERT_TRUE(world.run_until([&] { return old.has_value(); }, seconds(1)));
   EXPECT_EQ(old->error, ErrorCode::fenced_instance_id);
-  groups->end();
+  groups->janitor.end();
   EXPECT_TRUE(world.run_until([&] { return next.has_value(); }));
 }
 
@@ -126,7 +128,7 @@ TEST_F(KafkaTest, OperatorsSeeWhereAGroupIsAndWhereItsPartitionsEnd) {
   ASSERT_EQ(produce("t", batch(5)).error, ErrorCode::none);
   ASSERT_EQ(commit("", -1, 2), ErrorCode::none);
   restart();
-  auto standings = world.run(kNode, groups->standings(10));
+  auto standings = world.run(kNode, groups->admin.standings(10));
   ASSERT_TRUE(standings) << standings.error().context;
   ASSERT_EQ(standings->size(), 1u);
   const drivers::GroupStanding& group = standings->front();
@@ -135,9 +137,9 @@ TEST_F(KafkaTest, OperatorsSeeWhereAGroupIsAndWhereItsPartitionsEnd) {
   EXPECT_EQ(group.positions.front().committed, 2u);
   EXPECT_EQ(group.positions.front().end, 5u);
 
-  EXPECT_TRUE(world.run(kNode, groups->standings(0))->front().positions.empty());
+  EXPECT_TRUE(world.run(kNode, groups->admin.standings(0))->front().positions.empty());
   remove("t");
-  EXPECT_TRUE(world.run(kNode, groups->standings(10))->front().positions.empty());
+  EXPECT_TRUE(world.run(kNode, groups->admin.standings(10))->front().positions.empty());
 }
 
 TEST_F(KafkaTest, APositionIsForgottenOnceNoMemberNeedsIt) {
@@ -208,7 +210,7 @@ TEST_F(KafkaTest, WhatGroupsStoreIsWrittenAnewAndWhatCameBeforeIsDropped) {
   how.snapshot_records = 20;
   groups = std::make_unique<drivers::GroupCoordinator>(*node.engine(), how, core::Random(9));
   for (int i = 0; i < 40; ++i) ASSERT_EQ(commit("", -1, i), ErrorCode::none);
-  world.spawn(kNode, groups->run());
+  world.spawn(kNode, groups->janitor.run());
   const auto has_trimmed = [this] {
     for (const auto& [id, row] : view().streams) {
       if (row.name.starts_with("__groups/") && row.start > 0) return true;
@@ -216,7 +218,7 @@ TEST_F(KafkaTest, WhatGroupsStoreIsWrittenAnewAndWhatCameBeforeIsDropped) {
     return false;
   };
   ASSERT_TRUE(world.run_until(has_trimmed, seconds(30)));
-  groups->end();
+  groups->janitor.end();
   world.run_for(seconds(1));
   restart();
   EXPECT_EQ(committed(), 39);

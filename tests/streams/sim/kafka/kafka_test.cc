@@ -56,7 +56,7 @@ TEST_F(KafkaTest, BatchesKeepTheirOrderWhileTheirStreamIsOpened) {
     const auto send = [&](std::int32_t first) {
       std::vector<ProducedBatch> batches{
           drivers::check_produced(topic, 0, batch(1, 7, first), 9, 1u << 20)};
-      asio::co_spawn(world.executor(kNode), service->produce(std::move(batches)),
+      asio::co_spawn(world.executor(kNode), service->writer.produce(std::move(batches)),
                      [&outcomes](const std::exception_ptr&, const kafka::ProduceAnswer& answer) {
                        outcomes.push_back(answer.topics.at(0).partitions.at(0).error);
                      });
@@ -79,7 +79,7 @@ TEST_F(KafkaTest, AnAnswerIsNoLargerThanWantedUnlessItsFirstBatchIs) {
     auto& wanted = request.topics.emplace_back();
     wanted.name = "t";
     wanted.partitions.push_back({.index = 0, .offset = 0, .max_bytes = 1 << 20});
-    const auto answer = world.run(kNode, service->fetch(std::move(request)));
+    const auto answer = world.run(kNode, service->reader.fetch(std::move(request)));
     std::size_t bytes = 0;
     for (const core::Bytes& some : answer.topics.at(0).partitions.at(0).records)
       bytes += some.size();
@@ -99,7 +99,7 @@ TEST_F(KafkaTest, AFetchAtTheEndWaitsForWhatComes) {
     world.spawn(kNode, [](KafkaTest& test) -> ports::Task<void> {
       std::vector<ProducedBatch> batches{
           drivers::check_produced("t", 0, test.batch(1), 9, 1u << 20)};
-      (void)co_await test.service->produce(std::move(batches));
+      (void)co_await test.service->writer.produce(std::move(batches));
     }(*this));
   });
   const core::Time again = timers.now();
@@ -109,7 +109,7 @@ TEST_F(KafkaTest, AFetchAtTheEndWaitsForWhatComes) {
 
 TEST_F(KafkaTest, AStopAnswersFetchesThatWait) {
   ASSERT_EQ(create("t"), ErrorCode::none);
-  world.at(timers.now() + seconds(1), [this] { service->end_waits(); });
+  world.at(timers.now() + seconds(1), [this] { service->waits.end(); });
   const core::Time begun = timers.now();
   EXPECT_TRUE(fetch("t", 0, 60'000).records.empty());
   EXPECT_LT(timers.now() - begun, seconds(10));
@@ -169,7 +169,7 @@ TEST_F(KafkaTest, SettingsOfATopicAreToldWithWhereTheyComeFrom) {
   kafka::AlterConfigsRequest request;
   request.replaces = true;
   request.resources.push_back({2, "t", {{"segment.ms", {}, "6"}}});
-  EXPECT_EQ(world.run(kNode, service->alter_configs(request)).at(0).error, ErrorCode::none);
+  EXPECT_EQ(world.run(kNode, service->configs.alter_configs(request)).at(0).error, ErrorCode::none);
   EXPECT_EQ(described("t", "retention.ms").value, "-1") << "AlterConfigs names all that is set";
 }
 
@@ -276,7 +276,7 @@ TEST_F(KafkaTest, IdsOfProducersAreNeverGivenTwice) {
   std::set<std::int64_t> given;
   for (int life = 0; life < 3; ++life) {
     for (int i = 0; i < 5; ++i) {
-      EXPECT_TRUE(given.insert(world.run(kNode, service->producer_id()).id).second);
+      EXPECT_TRUE(given.insert(world.run(kNode, service->producers.producer_id()).id).second);
     }
     restart();
   }
@@ -292,9 +292,10 @@ TEST_F(KafkaTest, WithoutTheCommandLogTopicsAreWrittenAndReadButNotMade) {
   EXPECT_EQ(create("new"), ErrorCode::not_leader_or_follower) << "clients try again";
   kafka::DeleteTopicsRequest removal;
   removal.topics.emplace_back().name = "t";
-  EXPECT_EQ(world.run(kNode, service->delete_topics(std::move(removal))).at(0).error,
+  EXPECT_EQ(world.run(kNode, service->topics.delete_topics(std::move(removal))).at(0).error,
             ErrorCode::not_leader_or_follower);
-  EXPECT_EQ(world.run(kNode, service->producer_id()).error, ErrorCode::coordinator_not_available);
+  EXPECT_EQ(world.run(kNode, service->producers.producer_id()).error,
+            ErrorCode::coordinator_not_available);
   EXPECT_EQ(produce("t", batch(1)).base_offset, 1);
   EXPECT_EQ(fetch("t", 0).high_watermark, 2);
   node.set_log_faults(LogFaults{});
@@ -305,13 +306,13 @@ TEST_F(KafkaTest, APartitionIsAsLargeAsWhatIsStoredOfIt) {
   ASSERT_EQ(create("t"), ErrorCode::none);
   ASSERT_EQ(produce("t", batch(100)).error, ErrorCode::none);
   const auto bytes = [this] {
-    const auto answer = world.run(kNode, service->log_dirs({}));
+    const auto answer = world.run(kNode, service->cluster.log_dirs({}));
     return answer.topics.at(0).partitions.at(0).bytes;
   };
   EXPECT_TRUE(world.run_until([&] { return bytes() > 500; }));
   kafka::LogDirsRequest request;
   request.topics.emplace().push_back({"other", {0}});
-  EXPECT_TRUE(world.run(kNode, service->log_dirs(std::move(request))).topics.empty());
+  EXPECT_TRUE(world.run(kNode, service->cluster.log_dirs(std::move(request))).topics.empty());
 }
 
 }  // namespace

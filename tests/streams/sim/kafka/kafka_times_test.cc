@@ -19,7 +19,7 @@ class KafkaTimesTest : public KafkaTest {
   kafka::ListOffsetsAnswer::Partition look_up(std::int64_t time, const std::string& topic = "t") {
     kafka::ListOffsetsRequest request;
     request.topics.push_back({topic, {{0, -1, time}}});
-    const auto answer = world.run(kNode, service->list_offsets(std::move(request)));
+    const auto answer = world.run(kNode, service->offsets.list_offsets(std::move(request)));
     EXPECT_EQ(answer.topics.at(0).partitions.at(0).error, ErrorCode::none);
     return answer.topics.at(0).partitions.at(0);
   }

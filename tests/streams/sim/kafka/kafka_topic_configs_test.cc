@@ -38,7 +38,7 @@ class KafkaTopicConfigsTest : public KafkaTest {
   ErrorCode delete_records(const std::string& topic) {
     kafka::DeleteRecordsRequest request;
     request.topics.push_back({topic, {{0, -1}}});
-    const auto answer = world.run(kNode, service->delete_records(std::move(request)));
+    const auto answer = world.run(kNode, service->topics.delete_records(std::move(request)));
     return answer.topics.at(0).partitions.at(0).error;
   }
 };
@@ -79,7 +79,7 @@ TEST_F(KafkaTopicConfigsTest, ACheapBatchWaitsForAnEarlierOneThatIsOnAWorker) {
   how.workers = workers.get_executor();
   service = std::make_unique<drivers::KafkaService>(*node.engine(), how);
   const auto send_later = [this](const std::string& bytes, auto& answer) {
-    begin(service->produce({drivers::check_produced("t", 0, bytes, 9, 1u << 20)}), answer);
+    begin(service->writer.produce({drivers::check_produced("t", 0, bytes, 9, 1u << 20)}), answer);
   };
   std::optional<kafka::ProduceAnswer> first;
   std::optional<kafka::ProduceAnswer> second;

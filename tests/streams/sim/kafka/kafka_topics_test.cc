@@ -26,7 +26,7 @@ class KafkaTopicsTest : public KafkaTest {
     open();
   }
   kafka::TopicOutcome create_of(const std::string& topic, std::int32_t partitions) {
-    return world.run(kNode, service->create_topics(to_create(topic, partitions))).at(0);
+    return world.run(kNode, service->topics.create_topics(to_create(topic, partitions))).at(0);
   }
   std::size_t streams_of(const std::string& topic) {
     std::size_t count = 0;
@@ -48,9 +48,9 @@ TEST_F(KafkaTopicsTest, WhoeverDiesATopicIsThereWithAllOfItsPartitionsOrNotAtAll
       if (removes) {
         kafka::DeleteTopicsRequest request;
         request.topics.emplace_back().name = topic;
-        begin(service->delete_topics(std::move(request)), done);
+        begin(service->topics.delete_topics(std::move(request)), done);
       } else {
-        begin(service->create_topics(to_create(topic, 3)), done);
+        begin(service->topics.create_topics(to_create(topic, 3)), done);
       }
       const std::uint64_t until = world.steps() + moment;
       (void)world.run_until([&] { return world.steps() >= until; }, seconds(1));
@@ -82,7 +82,7 @@ TEST_F(KafkaTopicsTest, ATopicIsDeletedByItsNameOrByItsIdAndNotByBoth) {
   kafka::DeleteTopicsRequest request;
   request.topics.push_back({.name = "yours", .id = {id.first, id.second}});
   request.topics.push_back({.name = std::nullopt, .id = {id.first, id.second}});
-  const auto told = world.run(kNode, service->delete_topics(std::move(request)));
+  const auto told = world.run(kNode, service->topics.delete_topics(std::move(request)));
   EXPECT_EQ(told.at(0).error, ErrorCode::invalid_request);
   EXPECT_EQ(told.at(1).error, ErrorCode::none);
   EXPECT_EQ(streams_of("yours"), 1U);
@@ -95,10 +95,10 @@ TEST_F(KafkaTopicsTest, PositionsInATopicThatIsGoneAreForgottenAndTheirGroupWith
   ASSERT_EQ(commit("", -1, 5), ErrorCode::none);
   remove("t");
   restart();  // Whoever deleted it told no group.
-  EXPECT_EQ(world.run(kNode, groups->standings(10))->size(), 1U);
-  world.spawn(kNode, groups->run());
+  EXPECT_EQ(world.run(kNode, groups->admin.standings(10))->size(), 1U);
+  world.spawn(kNode, groups->janitor.run());
   world.run_for(seconds(30));
-  EXPECT_TRUE(world.run(kNode, groups->standings(10))->empty());
+  EXPECT_TRUE(world.run(kNode, groups->admin.standings(10))->empty());
 
   ASSERT_EQ(create("t"), ErrorCode::none);
   ASSERT_EQ(create("u"), ErrorCode::none);
@@ -106,7 +106,7 @@ TEST_F(KafkaTopicsTest, PositionsInATopicThatIsGoneAreForgottenAndTheirGroupWith
   remove("u");  // Something goes, and it is not what the position is in.
   world.run_for(seconds(30));
   EXPECT_EQ(committed(), 7);
-  groups->end();
+  groups->janitor.end();
   world.run_for(seconds(1));
   restart();
   EXPECT_EQ(committed(), 7);

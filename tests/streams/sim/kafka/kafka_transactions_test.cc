@@ -16,8 +16,9 @@ class TransactionsTest : public StreamNodeWorld {
     for (const char* topic : {"t", "u"}) {
       kafka::CreateTopicsRequest request;
       request.topics.emplace_back().name = topic;
-      EXPECT_EQ(world.run(kNode, front->service.create_topics(std::move(request))).at(0).error,
-                ErrorCode::none);
+      EXPECT_EQ(
+          world.run(kNode, front->service.topics.create_topics(std::move(request))).at(0).error,
+          ErrorCode::none);
     }
   }
   ~TransactionsTest() override {
@@ -27,7 +28,7 @@ class TransactionsTest : public StreamNodeWorld {
 
   void open() {
     front = std::make_unique<KafkaFront>(*node.engine(), 7);
-    world.spawn(kNode, front->groups.run());
+    world.spawn(kNode, front->groups.janitor.run());
   }
   void restart() {
     node.crash();
@@ -56,7 +57,7 @@ class TransactionsTest : public StreamNodeWorld {
   ErrorCode produce(const std::string& topic, const std::string& bytes) {
     std::vector<drivers::ProducedBatch> batches{
         drivers::check_produced(topic, 0, bytes, 9, 1u << 20)};
-    const auto answer = world.run(kNode, front->service.produce(std::move(batches)));
+    const auto answer = world.run(kNode, front->service.writer.produce(std::move(batches)));
     return answer.topics.at(0).partitions.at(0).error;
   }
   ErrorCode produce(const TransactionalProducer& who, std::int32_t first,
@@ -68,7 +69,7 @@ class TransactionsTest : public StreamNodeWorld {
     for (std::int64_t position = 0;;) {
       const std::int64_t before = position;
       const auto answer =
-          world.run(kNode, front->service.fetch(fetch_of(topic, position, is_committed)));
+          world.run(kNode, front->service.reader.fetch(fetch_of(topic, position, is_committed)));
       const auto& partition = answer.topics.at(0).partitions.at(0);
       EXPECT_EQ(partition.error, ErrorCode::none);
       for (std::string& one : committed_in(partition, position)) values.push_back(std::move(one));
@@ -105,7 +106,7 @@ class TransactionsTest : public StreamNodeWorld {
     kafka::OffsetFetchRequest request;
     request.wants_stable = wants_stable;
     request.groups.push_back({"g", std::vector<kafka::OffsetFetchRequest::Topic>{{"t", {0}}}});
-    const auto answer = world.run(kNode, front->groups.offsets(std::move(request)));
+    const auto answer = world.run(kNode, front->groups.commits.offsets(std::move(request)));
     const auto& partition = answer.groups.at(0).topics.at(0).partitions.at(0);
     return {partition.error, partition.offset};
   }
@@ -230,7 +231,7 @@ TEST_F(TransactionsTest, PositionsOfAGroupCountWithTheirTransaction) {
     ASSERT_EQ(world.run(kNode, front->transactions.join_offsets({who, "g"})), ErrorCode::none);
     const std::int64_t offset = commits ? 5 : 9;
     const auto answer =
-        world.run(kNode, front->groups.commit_in_transaction(positions(who, offset)));
+        world.run(kNode, front->groups.commits.commit_in_transaction(positions(who, offset)));
     ASSERT_EQ(answer.topics.at(0).partitions.at(0).second, ErrorCode::none);
     EXPECT_EQ(committed(true).first, ErrorCode::unstable_offset_commit);
     EXPECT_EQ(committed(false).second, commits ? -1 : 5);
@@ -240,7 +241,8 @@ TEST_F(TransactionsTest, PositionsOfAGroupCountWithTheirTransaction) {
     ASSERT_TRUE(is_over());
     EXPECT_EQ(committed(true), (std::pair<ErrorCode, std::int64_t>{ErrorCode::none, 5}));
   }
-  const auto late = world.run(kNode, front->groups.commit_in_transaction(positions(who, 11)));
+  const auto late =
+      world.run(kNode, front->groups.commits.commit_in_transaction(positions(who, 11)));
   EXPECT_EQ(late.topics.at(0).partitions.at(0).second, ErrorCode::invalid_txn_state);
 }
 

@@ -48,7 +48,7 @@ class KafkaTest : public StreamNodeWorld {
   kafka::ProduceAnswer::Partition produce(const std::string& topic, const std::string& bytes) {
     std::vector<drivers::ProducedBatch> batches{
         drivers::check_produced(topic, 0, bytes, 9, 1u << 20)};
-    const auto answer = world.run(kNode, service->produce(std::move(batches)));
+    const auto answer = world.run(kNode, service->writer.produce(std::move(batches)));
     return answer.topics.at(0).partitions.at(0);
   }
   kafka::FetchAnswer::Partition fetch(const std::string& topic, std::int64_t offset,
@@ -59,18 +59,18 @@ class KafkaTest : public StreamNodeWorld {
     auto& wanted = request.topics.emplace_back();
     wanted.name = topic;
     wanted.partitions.push_back({.index = 0, .offset = offset, .max_bytes = 1 << 20});
-    const auto answer = world.run(kNode, service->fetch(std::move(request)));
+    const auto answer = world.run(kNode, service->reader.fetch(std::move(request)));
     return answer.topics.at(0).partitions.at(0);
   }
   kafka::ErrorCode create(const std::string& topic) {
     kafka::CreateTopicsRequest request;
     request.topics.emplace_back().name = topic;
-    return world.run(kNode, service->create_topics(std::move(request))).at(0).error;
+    return world.run(kNode, service->topics.create_topics(std::move(request))).at(0).error;
   }
   void remove(const std::string& topic) {
     kafka::DeleteTopicsRequest request;
     request.topics.emplace_back().name = topic;
-    EXPECT_EQ(world.run(kNode, service->delete_topics(std::move(request))).at(0).error,
+    EXPECT_EQ(world.run(kNode, service->topics.delete_topics(std::move(request))).at(0).error,
               kafka::ErrorCode::none);
   }
   kafka::TopicOutcome create_with(const std::string& topic, std::vector<kafka::Setting> configs) {
@@ -78,26 +78,26 @@ class KafkaTest : public StreamNodeWorld {
     auto& wanted = request.topics.emplace_back();
     wanted.name = topic;
     wanted.configs = std::move(configs);
-    return world.run(kNode, service->create_topics(std::move(request))).at(0);
+    return world.run(kNode, service->topics.create_topics(std::move(request))).at(0);
   }
   kafka::AlteredResource alter(const std::string& topic, const std::string& name,
                                const std::string& value) {
     kafka::AlterConfigsRequest request;
     request.resources.push_back(
         {2, topic, {{name, kafka::AlterConfigsRequest::Change::set, value}}});
-    return world.run(kNode, service->alter_configs(std::move(request))).at(0);
+    return world.run(kNode, service->configs.alter_configs(std::move(request))).at(0);
   }
   kafka::ConfigEntry described(const std::string& topic, const std::string& name) {
     kafka::DescribeConfigsRequest request;
     request.resources.push_back({2, topic, std::vector<std::string>{name}});
     request.wants_synonyms = true;
-    const auto answer = world.run(kNode, service->describe_configs(std::move(request)));
+    const auto answer = world.run(kNode, service->configs.describe_configs(std::move(request)));
     return answer.resources.at(0).entries.at(0);
   }
   std::int64_t start_of(const std::string& topic) {
     kafka::ListOffsetsRequest request;
     request.topics.push_back({topic, {{0, -1, kafka::kEarliest}}});
-    const auto answer = world.run(kNode, service->list_offsets(std::move(request)));
+    const auto answer = world.run(kNode, service->offsets.list_offsets(std::move(request)));
     return answer.topics.at(0).partitions.at(0).offset;
   }
   static kafka::JoinGroupRequest to_join(const std::string& member) {
@@ -111,7 +111,7 @@ class KafkaTest : public StreamNodeWorld {
     return request;
   }
   kafka::JoinGroupAnswer join(const std::string& member) {
-    return world.run(kNode, groups->join(to_join(member), 3, {"client"}));
+    return world.run(kNode, groups->classic.join(to_join(member), 3, {"client"}));
   }
   /// Does not wait for the answer.
   template <class T>
@@ -122,7 +122,7 @@ class KafkaTest : public StreamNodeWorld {
   void find() {
     kafka::FindCoordinatorRequest request;
     request.keys = {"g"};
-    (void)world.run(kNode, groups->find(std::move(request)));
+    (void)world.run(kNode, groups->shards.find(std::move(request)));
   }
   kafka::SyncGroupAnswer sync(const std::string& member, std::int32_t generation) {
     kafka::SyncGroupRequest request;
@@ -130,10 +130,10 @@ class KafkaTest : public StreamNodeWorld {
     request.member = member;
     request.generation = generation;
     request.assignments = {{member, "all of it"}};
-    return world.run(kNode, groups->sync(std::move(request)));
+    return world.run(kNode, groups->classic.sync(std::move(request)));
   }
   kafka::ErrorCode beat(const std::string& member, std::int32_t generation) {
-    return world.run(kNode, groups->heartbeat({"g", generation, member, std::nullopt}));
+    return world.run(kNode, groups->classic.heartbeat({"g", generation, member, std::nullopt}));
   }
   kafka::ErrorCode commit(const std::string& member, std::int32_t generation, std::int64_t offset) {
     kafka::OffsetCommitRequest request;
@@ -143,7 +143,7 @@ class KafkaTest : public StreamNodeWorld {
     auto& topic = request.topics.emplace_back();
     topic.name = "t";
     topic.partitions.emplace_back().offset = offset;
-    const auto answer = world.run(kNode, groups->commit(std::move(request)));
+    const auto answer = world.run(kNode, groups->commits.commit(std::move(request)));
     return answer.topics.at(0).partitions.at(0).second;
   }
   /// A member of a group whose partitions the server shares out. Epoch 0: it joins.
@@ -156,17 +156,17 @@ class KafkaTest : public StreamNodeWorld {
       request.rebalance_ms = 60'000;
       request.topics = {"t"};
     }
-    return world.run(kNode, groups->beat(std::move(request), {"client"}));
+    return world.run(kNode, groups->consumers.beat(std::move(request), {"client"}));
   }
   kafka::OffsetDeleteAnswer forget(const std::string& topic) {
     kafka::OffsetDeleteRequest request{"g", {}};
     request.topics.push_back({topic, {0}});
-    return world.run(kNode, groups->forget_offsets(std::move(request)));
+    return world.run(kNode, groups->admin.forget_offsets(std::move(request)));
   }
   std::int64_t committed() {
     kafka::OffsetFetchRequest request;
     request.groups.push_back({"g", std::vector<kafka::OffsetFetchRequest::Topic>{{"t", {0}}}});
-    const auto answer = world.run(kNode, groups->offsets(std::move(request)));
+    const auto answer = world.run(kNode, groups->commits.offsets(std::move(request)));
     EXPECT_EQ(answer.groups.at(0).error, kafka::ErrorCode::none);
     return answer.groups.at(0).topics.at(0).partitions.at(0).offset;
   }

@@ -32,7 +32,7 @@ class LeaderEpochTest : public StreamClusterWorld {
     request.min_bytes = 1;
     request.topics.push_back({topic, {}, {{0, epoch, offset, 1 << 20}}});
     std::vector<kafka::FetchAnswer> responses;
-    begin(id, service.fetch(std::move(request)), responses);
+    begin(id, service.reader.fetch(std::move(request)), responses);
     world.run_for(milliseconds(100));
     meanwhile();
     EXPECT_TRUE(world.run_until([&] { return !responses.empty(); }, seconds(10)));
@@ -46,7 +46,9 @@ class LeaderEpochTest : public StreamClusterWorld {
     drivers::KafkaService service(*node(id).engine(), {});
     kafka::LeaderEpochRequest request;
     request.topics.push_back({topic, {{0, -1, epoch}}});
-    return world.run(id, service.leader_epoch(std::move(request))).topics.at(0).partitions.at(0);
+    return world.run(id, service.offsets.leader_epoch(std::move(request)))
+        .topics.at(0)
+        .partitions.at(0);
   }
 
   /// Writes offset 0 at epoch 1 on the first node, and offset 1 at epoch 2 on the second.
@@ -110,7 +112,8 @@ TEST_F(LeaderEpochTest, TheOldOwnerLeadsUntilATransferEndsAndThenNamesTheNewLead
   begin_stalled_transfer();
   for (const core::NodeId id : {kFirst, kSecond}) {
     drivers::KafkaService service(*node(id).engine(), {});
-    const auto partition = world.run(id, service.metadata({})).topics.at(0).partitions.at(0);
+    const auto partition =
+        world.run(id, service.cluster.metadata({})).topics.at(0).partitions.at(0);
     EXPECT_EQ(std::pair(partition.leader, partition.leader_epoch), std::pair(1, 1));
   }
   const Fetched fetched = fetch(kFirst, 1, 0, [this] { store.faults().is_read_only = false; });
@@ -133,7 +136,10 @@ TEST_F(LeaderEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncat
 TEST_F(LeaderEpochTest, TheFirstAppendDoesNotChangeTheEpochInMetadata) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
   const auto reported = [&] {
-    return world.run(kFirst, service.metadata({})).topics.at(0).partitions.at(0).leader_epoch;
+    return world.run(kFirst, service.cluster.metadata({}))
+        .topics.at(0)
+        .partitions.at(0)
+        .leader_epoch;
   };
   EXPECT_EQ(reported(), 1);
   EXPECT_EQ(end_of(kFirst, 1).end, 0);

@@ -4,18 +4,19 @@
 
 #include <algorithm>
 
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/partition_leaders.h"
+#include "streams/model/topic.h"
 
 namespace sim {
 
 void LeaderHistory::observe(const stream::View& view) {
   for (const auto& [id, row] : view.streams) {
-    const kafka::Leader leader = drivers::KafkaService::reported_leader(view, row);
+    const kafka::Leader leader = drivers::reported_leader(view, row);
     if (leader.id < 0) continue;
     Term& term = terms_.try_emplace({id, leader.epoch}, Term{leader.id}).first->second;
     EXPECT_EQ(term.leader, leader.id) << row.name << " has two leaders at epoch " << leader.epoch;
     EXPECT_FALSE(view.nodes.find(static_cast<core::NodeId>(leader.id))->fenced) << row.name;
-    const kafka::Leader hint = drivers::KafkaService::leader_of(view, row);
+    const kafka::Leader hint = drivers::serving_leader(view, row);
     EXPECT_TRUE(hint.id < 0 || (hint.id == leader.id && hint.epoch == leader.epoch)) << row.name;
     if (std::cmp_greater(leader.epoch, std::max<std::uint64_t>(raw(row.epoch), 1))) {
       term.had_stand_in = true;

@@ -20,7 +20,7 @@ class OutcomeReaderTest : public ReloadWorld {
     run(front->transactions.join({who, {{"t", {0}}}}));
     for (int i = 0; i < records; ++i) {
       const std::string batch = transactional_batch(who, i, producer, true);
-      run(front->service.produce({drivers::check_produced("t", 0, batch, 9, 999)}));
+      run(front->service.writer.produce({drivers::check_produced("t", 0, batch, 9, 999)}));
       world.run_for(seconds(2));
     }
     EXPECT_EQ(run(front->transactions.end({who, true})), ErrorCode::none);
@@ -32,7 +32,7 @@ class OutcomeReaderTest : public ReloadWorld {
     kafka::FetchRequest request = fetch_of("t", offset, true);
     request.topics[0].partitions[0].max_bytes = 1;
     const std::uint64_t before = store.counters().reads;
-    const auto answer = run(front->service.fetch(request));
+    const auto answer = run(front->service.reader.fetch(request));
     EXPECT_EQ(committed_in(answer.topics.at(0).partitions.at(0), offset), std::vector{value});
     return store.counters().reads - before;
   }

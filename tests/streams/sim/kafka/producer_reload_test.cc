@@ -46,7 +46,7 @@ class ProducerHistoryTest : public ReloadWorld, public testing::WithParamInterfa
         ErrorCode::none);
     const std::string batch = transactional_batch(producer.who, producer.sequence++, "x");
     const auto answer =
-        run(front->service.produce({drivers::check_produced("t", 0, batch, 9, 1u << 20)}));
+        run(front->service.writer.produce({drivers::check_produced("t", 0, batch, 9, 1u << 20)}));
     ASSERT_EQ(answer.topics.at(0).partitions.at(0).error, ErrorCode::none);
   }
 

@@ -15,8 +15,8 @@ class ReloadWorld : public StreamNodeWorld {
     open();
     kafka::CreateTopicsRequest topic;
     topic.topics.push_back({.name = "t", .partitions = 2, .configs = {}});
-    EXPECT_EQ(run(front->service.create_topics(topic)).at(0).error, ErrorCode::none);
-    EXPECT_TRUE(run(front->groups.stream_of("g")));  // Creates the internal streams.
+    EXPECT_EQ(run(front->service.topics.create_topics(topic)).at(0).error, ErrorCode::none);
+    EXPECT_TRUE(run(front->groups.shards.stream_of("g")));  // Creates the internal streams.
   }
   ~ReloadWorld() override { node.crash(); }
 
@@ -48,7 +48,7 @@ class ReloadWorld : public StreamNodeWorld {
     how.limits.initial_delay = seconds(0);
     how.snapshot_records = 10;
     front = std::make_unique<KafkaFront>(*node.engine(), node.lives(), how);
-    world.spawn(kNode, front->groups.run());
+    world.spawn(kNode, front->groups.janitor.run());
   }
 };
 

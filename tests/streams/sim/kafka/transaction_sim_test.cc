@@ -65,7 +65,7 @@ class TransactionRun : public StreamNodeWorld {
       for (const std::string& topic : kTopics) {
         kafka::CreateTopicsRequest request;
         request.topics.emplace_back().name = topic;
-        (void)world.run(kNode, front_->service.create_topics(std::move(request)));
+        (void)world.run(kNode, front_->service.topics.create_topics(std::move(request)));
       }
     }
     // Clients die with the node; what they know is here, and they begin anew.
@@ -128,7 +128,7 @@ class TransactionRun : public StreamNodeWorld {
   ports::Task<bool> send(std::string topic, std::string batch) {
     std::vector<drivers::ProducedBatch> batches{
         drivers::check_produced(std::move(topic), 0, batch, 9, 1u << 20)};
-    const auto answer = co_await front_->service.produce(std::move(batches));
+    const auto answer = co_await front_->service.writer.produce(std::move(batches));
     co_return answer.topics.at(0).partitions.at(0).error == ErrorCode::none;
   }
 
@@ -143,7 +143,8 @@ class TransactionRun : public StreamNodeWorld {
 
   ports::Task<void> consume(std::string topic) {
     for (;;) {
-      const auto answer = co_await front_->service.fetch(fetch_of(topic, positions_[topic], true));
+      const auto answer =
+          co_await front_->service.reader.fetch(fetch_of(topic, positions_[topic], true));
       const auto& partition = answer.topics.at(0).partitions.at(0);
       if (partition.error == ErrorCode::none) {
         for (const std::string& value : committed_in(partition, positions_[topic])) {

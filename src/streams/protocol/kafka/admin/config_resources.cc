@@ -9,9 +9,8 @@
 namespace kafka {
 namespace {
 
-constexpr std::array kConfigResourceTypes{
-    ConfigResourceType::topic, ConfigResourceType::broker, ConfigResourceType::broker_logger,
-    ConfigResourceType::client_metrics, ConfigResourceType::group};
+constexpr std::array kConfigKinds{ConfigKind::topic, ConfigKind::broker, ConfigKind::broker_logger,
+                                  ConfigKind::client_metrics, ConfigKind::group};
 
 }  // namespace
 
@@ -20,13 +19,13 @@ core::Result<ConfigResourcesRequest> read_config_resources(std::string_view body
   Reader in(body, header.flexible, kMaxAdminElements);
   ConfigResourcesRequest request;
   if (header.version == 0) {
-    request.types.insert(ConfigResourceType::client_metrics);
+    request.types.insert(ConfigKind::client_metrics);
   } else {
     const std::size_t count = in.array("resource types");
     for (std::size_t i = 0; i < count && in.ok(); ++i) {
-      request.types.insert(static_cast<ConfigResourceType>(in.i8("resource type")));
+      request.types.insert(static_cast<ConfigKind>(in.i8("resource type")));
     }
-    if (count == 0) request.types.insert(kConfigResourceTypes.begin(), kConfigResourceTypes.end());
+    if (count == 0) request.types.insert(kConfigKinds.begin(), kConfigKinds.end());
   }
   in.end_struct();
   TRY_VOID(in.finish());
@@ -34,8 +33,8 @@ core::Result<ConfigResourcesRequest> read_config_resources(std::string_view body
 }
 
 bool has_known_types(const ConfigResourcesRequest& request) {
-  return std::includes(kConfigResourceTypes.begin(), kConfigResourceTypes.end(),
-                       request.types.begin(), request.types.end());
+  return std::includes(kConfigKinds.begin(), kConfigKinds.end(), request.types.begin(),
+                       request.types.end());
 }
 
 void write_config_resources(Writer& out, std::int16_t version, const ConfigResources& response) {
@@ -44,7 +43,7 @@ void write_config_resources(Writer& out, std::int16_t version, const ConfigResou
   out.array(response.resources.size());
   for (const ConfigResources::Resource& resource : response.resources) {
     out.string(resource.name);
-    if (version >= 1) out.i8(static_cast<std::int8_t>(resource.type));
+    if (version >= 1) out.i8(static_cast<std::int8_t>(resource.kind));
     out.end_struct();
   }
   out.end_struct();

@@ -6,22 +6,15 @@
 #include <vector>
 
 #include "streams/protocol/kafka/api.h"
+#include "streams/protocol/kafka/configs.h"
 #include "streams/protocol/kafka/errors.h"
 
 namespace kafka {
 
 // ListConfigResources. Version 0 was called ListClientMetricsResources.
 
-enum class ConfigResourceType : std::int8_t {
-  topic = 2,
-  broker = 4,
-  broker_logger = 8,
-  client_metrics = 16,
-  group = 32,
-};
-
 struct ConfigResourcesRequest {
-  std::set<ConfigResourceType> types;  // Never empty. May contain values that have no name.
+  std::set<ConfigKind> types;  // Never empty. May contain values that have no name.
 };
 core::Result<ConfigResourcesRequest> read_config_resources(std::string_view body,
                                                            const RequestHeader& header);
@@ -31,7 +24,7 @@ bool has_known_types(const ConfigResourcesRequest& request);
 
 struct ConfigResources {
   struct Resource {
-    ConfigResourceType type = ConfigResourceType::topic;
+    ConfigKind kind = ConfigKind::topic;
     std::string name;
     bool operator==(const Resource&) const = default;
   };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,6 +25,8 @@ struct TopicPageRequest {
   std::vector<std::string> topics;  // Empty: all topics.
   std::int32_t partition_limit = kMaxPagePartitions;
   std::optional<TopicCursor> cursor;
+  /// Set by the server: whether the client may see a topic.
+  std::function<bool(const std::string&)> is_visible = [](const std::string&) { return true; };
 };
 core::Result<TopicPageRequest> read_topic_page(std::string_view body, const RequestHeader& header);
 

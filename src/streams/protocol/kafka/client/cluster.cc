@@ -5,7 +5,7 @@
 namespace kafka {
 namespace {
 
-MetadataAnswer::Partition read_partition(Reader& in) {
+MetadataAnswer::Partition read_described_partition(Reader& in) {
   MetadataAnswer::Partition partition;
   partition.error = read_error(in);
   partition.index = in.i32("partition");
@@ -19,7 +19,7 @@ MetadataAnswer::Partition read_partition(Reader& in) {
   return partition;
 }
 
-MetadataAnswer::Topic read_topic(Reader& in) {
+MetadataAnswer::Topic read_described_topic(Reader& in) {
   MetadataAnswer::Topic topic;
   topic.error = read_error(in);
   if (const auto name = in.nullable_string("topic name")) topic.name = std::string(*name);
@@ -27,7 +27,7 @@ MetadataAnswer::Topic read_topic(Reader& in) {
   topic.is_internal = in.boolean("is internal");
   const std::size_t partitions = in.array("partitions");
   for (std::size_t i = 0; i < partitions && in.ok(); ++i) {
-    topic.partitions.push_back(read_partition(in));
+    topic.partitions.push_back(read_described_partition(in));
   }
   (void)in.i32("authorized operations");
   in.end_struct();
@@ -70,7 +70,8 @@ core::Result<MetadataAnswer> hear_metadata(std::string_view body) {
   answer.cluster_id = text_or_nothing(in.nullable_string("cluster id"));
   answer.controller = in.i32("controller id");
   const std::size_t topics = in.array("topics");
-  for (std::size_t i = 0; i < topics && in.ok(); ++i) answer.topics.push_back(read_topic(in));
+  for (std::size_t i = 0; i < topics && in.ok(); ++i)
+    answer.topics.push_back(read_described_topic(in));
   in.end_struct();
   TRY_VOID(in.finish());
   return answer;

@@ -46,7 +46,10 @@ bool may_pass(ErrorCode error) {
 core::Error refusal(ErrorCode error, std::string_view message) {
   std::string line = name_of(error);
   if (!message.empty()) line += ": " + std::string(message);
-  return {may_pass(error) ? core::Errc::unavailable : core::Errc::conflict, std::move(line)};
+  core::Error refused{may_pass(error) ? core::Errc::unavailable : core::Errc::conflict,
+                      std::move(line)};
+  refused.status = static_cast<std::int16_t>(error);
+  return refused;
 }
 
 }  // namespace kafka

@@ -30,7 +30,8 @@ core::Result<std::string_view> open_answer(std::string_view frame, std::int32_t 
 /// For a moment only: whoever asks again, perhaps another node, may hear better.
 bool may_pass(ErrorCode error);
 
-/// The server's refusal for a human. unavailable if it may pass, else conflict.
+/// The server's refusal for a human. unavailable if it may pass, else conflict. `status` is the
+/// code.
 core::Error refusal(ErrorCode error, std::string_view message = {});
 
 inline constexpr std::int32_t kTimeoutMs = 30'000;

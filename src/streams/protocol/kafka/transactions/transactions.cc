@@ -83,7 +83,7 @@ void write_transaction_error(Writer& out, ErrorCode error) {
 }
 
 ErrorCode error_for(ErrorCode error, const RequestHeader& header) {
-  const std::int16_t fences_from = header.api->key == ApiKey::init_producer_id ? 4 : 2;
+  const std::int16_t fences_from = ApiKey{header.api->key} == ApiKey::init_producer_id ? 4 : 2;
   const bool is_unknown = error == ErrorCode::producer_fenced && header.version < fences_from;
   return is_unknown ? ErrorCode::invalid_producer_epoch : error;
 }

@@ -1,6 +1,6 @@
-#include "streams/kafka/groups/group_coordinator.h"
 
-#include <fmt/format.h>
+
+#include "streams/kafka/groups/classic_groups.h"
 
 #include <algorithm>
 #include <utility>
@@ -43,43 +43,8 @@ ErrorCode why_gone(const stream::Group& group, const std::optional<std::string>&
   return is_replaced ? ErrorCode::fenced_instance_id : ErrorCode::unknown_member_id;
 }
 
-}  // namespace
-
-ErrorCode error_of(GroupError error) {
-  switch (error) {
-    case GroupError::none: return ErrorCode::none;
-    case GroupError::unknown_member: return ErrorCode::unknown_member_id;
-    case GroupError::illegal_generation: return ErrorCode::illegal_generation;
-    case GroupError::rebalance_in_progress: return ErrorCode::rebalance_in_progress;
-    case GroupError::inconsistent_protocol: return ErrorCode::inconsistent_group_protocol;
-    case GroupError::invalid_session_timeout: return ErrorCode::invalid_session_timeout;
-    case GroupError::member_id_required: return ErrorCode::member_id_required;
-    case GroupError::fenced_instance: return ErrorCode::fenced_instance_id;
-    case GroupError::group_not_empty: return ErrorCode::non_empty_group;
-    case GroupError::fenced_epoch: return ErrorCode::fenced_member_epoch;
-    case GroupError::stale_epoch: return ErrorCode::stale_member_epoch;
-    case GroupError::unreleased_instance: return ErrorCode::unreleased_instance_id;
-    case GroupError::unknown_assignor: return ErrorCode::unsupported_assignor;
-    case GroupError::invalid_pattern: return ErrorCode::invalid_regular_expression;
-    case GroupError::invalid_request: return ErrorCode::invalid_request;
-    case GroupError::group_full: return ErrorCode::group_max_size_reached;
-  }
-  return ErrorCode::unknown_member_id;
-}
-
-GroupCoordinator::GroupCoordinator(Engine& engine, GroupOptions options, core::Random random)
-    : engine_(engine),
-      options_(options),
-      random_(random),
-      ending_(engine.context().ports.executor) {}
-
-std::string GroupCoordinator::fresh_id(const std::string& client) {
-  return fmt::format("{}-{:016x}{:016x}", client.empty() ? "member" : client, random_.next(),
-                     random_.next());
-}
-
-kafka::JoinGroupAnswer GroupCoordinator::joined(const Entry& entry, const std::string& member,
-                                                bool skips_assignment) const {
+kafka::JoinGroupAnswer join_response(const GroupEntry& entry, const std::string& member,
+                                     bool skips_assignment) {
   const stream::Group& group = entry.group;
   kafka::JoinGroupAnswer answer;
   answer.member = member;
@@ -95,17 +60,18 @@ kafka::JoinGroupAnswer GroupCoordinator::joined(const Entry& entry, const std::s
   return answer;
 }
 
-ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupRequest request,
-                                                           std::int16_t version,
-                                                           GroupClient client) {
+}  // namespace
+
+ports::Task<kafka::JoinGroupAnswer> ClassicGroups::join(kafka::JoinGroupRequest request,
+                                                        std::int16_t version, GroupClient client) {
   kafka::JoinGroupAnswer answer;
   answer.member = request.member;
-  const Found found = co_await look_up(request.group, request.member.empty());
+  const FoundGroup found = co_await shards_.look_up(request.group, request.member.empty());
   note_if_lost(found, request.group);
   answer.error = found.error;
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
-  Entry& entry = *found.entry;
+  GroupEntry& entry = *found.entry;
   // A KIP-848 group changes its protocol only when it is stored as empty. Otherwise its last
   // members would come back with the next load.
   if (entry.consumers && (entry.has_members() || entry.consumers->has_unstored_changes())) {
@@ -123,11 +89,11 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   join.protocol_type = request.protocol_type;
   join.protocols = request.protocols;
   join.wants_id_first = version >= kIdFirstFrom;
-  join.fresh_id = fresh_id(request.instance.value_or(client.id));
+  join.fresh_id = new_member_id(random_, request.instance.value_or(client.id));
   join.wants_others = wants_others(entry.group, request);
   const std::string leader_before = entry.group.leader();
   const bool was_completing = entry.group.state() == GroupState::completing;
-  const stream::JoinVerdict verdict = entry.group.join(join, now(), options_.limits);
+  const stream::JoinVerdict verdict = entry.group.join(join, timers_.now(), limits_);
   answer.member = verdict.member;
   if (!entry.group.members().empty() || entry.group.has_pending()) entry.consumers.reset();
   if (verdict.error != GroupError::none) {
@@ -136,11 +102,11 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
   }
   if (verdict.is_replaced) {
     // What the new process is told must outlive this one.
-    if (!co_await store(found.shard, stream::record_of(entry.group, wall_now()))) {
+    if (!co_await shards_.store(found.shard, stream::record_of(entry.group, shards_.wall_now()))) {
       answer.error = ErrorCode::not_coordinator;
       co_return answer;
     }
-    kafka::JoinGroupAnswer told = joined(entry, verdict.member, version >= kSkipsFrom);
+    kafka::JoinGroupAnswer told = join_response(entry, verdict.member, version >= kSkipsFrom);
     // Older clients would share the work out anew as leaders: somebody else is named.
     if (version < kSkipsFrom && told.leader == verdict.member) {
       told.leader = leader_before;
@@ -148,33 +114,33 @@ ports::Task<kafka::JoinGroupAnswer> GroupCoordinator::join(kafka::JoinGroupReque
     }
     co_return told;
   }
-  ports::Timers& timers = engine_.context().ports.timers;
   // Whoever waits for its share of the round before must hear that there is a new one.
-  if (entry.group.tick(now()) || was_completing) entry.moved.notify_all();
+  if (entry.group.tick(timers_.now()) || was_completing) entry.moved.notify_all();
   while (entry.group.is_joining(verdict.member) && !found.shard->is_gone) {
-    const core::Time look = timers.now() + kJoinLook;
-    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
-    if (entry.group.tick(now())) entry.moved.notify_all();
+    const core::Time look = timers_.now() + kJoinLook;
+    co_await ports::first_of(entry.moved.wait(), timers_.sleep_until(look));
+    if (entry.group.tick(timers_.now())) entry.moved.notify_all();
   }
   if (found.shard->is_gone) {
     answer.error = ErrorCode::not_coordinator;
   } else if (entry.group.find(verdict.member) == nullptr) {
     answer.error = why_gone(entry.group, request.instance);
   } else {
-    answer = joined(entry, verdict.member, false);
+    answer = join_response(entry, verdict.member, false);
   }
   co_return answer;
 }
 
-ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupRequest request) {
+ports::Task<kafka::SyncGroupAnswer> ClassicGroups::sync(kafka::SyncGroupRequest request) {
   kafka::SyncGroupAnswer answer;
-  const Found found = co_await look_up(request.group, false);
+  const FoundGroup found = co_await shards_.look_up(request.group, false);
   answer.error = found.error;
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
-  Entry& entry = *found.entry;
+  GroupEntry& entry = *found.entry;
   stream::Group& group = entry.group;
-  answer.error = error_of(group.sync(request.member, request.instance, request.generation, now()));
+  answer.error =
+      error_of(group.sync(request.member, request.instance, request.generation, timers_.now()));
   const bool is_odd = (request.protocol_type && *request.protocol_type != group.protocol_type()) ||
                       (request.protocol && *request.protocol != group.protocol());
   if (answer.error == ErrorCode::none && is_odd) {
@@ -185,17 +151,17 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
     return !found.shard->is_gone && group.generation() == request.generation &&
            group.find(request.member) != nullptr;
   };
-  ports::Timers& timers = engine_.context().ports.timers;
   // The record of an earlier generation may still be in flight.
   while (entry.is_storing && is_current() && group.state() == GroupState::completing) {
-    const core::Time look = timers.now() + kJoinLook;
-    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
+    const core::Time look = timers_.now() + kJoinLook;
+    co_await ports::first_of(entry.moved.wait(), timers_.sleep_until(look));
   }
   if (is_current() && group.state() == GroupState::completing && group.is_leader(request.member)) {
     std::map<std::string, std::string> parts(request.assignments.begin(),
                                              request.assignments.end());
     entry.is_storing = true;
-    const auto done = co_await store(found.shard, stream::record_of(group, wall_now(), &parts));
+    const auto done =
+        co_await shards_.store(found.shard, stream::record_of(group, shards_.wall_now(), &parts));
     entry.is_storing = false;
     if (!done) {
       answer.error = ErrorCode::not_coordinator;
@@ -204,15 +170,15 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
     }
     if (is_current() && group.state() == GroupState::completing) {
       entry.stored_generation = group.generation();
-      group.assign(parts, now());
+      group.assign(parts, timers_.now());
     }
     entry.moved.notify_all();
   }
   while (is_current() && group.state() == GroupState::completing) {
-    const core::Time look = timers.now() + kJoinLook;
-    co_await ports::first_of(entry.moved.wait(), timers.sleep_until(look));
+    const core::Time look = timers_.now() + kJoinLook;
+    co_await ports::first_of(entry.moved.wait(), timers_.sleep_until(look));
     // Who waits for an answer says nothing meanwhile, and is alive all the same.
-    (void)group.sync(request.member, request.instance, request.generation, now());
+    (void)group.sync(request.member, request.instance, request.generation, timers_.now());
   }
   if (found.shard->is_gone) {
     answer.error = ErrorCode::not_coordinator;
@@ -227,28 +193,28 @@ ports::Task<kafka::SyncGroupAnswer> GroupCoordinator::sync(kafka::SyncGroupReque
   co_return answer;
 }
 
-ports::Task<ErrorCode> GroupCoordinator::heartbeat(kafka::HeartbeatRequest request) {
-  const Found found = co_await look_up(request.group, false);
+ports::Task<ErrorCode> ClassicGroups::heartbeat(kafka::HeartbeatRequest request) {
+  const FoundGroup found = co_await shards_.look_up(request.group, false);
   note_if_lost(found, request.group);
   if (found.error != ErrorCode::none) co_return found.error;
   if (!found.entry) co_return ErrorCode::unknown_member_id;
-  co_return error_of(
-      found.entry->group.heartbeat(request.member, request.instance, request.generation, now()));
+  co_return error_of(found.entry->group.heartbeat(request.member, request.instance,
+                                                  request.generation, timers_.now()));
 }
 
-ports::Task<kafka::LeaveGroupAnswer> GroupCoordinator::leave(kafka::LeaveGroupRequest request) {
+ports::Task<kafka::LeaveGroupAnswer> ClassicGroups::leave(kafka::LeaveGroupRequest request) {
   kafka::LeaveGroupAnswer answer;
-  const Found found = co_await look_up(request.group, false);
+  const FoundGroup found = co_await shards_.look_up(request.group, false);
   answer.error = found.error;
   if (answer.error != ErrorCode::none) co_return answer;
   for (auto& member : request.members) {
-    const GroupError error = found.entry
-                                 ? found.entry->group.leave(member.id, member.instance, now())
-                                 : GroupError::unknown_member;
+    const GroupError error =
+        found.entry ? found.entry->group.leave(member.id, member.instance, timers_.now())
+                    : GroupError::unknown_member;
     answer.members.emplace_back(std::move(member), error_of(error));
   }
   if (found.entry) {
-    (void)found.entry->group.tick(now());
+    (void)found.entry->group.tick(timers_.now());
     found.entry->moved.notify_all();
   }
   co_return answer;

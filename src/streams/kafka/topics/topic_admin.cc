@@ -1,10 +1,13 @@
+#include "streams/kafka/topics/topic_admin.h"
+
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "streams/engine/topic_streams.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/kafka_errors.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/topic.h"
 
 // Topics are made, grow and go: their partitions are streams.
 
@@ -62,9 +65,9 @@ bool forbids_delete_records(const stream::View& view, const std::string& topic) 
 
 /// Why the topic could not have just these partitions; empty: it can. Streams of such names may be
 /// there since somebody made them over HTTP, or deleted the topic's first one alone.
-std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
-                                   std::int32_t upto) const {
-  const stream::ViewPtr now = view();
+std::string TopicAdmin::obstacle(const std::string& topic, std::int32_t from,
+                                 std::int32_t upto) const {
+  const stream::ViewPtr now = engine_.context().view();
   for (std::int32_t index = from; index <= upto; ++index) {
     const std::string name = stream::partition_name(topic, index);
     const stream::StreamRow* row = now->find(name);
@@ -79,9 +82,9 @@ std::string KafkaService::obstacle(const std::string& topic, std::int32_t from,
 
 /// All at once, the first one last: other nodes may see some before the others, and a topic is not
 /// there before its first partition is.
-ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t from,
-                                                std::int32_t upto, stream::TopicSettings settings,
-                                                TopicOutcome& outcome) {
+ports::Task<void> TopicAdmin::make_partitions(std::string topic, std::int32_t from,
+                                              std::int32_t upto, stream::TopicSettings settings,
+                                              TopicOutcome& outcome) {
   std::vector<std::string> names;
   for (std::int32_t index = upto - 1; index >= from; --index) {
     names.push_back(stream::partition_name(topic, index));
@@ -97,17 +100,16 @@ ports::Task<void> KafkaService::make_partitions(std::string topic, std::int32_t 
   }
 }
 
-ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic topic,
-                                           bool validate_only, TopicOutcome& outcome) {
-  const std::int32_t partitions =
-      topic.partitions == -1 ? options_.default_partitions : topic.partitions;
+ports::Task<void> TopicAdmin::create_one(kafka::CreateTopicsRequest::Topic topic,
+                                         bool validate_only, TopicOutcome& outcome) {
+  const std::int32_t partitions = topic.partitions == -1 ? default_partitions_ : topic.partitions;
   outcome.partitions = partitions;
   if (!stream::is_topic_name(topic.name)) {
     outcome.error = ErrorCode::invalid_topic;
     outcome.message =
         "a topic name must have 1 to 249 characters from [a-zA-Z0-9._-], and must not be '.', '..' "
         "or a reserved name";
-  } else if (stream::partition_of(*view(), topic.name, 0).row != nullptr) {
+  } else if (stream::partition_of(*engine_.context().view(), topic.name, 0).row != nullptr) {
     outcome.error = ErrorCode::topic_already_exists;
     outcome.message = "a topic or stream with this name already exists";
   } else if (topic.has_assignments) {
@@ -122,14 +124,13 @@ ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic top
     outcome.message = "the replication factor must be at least 1";
   }
   if (outcome.error != ErrorCode::none) co_return;
-  const auto settings = settings_in(topic.configs);
+  const auto settings = configs_.initial_settings(topic.name, topic.configs);
   if (!settings) {
     outcome.error = config_error(settings.error());
     outcome.message = settings.error().context;
-    config_refusals_.log(topic.name, settings.error());
     co_return;
   }
-  outcome.configs = entries_of(&*settings, false);
+  outcome.configs = configs_.entries_of(&*settings, false);
   outcome.message = obstacle(topic.name, 0, partitions);
   if (!outcome.message.empty()) {
     outcome.error = ErrorCode::topic_already_exists;
@@ -137,12 +138,12 @@ ports::Task<void> KafkaService::create_one(kafka::CreateTopicsRequest::Topic top
   }
   if (validate_only) co_return;
   co_await make_partitions(topic.name, 0, partitions, *settings, outcome);
-  if (const auto id = stream::id_of_topic(*view(), topic.name)) {
+  if (const auto id = stream::id_of_topic(*engine_.context().view(), topic.name)) {
     outcome.id = {id->first, id->second};
   }
 }
 
-ports::Task<std::vector<TopicOutcome>> KafkaService::create_topics(
+ports::Task<std::vector<TopicOutcome>> TopicAdmin::create_topics(
     kafka::CreateTopicsRequest request) {
   std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   for (auto& topic : request.topics) {
@@ -154,15 +155,17 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_topics(
   co_return outcomes;
 }
 
-ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
+ports::Task<std::vector<TopicOutcome>> TopicAdmin::create_partitions(
     kafka::CreatePartitionsRequest request) {
   std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   for (const auto& topic : request.topics) {
     TopicOutcome outcome;
     outcome.name = topic.name;
-    const auto there = static_cast<std::int32_t>(stream::partitions_of(*view(), topic.name).size());
-    const bool is_plain = there == 1 && view()->find(topic.name) != nullptr &&
-                          view()->find(stream::partition_name(topic.name, 0)) == nullptr;
+    const auto there = static_cast<std::int32_t>(
+        stream::partitions_of(*engine_.context().view(), topic.name).size());
+    const bool is_plain =
+        there == 1 && engine_.context().view()->find(topic.name) != nullptr &&
+        engine_.context().view()->find(stream::partition_name(topic.name, 0)) == nullptr;
     if (there == 0) {
       outcome.error = ErrorCode::unknown_topic_or_partition;
     } else if (is_plain) {
@@ -189,11 +192,11 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::create_partitions(
   co_return outcomes;
 }
 
-ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
+ports::Task<std::vector<TopicOutcome>> TopicAdmin::delete_topics(
     kafka::DeleteTopicsRequest request) {
   std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   // Before anything is waited for: these are the topics whose deletion was granted.
-  const stream::ViewPtr granted = view();
+  const stream::ViewPtr granted = engine_.context().view();
   for (const auto& topic : request.topics) {
     TopicOutcome& outcome = outcomes.emplace_back();
     outcome.id = topic.id;
@@ -209,7 +212,7 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
   }
   for (TopicOutcome& outcome : outcomes) {
     if (outcome.error != ErrorCode::none) continue;
-    const stream::ViewPtr now = view();
+    const stream::ViewPtr now = engine_.context().view();
     // Meanwhile another topic may have got the name.
     const stream::TopicId id{outcome.id.high, outcome.id.low};
     const bool is_other = outcome.id.is_known() && stream::id_of_topic(*now, outcome.name) != id;
@@ -236,7 +239,7 @@ ports::Task<std::vector<TopicOutcome>> KafkaService::delete_topics(
   co_return outcomes;
 }
 
-ports::Task<kafka::DeleteRecordsAnswer> KafkaService::delete_records(
+ports::Task<kafka::DeleteRecordsAnswer> TopicAdmin::delete_records(
     kafka::DeleteRecordsRequest request) {
   kafka::DeleteRecordsAnswer answer;
   for (const auto& topic : request.topics) {
@@ -245,7 +248,7 @@ ports::Task<kafka::DeleteRecordsAnswer> KafkaService::delete_records(
     for (const auto& wanted : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = wanted.index;
-      const stream::ViewPtr now = view();
+      const stream::ViewPtr now = engine_.context().view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;

@@ -1,14 +1,18 @@
+#include "streams/kafka/records/fetch_service.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/ports/concurrency.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/kafka_errors.h"
 #include "streams/kafka/leader_epochs.h"
+#include "streams/kafka/partition_leaders.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/fork_parts.h"
 #include "streams/model/record/cut_batch.h"
 #include "streams/model/record/gap_batch.h"
 #include "streams/model/record/record_batch.h"
+#include "streams/model/topic.h"
 #include "streams/protocol/http/read.h"
 
 namespace drivers {
@@ -17,7 +21,7 @@ using kafka::ErrorCode;
 using Fetched = kafka::FetchAnswer::Partition;
 
 /// What one fetch waits for.
-class KafkaService::Waiter {
+class FetchService::Waiter {
  public:
   explicit Waiter(ports::asio::any_io_executor executor) : news(std::move(executor)) {}
 
@@ -141,7 +145,7 @@ void fence_if_stale(const stream::View& view, const std::string& topic, std::int
   Fetched fenced;
   fenced.index = fetched.index;
   fenced.error = ErrorCode::fenced_leader_epoch;
-  const kafka::Leader leader = KafkaService::leader_of(view, *row);
+  const kafka::Leader leader = serving_leader(view, *row);
   if (leader.id >= 0) fenced.leader = leader;
   fetched = std::move(fenced);
 }
@@ -161,24 +165,20 @@ std::size_t gap_bytes_in(const kafka::FetchAnswer& answer) {
   return bytes;
 }
 
-bool is_final(ErrorCode error) {
-  return error != ErrorCode::none;
-}
-
 }  // namespace
 
-ports::Task<Fetched> KafkaService::fetch_one(Engine::Confirmation confirmed, std::string topic,
+ports::Task<Fetched> FetchService::fetch_one(Engine::Confirmation confirmed, std::string topic,
                                              kafka::FetchRequest::Partition wanted,
                                              std::size_t room, bool is_first, bool is_committed) {
   Fetched told;
   told.index = wanted.index;
-  const stream::ViewPtr now = view();
+  const stream::ViewPtr now = engine_.context().view();
   const stream::Partition partition = stream::partition_of(*now, topic, wanted.index);
   if (partition.row == nullptr) {
     told.error = ErrorCode::unknown_topic_or_partition;
     co_return told;
   }
-  if (partition.row->transfer) co_await await_transfer(partition.id);
+  if (partition.row->transfer) co_await waits_.await_transfer(partition.id);
   stream::ReadRequest request;
   request.name = partition.row->name;
   request.from = stream::ReadStart::offset;
@@ -186,11 +186,12 @@ ports::Task<Fetched> KafkaService::fetch_one(Engine::Confirmation confirmed, std
   const std::size_t most =
       std::min(room, static_cast<std::size_t>(std::max<std::int32_t>(wanted.max_bytes, 1)));
   request.max_bytes = most;
-  request.at_ms = wall_now();
+  request.at_ms = engine_.context().ports.timers.wall_now();
   const auto fail = [&](const core::Error& error) {
     const bool is_damage = error.code == core::Errc::corrupt;
     told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
-    told.leader = other_leader(topic, wanted.index);
+    told.leader =
+        other_leader(*engine_.context().view(), engine_.context().life.node, topic, wanted.index);
     if (is_damage) note_damage(partition.row->name, wanted.offset, error);
   };
   core::Offset decided = 0;
@@ -259,7 +260,7 @@ ports::Task<Fetched> KafkaService::fetch_one(Engine::Confirmation confirmed, std
 }
 
 /// Which of the records of a fetch its reader is to leave out.
-ports::Task<void> KafkaService::tell_aborted(OutcomeReader::Run run, Fetched& told) {
+ports::Task<void> FetchService::tell_aborted(OutcomeReader::Run run, Fetched& told) {
   const auto aborted = co_await outcomes_.aborted_in(std::move(run));
   if (!aborted) {
     told.records.clear();
@@ -274,7 +275,7 @@ ports::Task<void> KafkaService::tell_aborted(OutcomeReader::Run run, Fetched& to
 }
 
 /// A consumer hears of damage by a code alone; the log has the place and the reason, once for each.
-void KafkaService::note_damage(const std::string& stream, std::int64_t offset,
+void FetchService::note_damage(const std::string& stream, std::int64_t offset,
                                const core::Error& error) {
   constexpr std::size_t kMostNoted = 1'000;
   if (damage_.size() >= kMostNoted) damage_.clear();
@@ -284,10 +285,10 @@ void KafkaService::note_damage(const std::string& stream, std::int64_t offset,
 }
 
 /// Everything that is there now; how many bytes. `must_answer`: waiting would not help.
-ports::Task<std::size_t> KafkaService::fetch_all(const kafka::FetchRequest& request,
+ports::Task<std::size_t> FetchService::fetch_all(const kafka::FetchRequest& request,
                                                  kafka::FetchAnswer& answer, bool& must_answer) {
-  const std::size_t most = std::min(
-      options_.max_fetch, static_cast<std::size_t>(std::max<std::int32_t>(request.max_bytes, 1)));
+  const std::size_t most =
+      std::min(max_fetch_, static_cast<std::size_t>(std::max<std::int32_t>(request.max_bytes, 1)));
   std::size_t bytes = 0;
   const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
   answer.topics.clear();
@@ -296,7 +297,8 @@ ports::Task<std::size_t> KafkaService::fetch_all(const kafka::FetchRequest& requ
     told.id = topic.id;
     told.name = topic.name;
     if (topic.id.is_known()) {
-      const auto name = stream::topic_with_id(*view(), {topic.id.high, topic.id.low});
+      const auto name =
+          stream::topic_with_id(*engine_.context().view(), {topic.id.high, topic.id.low});
       told.name = name.value_or("");
     }
     for (const auto& wanted : topic.partitions) {
@@ -309,33 +311,33 @@ ports::Task<std::size_t> KafkaService::fetch_all(const kafka::FetchRequest& requ
         const std::size_t room = most > bytes ? most - bytes : 0;
         one = co_await fetch_one(confirmed, told.name, wanted, std::max<std::size_t>(room, 1),
                                  bytes == 0, request.is_committed);
-        fence_if_stale(*view(), told.name, wanted.current_epoch, one);
+        fence_if_stale(*engine_.context().view(), told.name, wanted.current_epoch, one);
       }
       bytes += size_of(one.records);
-      must_answer = must_answer || is_final(one.error);
+      must_answer = must_answer || one.error != ErrorCode::none;
       told.partitions.push_back(std::move(one));
     }
   }
   co_return bytes;
 }
 
-void KafkaService::add_leaders(kafka::FetchAnswer& answer) const {
+void FetchService::add_leaders(kafka::FetchAnswer& answer) const {
   for (const auto& topic : answer.topics) {
     for (const auto& partition : topic.partitions) {
       if (!partition.leader) continue;
-      answer.leaders = brokers(*view());
+      answer.leaders = kafka_brokers(*engine_.context().view());
       return;
     }
   }
 }
 
-ports::Task<kafka::FetchAnswer> KafkaService::fetch(kafka::FetchRequest request) {
+ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request) {
   ports::Timers& timers = engine_.context().ports.timers;
   const core::Time wait_end =
       timers.now() + std::chrono::milliseconds(std::max<std::int32_t>(request.max_wait_ms, 0));
   kafka::FetchAnswer answer;
   for (;;) {
-    bool must_answer = is_ending_;
+    bool must_answer = waits_.is_ending();
     const std::size_t all_bytes = co_await fetch_all(request, answer, must_answer);
     const std::size_t bytes = all_bytes - gap_bytes_in(answer);
     const core::Time deadline = bytes < all_bytes ? wait_end + kGapWaitMargin : wait_end;
@@ -345,15 +347,16 @@ ports::Task<kafka::FetchAnswer> KafkaService::fetch(kafka::FetchRequest request)
     Waiter waiter(engine_.context().ports.executor);
     for (const auto& topic : answer.topics) {
       for (const auto& one : topic.partitions) {
-        const stream::ViewPtr now = view();
+        const stream::ViewPtr now = engine_.context().view();
         const stream::Partition partition = stream::partition_of(*now, topic.name, one.index);
         if (partition.row == nullptr) continue;
         const auto seen = static_cast<core::Offset>(std::max<std::int64_t>(one.high_watermark, 0));
         engine_.follow(partition.row->name, waiter.add(seen));
       }
     }
-    while (!waiter.has_news && !is_ending_ && timers.now() < deadline) {
-      co_await ports::first_of(waiter.news.wait(), ending_.wait(), timers.sleep_until(deadline));
+    while (!waiter.has_news && !waits_.is_ending() && timers.now() < deadline) {
+      co_await ports::first_of(waiter.news.wait(), waits_.until_end(),
+                               timers.sleep_until(deadline));
     }
   }
   add_leaders(answer);

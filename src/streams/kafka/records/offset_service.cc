@@ -1,10 +1,13 @@
+#include "streams/kafka/records/offset_service.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/kafka_errors.h"
 #include "streams/kafka/leader_epochs.h"
 #include "streams/model/rewind/rewinds.h"
 #include "streams/model/state/retention.h"
+#include "streams/model/topic.h"
 
 namespace drivers {
 
@@ -22,12 +25,12 @@ std::int32_t leader_epoch_at(const stream::StreamRow& row, core::Offset offset, 
 
 }  // namespace
 
-ports::Task<core::Result<Found>> KafkaService::offset_at(Engine::Confirmation confirmed,
-                                                         std::string name, std::int64_t timestamp,
-                                                         bool is_committed) {
+ports::Task<core::Result<Found>> OffsetService::offset_at(Engine::Confirmation confirmed,
+                                                          std::string name, std::int64_t timestamp,
+                                                          bool is_committed) {
   Found found;
   CO_TRY(const stream::StreamFacts facts, co_await engine_.facts_with(confirmed, name));
-  const stream::ViewPtr now = view();
+  const stream::ViewPtr now = engine_.context().view();
   const stream::StreamRow* row = now->find(facts.id);
   if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
   if (timestamp == kafka::kLatest) {
@@ -54,7 +57,7 @@ ports::Task<core::Result<Found>> KafkaService::offset_at(Engine::Confirmation co
   co_return found;
 }
 
-ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
+ports::Task<kafka::ListOffsetsAnswer> OffsetService::list_offsets(
     kafka::ListOffsetsRequest request) {
   kafka::ListOffsetsAnswer answer;
   const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
@@ -63,14 +66,14 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
     told.name = topic.name;
     for (const auto& wanted : topic.partitions) {
       Found one;
-      const stream::ViewPtr now = view();
+      const stream::ViewPtr now = engine_.context().view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
       } else if (wanted.timestamp < kafka::kEarliestLocal) {
         one.error = ErrorCode::unsupported_version;
       } else {
-        co_await await_transfer(partition.id);
+        co_await waits_.await_transfer(partition.id);
         auto found = co_await offset_at(confirmed, partition.row->name, wanted.timestamp,
                                         request.is_committed);
         if (found) {
@@ -86,7 +89,7 @@ ports::Task<kafka::ListOffsetsAnswer> KafkaService::list_offsets(
   co_return answer;
 }
 
-ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
+ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch(
     kafka::LeaderEpochRequest request) {
   kafka::LeaderEpochAnswer answer;
   const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
@@ -96,13 +99,13 @@ ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
     for (const auto& wanted : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = wanted.index;
-      const stream::ViewPtr before = view();
+      const stream::ViewPtr before = engine_.context().view();
       const stream::Partition partition = stream::partition_of(*before, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
         continue;
       }
-      co_await await_transfer(partition.id);
+      co_await waits_.await_transfer(partition.id);
       const std::string name = partition.row->name;
       const auto facts = co_await engine_.facts_with(confirmed, name);
       if (!facts) {
@@ -110,7 +113,7 @@ ports::Task<kafka::LeaderEpochAnswer> KafkaService::leader_epoch(
         continue;
       }
       // What is true of the owner alone is asked of the owner; this view is as new as its answer.
-      const stream::ViewPtr now = view();
+      const stream::ViewPtr now = engine_.context().view();
       const stream::StreamRow* row = now->find(facts->id);
       if (row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;

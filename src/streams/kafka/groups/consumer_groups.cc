@@ -1,7 +1,8 @@
+#include "streams/kafka/groups/consumer_groups.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "streams/kafka/groups/group_coordinator.h"
 #include "streams/model/features.h"
 
 // Groups whose partitions the server shares out. What a member is told is stored first: whoever
@@ -57,29 +58,23 @@ ConsumerBeat beat_of(kafka::ConsumerHeartbeatRequest request, GroupClient client
   return beat;
 }
 
-const char* state_name(const ConsumerGroup& group) {
-  if (group.members().empty()) return "Empty";
-  const bool is_settled =
-      std::all_of(group.members().begin(), group.members().end(), [&group](const auto& one) {
-        return one.second.is_settled() && one.second.epoch == group.epoch();
-      });
-  return is_settled ? "Stable" : "Reconciling";
+/// Call before the group processes the heartbeat.
+void track_eviction(const FoundGroup& found, const kafka::ConsumerHeartbeatRequest& request) {
+  if (!found.shard || found.shard->rewinds == 0 || request.epoch == stream::ConsumerBeat::kJoins)
+    return;
+  const bool leaves = request.epoch < stream::ConsumerBeat::kJoins;
+  const bool is_known = found.entry && found.entry->consumers &&
+                        found.entry->consumers->members().contains(request.member);
+  if (!leaves && !is_known) {
+    found.shard->evicted.add(request.member);
+  } else if (leaves || (request.owned && !request.owned->empty())) {
+    found.shard->evicted.remove(request.member);
+  }
 }
 
 }  // namespace
 
-ConsumerGroup::FindTopics GroupCoordinator::finder() const {
-  return [this](const stream::TopicWishes& wishes) {
-    return stream::find_topics(*engine_.context().view(), wishes);
-  };
-}
-
-stream::ConsumerTimes GroupCoordinator::times_of(const std::string& group) const {
-  const stream::ViewPtr view = engine_.context().view();
-  return stream::consumer_times(view->group_configs.find(group), options_.consumers);
-}
-
-ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
+ports::Task<kafka::ConsumerHeartbeatAnswer> ConsumerGroups::beat(
     kafka::ConsumerHeartbeatRequest request, GroupClient client) {
   kafka::ConsumerHeartbeatAnswer answer;
   const bool joins = request.epoch == ConsumerBeat::kJoins;
@@ -89,29 +84,31 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
         engine_.context().view()->nodes.cluster.format_level);
     co_return answer;
   }
-  const Found found = co_await look_up(request.group, joins);
+  const FoundGroup found = co_await shards_.look_up(request.group, joins);
   note_if_lost(found, request.group);
   track_eviction(found, request);
   answer.error = found.error;
   if (found.error == ErrorCode::none && !found.entry) answer.error = ErrorCode::unknown_member_id;
   if (answer.error != ErrorCode::none) co_return answer;
-  Entry& entry = *found.entry;
+  GroupEntry& entry = *found.entry;
   if (!entry.consumers && (!joins || entry.has_members())) {
     answer.error = joins ? ErrorCode::group_id_not_found : ErrorCode::unknown_member_id;
     answer.message = "the group has members that use the classic protocol";
     co_return answer;
   }
-  if (joins && request.member.empty()) request.member = fresh_id(client.id);
+  if (joins && request.member.empty()) request.member = new_member_id(random_, client.id);
   answer.member = request.member;
   const ConsumerBeat heartbeat = beat_of(std::move(request), std::move(client));
-  const stream::ConsumerTimes times = times_of(entry.group.name());
+  const stream::ConsumerTimes times = shards_.times_of(entry.group.name());
   // An invalid request must not change the group's protocol.
   if (!entry.consumers && stream::check_beat(heartbeat).error == GroupError::none) {
-    entry.become_consumers(found.shard->ledger.find(entry.group.name()), times.session, now());
+    entry.become_consumers(found.shard->ledger.find(entry.group.name()), times.session,
+                           shards_.now());
   }
   if (entry.consumers) entry.consumers->set_session(times.session);
-  const auto verdict = entry.consumers ? entry.consumers->beat(heartbeat, finder(), now())
-                                       : stream::check_beat(heartbeat);
+  const auto verdict = entry.consumers
+                           ? entry.consumers->beat(heartbeat, shards_.finder(), shards_.now())
+                           : stream::check_beat(heartbeat);
   answer.error = error_of(verdict.error);
   answer.message = verdict.why;
   answer.epoch = verdict.epoch;
@@ -128,21 +125,21 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> GroupCoordinator::beat(
 
 /// Returns once everything is stored that the group's members may have been told. What several of
 /// them change meanwhile is one record.
-ports::Task<bool> GroupCoordinator::settle(ShardPtr shard, EntryPtr entry) {
+ports::Task<bool> ConsumerGroups::settle(GroupShardPtr shard, GroupEntryPtr entry) {
   const std::shared_ptr<ConsumerGroup> group = entry->consumers;
   const std::uint64_t wanted = group->version();
   while (!group->is_stored(wanted)) {
     if (shard->is_gone) co_return false;
     // The group was empty and has been deleted; another record would recreate it.
-    if (!is_listed(*shard, *entry)) co_return true;
+    if (!shard->contains(*entry)) co_return true;
     if (entry->is_storing) {
       co_await entry->moved.wait();
       continue;
     }
     entry->is_storing = true;
     const std::uint64_t version = group->version();
-    stream::GroupRecord record = group->changes(wall_now());
-    const auto done = co_await store(shard, std::move(record));
+    stream::GroupRecord record = group->changes(shards_.wall_now());
+    const auto done = co_await shards_.store(shard, std::move(record));
     entry->is_storing = false;
     if (done) group->note_stored(version);
     entry->moved.notify_all();
@@ -151,41 +148,23 @@ ports::Task<bool> GroupCoordinator::settle(ShardPtr shard, EntryPtr entry) {
   co_return true;
 }
 
-GroupError GroupCoordinator::check_commit(const ConsumerGroup& group,
-                                          const kafka::OffsetCommitRequest& request) const {
-  const GroupError error = group.check(request.member, request.generation);
-  if (error != GroupError::stale_epoch) return error;
-  stream::TopicWishes wishes;
-  for (const auto& topic : request.topics) wishes.names.insert(topic.name);
-  const stream::FoundTopics found = finder()(wishes);
-  stream::GroupParts parts;
-  for (const auto& topic : request.topics) {
-    const auto shape = found.shapes.find(topic.name);
-    if (shape == found.shapes.end()) return error;
-    for (const auto& one : topic.partitions) parts.insert({shape->second.id, one.index});
-  }
-  const bool is_owner = group.has_owned_since(request.member, request.generation, parts);
-  return is_owner ? GroupError::none : error;
-}
-
-/// Lets go silent members and looks at the topics that there are.
-ports::Task<void> GroupCoordinator::look_after_consumers(ShardPtr shard, EntryPtr entry) {
+ports::Task<void> ConsumerGroups::look_after(GroupShardPtr shard, GroupEntryPtr entry) {
   ConsumerGroup& group = *entry->consumers;
-  group.tick(now());
-  if (now() >= entry->topics_look) {
-    group.look_at_topics(finder());
-    entry->topics_look = now() + (group.has_patterns() ? kPatternsLook : kTopicsLook);
+  group.tick(shards_.now());
+  if (shards_.now() >= entry->topics_look) {
+    group.look_at_topics(shards_.finder());
+    entry->topics_look = shards_.now() + (group.has_patterns() ? kPatternsLook : kTopicsLook);
   }
   (void)co_await settle(shard, entry);
 }
 
-ports::Task<std::vector<kafka::DescribedConsumerGroup>> GroupCoordinator::describe_consumers(
+ports::Task<std::vector<kafka::DescribedConsumerGroup>> ConsumerGroups::describe_consumers(
     kafka::GroupNames request) {
   std::vector<kafka::DescribedConsumerGroup> all;
   for (const std::string& name : request.groups) {
     auto& told = all.emplace_back();
     told.id = name;
-    const Found found = co_await look_up(name, false);
+    const FoundGroup found = co_await shards_.look_up(name, false);
     told.error = found.error;
     if (found.error != ErrorCode::none) continue;
     if (!found.entry || !found.entry->consumers) {
@@ -194,7 +173,7 @@ ports::Task<std::vector<kafka::DescribedConsumerGroup>> GroupCoordinator::descri
       continue;
     }
     const ConsumerGroup& group = *found.entry->consumers;
-    told.state = state_name(group);
+    told.state = found.entry->state_name();
     told.epoch = group.epoch();
     told.assignor = group.assignor();
     std::map<kafka::Uuid, std::string> names;
@@ -221,10 +200,6 @@ ports::Task<std::vector<kafka::DescribedConsumerGroup>> GroupCoordinator::descri
     }
   }
   co_return all;
-}
-
-std::string GroupCoordinator::state_of(const Entry& entry) {
-  return entry.consumers ? state_name(*entry.consumers) : name_of(entry.group.state());
 }
 
 }  // namespace drivers

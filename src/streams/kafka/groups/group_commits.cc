@@ -1,11 +1,9 @@
+#include "streams/kafka/groups/group_commits.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "base/drivers/slice.h"
-#include "streams/kafka/groups/group_coordinator.h"
 #include "streams/model/features.h"
-
-// What groups have consumed: committed, told, and forgotten with what it was a position in.
 
 namespace drivers {
 
@@ -14,31 +12,29 @@ using kafka::ErrorCode;
 namespace {
 
 constexpr std::size_t kMostMetadata = 4096;
-// Of a slice: looking up a partition by its name.
-constexpr std::size_t kStepsPerPosition = 2;
 
 }  // namespace
 
-ErrorCode GroupCoordinator::may_commit(Entry& entry,
-                                       const kafka::OffsetCommitRequest& request) const {
+ErrorCode GroupCommits::may_commit(GroupEntry& entry,
+                                   const kafka::OffsetCommitRequest& request) const {
   if (entry.consumers) return error_of(check_commit(*entry.consumers, request));
-  return error_of(entry.group.commit(request.member, request.instance, request.generation, now()));
+  return error_of(
+      entry.group.commit(request.member, request.instance, request.generation, shards_.now()));
 }
 
 /// Stores committed or staged offsets. The group does not expire while they are in flight.
-ports::Task<core::Result<void>> GroupCoordinator::store_offsets(Found found,
-                                                                stream::GroupRecord record) {
-  found.entry->used_ms = std::max(found.entry->used_ms, wall_now());
+ports::Task<core::Result<void>> GroupCommits::store_offsets(FoundGroup found,
+                                                            stream::GroupRecord record) {
+  found.entry->used_ms = std::max(found.entry->used_ms, shards_.wall_now());
   found.entry->commits_in_flight += 1;
-  const auto done = co_await store(found.shard, std::move(record));
+  const auto done = co_await shards_.store(found.shard, std::move(record));
   found.entry->commits_in_flight -= 1;
   co_return done;
 }
 
-ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
-    kafka::OffsetCommitRequest request) {
+ports::Task<kafka::OffsetCommitAnswer> GroupCommits::commit(kafka::OffsetCommitRequest request) {
   const bool is_alone = request.generation < 0;  // It assigns partitions itself.
-  const Found found = co_await look_up(request.group, is_alone);
+  const FoundGroup found = co_await shards_.look_up(request.group, is_alone);
   note_if_lost(found, request.group);
   ErrorCode error = found.error;
   if (error == ErrorCode::none && !found.entry) error = ErrorCode::illegal_generation;
@@ -46,7 +42,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
     error = ErrorCode::unknown_member_id;
   }
   if (error == ErrorCode::none) error = may_commit(*found.entry, request);
-  stream::StoredCommit record{request.group, {}, wall_now()};
+  stream::StoredCommit record{request.group, {}, shards_.wall_now()};
   kafka::OffsetCommitAnswer answer = answer_to(request, error, record.offsets);
   if (error != ErrorCode::none || record.offsets.empty()) co_return answer;
   stream::GroupRecord whole = std::move(record);
@@ -55,7 +51,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCoordinator::commit(
   co_return answer;
 }
 
-kafka::OffsetCommitAnswer GroupCoordinator::answer_to(
+kafka::OffsetCommitAnswer GroupCommits::answer_to(
     const kafka::OffsetCommitRequest& request, ErrorCode error,
     std::vector<stream::StoredOffset>& offsets) const {
   kafka::OffsetCommitAnswer answer;
@@ -85,25 +81,18 @@ kafka::OffsetCommitAnswer GroupCoordinator::answer_to(
   return answer;
 }
 
-stream::Partition GroupCoordinator::partition_of(const stream::View& view,
-                                                 const stream::StoredOffset& offset) {
-  const stream::Partition found = stream::partition_of(view, offset.topic, offset.partition);
-  const bool is_same = offset.stream == 0 || offset.stream == raw(found.id);
-  return is_same ? found : stream::Partition();
-}
-
-void GroupCoordinator::fail_all(kafka::OffsetCommitAnswer& answer, ErrorCode error) {
+void GroupCommits::fail_all(kafka::OffsetCommitAnswer& answer, ErrorCode error) {
   for (auto& topic : answer.topics) {
     for (auto& [index, result] : topic.partitions) result = error;
   }
 }
 
-ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFetchRequest request) {
+ports::Task<kafka::OffsetFetchAnswer> GroupCommits::offsets(kafka::OffsetFetchRequest request) {
   kafka::OffsetFetchAnswer answer;
   for (const auto& wanted : request.groups) {
     auto& told = answer.groups.emplace_back();
     told.id = wanted.id;
-    const Found found = co_await look_up(wanted.id, false);
+    const FoundGroup found = co_await shards_.look_up(wanted.id, false);
     told.error = found.error;
     if (found.error != ErrorCode::none) continue;
     // Positions never go back: nobody else has taken over since.
@@ -125,8 +114,9 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
         return one;
       }
       const auto known = stored.committed().find({topic, index});
-      const bool counts = known != stored.committed().end() &&
-                          partition_of(*engine_.context().view(), known->second).row != nullptr;
+      const bool counts =
+          known != stored.committed().end() &&
+          committed_partition(*engine_.context().view(), known->second).row != nullptr;
       if (!counts) return one;
       one.offset = known->second.offset;
       one.leader_epoch = known->second.leader_epoch;
@@ -144,7 +134,7 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
       }
     } else {
       for (const auto& [place, offset] : stored.committed()) {
-        if (partition_of(*engine_.context().view(), offset).row == nullptr) continue;
+        if (committed_partition(*engine_.context().view(), offset).row == nullptr) continue;
         if (told.topics.empty() || told.topics.back().name != place.first) {
           told.topics.push_back({place.first, {}});
         }
@@ -155,45 +145,37 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCoordinator::offsets(kafka::OffsetFet
   co_return answer;
 }
 
-/// Positions in partitions that are gone go, too, and with the last of them a group that nobody is
-/// in. Whoever deletes a topic does not know of its groups, and may die before it could tell them.
-ports::Task<void> GroupCoordinator::forget_leftovers(ShardPtr shard) {
-  const std::map<std::string, EntryPtr> entries = shard->entries;
-  Slice slice(engine_.context().ports.executor);
-  for (const auto& [name, entry] : entries) {
-    if (!is_listed(*shard, *entry)) continue;
-    stream::StoredCommit leftovers{name, {}, entry->used_ms};
-    const stream::ViewPtr view = engine_.context().view();
-    const auto& committed = shard->ledger.offsets(name).committed();
-    for (const auto& [place, offset] : committed) {
-      if (partition_of(*view, offset).row != nullptr) continue;
-      stream::StoredOffset gone = offset;
-      gone.offset = stream::StoredOffset::kNone;
-      gone.metadata.clear();
-      leftovers.offsets.push_back(std::move(gone));
-    }
-    const std::size_t steps = 1 + committed.size() * kStepsPerPosition;
-    if (!leftovers.offsets.empty()) {
-      stream::GroupRecord record = std::move(leftovers);
-      if (!co_await store(shard, std::move(record))) co_return;  // In a later round.
-      const stream::GroupOffsets& rest = shard->ledger.offsets(name);
-      const bool is_over =
-          rest.committed().empty() && !rest.has_transactions() && is_deserted(*entry);
-      if (is_over && is_listed(*shard, *entry)) co_await remove_group(shard, name);
-    }
-    if (slice.is_full(steps)) co_await slice.pause();
-    if (shard->is_gone) co_return;
+stream::GroupError GroupCommits::check_commit(const stream::ConsumerGroup& group,
+                                              const kafka::OffsetCommitRequest& request) const {
+  const stream::GroupError error = group.check(request.member, request.generation);
+  if (error != stream::GroupError::stale_epoch) return error;
+  stream::TopicWishes wishes;
+  for (const auto& topic : request.topics) wishes.names.insert(topic.name);
+  const stream::FoundTopics found = shards_.finder()(wishes);
+  stream::GroupParts parts;
+  for (const auto& topic : request.topics) {
+    const auto shape = found.shapes.find(topic.name);
+    if (shape == found.shapes.end()) return error;
+    for (const auto& one : topic.partitions) parts.insert({shape->second.id, one.index});
   }
+  const bool is_owner = group.has_owned_since(request.member, request.generation, parts);
+  return is_owner ? stream::GroupError::none : error;
 }
 
-/// From here on the group is another one, whoever comes while the log is told.
-ports::Task<core::Result<void>> GroupCoordinator::remove_group(ShardPtr shard, std::string name) {
-  const auto removed = shard->entries.extract(name);
-  shard->lost_groups.erase(name);
-  stream::GroupRecord removal = stream::StoredRemoval{name};
-  const auto done = co_await store(shard, std::move(removal));
-  if (!done && !removed.empty()) shard->entries.try_emplace(name, removed.mapped());
-  co_return done;
+/// A consumer that gets no offset, or a trimmed one, may reset to the end and skip records.
+void GroupCommits::prevent_reset(const GroupShard& shard, const std::string& group,
+                                 const std::string& topic,
+                                 kafka::OffsetFetchAnswer::Partition& fetched) const {
+  const auto kept = std::chrono::duration_cast<std::chrono::milliseconds>(offsets_kept_);
+  if (!shard.lost_groups.contains(group) &&
+      !shard.lost.may_lack_offsets(shards_.wall_now(), kept.count()))
+    return;
+  const stream::ViewPtr view = engine_.context().view();
+  const stream::StreamRow* row = stream::partition_of(*view, topic, fetched.index).row;
+  if (row == nullptr || fetched.error != kafka::ErrorCode::none) return;
+  if (fetched.offset >= static_cast<std::int64_t>(row->start)) return;
+  fetched.offset = static_cast<std::int64_t>(row->start);
+  fetched.leader_epoch = -1;
 }
 
 }  // namespace drivers

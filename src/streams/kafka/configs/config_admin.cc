@@ -1,3 +1,5 @@
+#include "streams/kafka/configs/config_admin.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,11 +9,12 @@
 #include "streams/kafka/configs/broker_configs.h"
 #include "streams/kafka/configs/broker_logger.h"
 #include "streams/kafka/configs/group_configs.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/kafka_errors.h"
 #include "streams/model/features.h"
+#include "streams/model/topic.h"
 
 // The configuration requests. streams/model/topic_settings.h defines the configurations of topics,
-// and configs/ has those of the other resources.
+// and this folder has those of the other resources.
 
 namespace drivers {
 
@@ -93,36 +96,30 @@ core::Result<void> change(stream::TopicSettings& settings,
 
 }  // namespace
 
-ErrorCode config_error(const core::Error& error) {
-  switch (error.code) {
-    case core::Errc::invalid: return ErrorCode::invalid_config;
-    case core::Errc::conflict: return ErrorCode::policy_violation;
-    case core::Errc::not_found: return ErrorCode::unknown_topic_or_partition;
-    default: return change_error(error);
-  }
-}
-
 /// Whether the settings can be kept and have their effect.
-core::Result<void> KafkaService::may_keep(const stream::TopicSettings& settings) const {
-  const std::uint32_t level = view()->nodes.cluster.format_level;
+core::Result<void> ConfigAdmin::may_keep(const stream::TopicSettings& settings) const {
+  const std::uint32_t level = engine_.context().view()->nodes.cluster.format_level;
   if (!settings.empty()) {
     TRY_VOID(stream::feature::kTopicConfigs.require(level));
   }
   return stream::check_settings(settings, level);
 }
 
-core::Result<stream::TopicSettings> KafkaService::settings_in(
-    const std::vector<kafka::Setting>& configs) const {
+core::Result<stream::TopicSettings> ConfigAdmin::initial_settings(
+    const std::string& topic, const std::vector<kafka::Setting>& configs) {
   stream::TopicSettings settings;
+  core::Result<void> valid;
   for (const auto& [name, value] : configs) {
-    TRY_VOID(change(settings, {name, AlterConfigsRequest::Change::set, value}));
+    if (valid) valid = change(settings, {name, AlterConfigsRequest::Change::set, value});
   }
-  TRY_VOID(may_keep(settings));
-  return settings;
+  if (valid) valid = may_keep(settings);
+  if (valid) return settings;
+  config_refusals_.log(topic, valid.error());
+  return tl::unexpected<core::Error>(valid.error());
 }
 
-std::vector<ConfigEntry> KafkaService::entries_of(const stream::TopicSettings* settings,
-                                                  bool with_synonyms) const {
+std::vector<ConfigEntry> ConfigAdmin::entries_of(const stream::TopicSettings* settings,
+                                                 bool with_synonyms) const {
   std::vector<ConfigEntry> entries;
   for (const stream::KnownSetting& known : stream::known_settings()) {
     const bool is_set = settings != nullptr && settings->contains(std::string(known.name));
@@ -148,7 +145,7 @@ std::vector<ConfigEntry> KafkaService::entries_of(const stream::TopicSettings* s
 }
 
 /// Each node has its own flags and its own log, so clients send the request to the node itself.
-std::optional<ResourceError> KafkaService::check_broker(const std::string& name) const {
+std::optional<ResourceError> ConfigAdmin::check_broker(const std::string& name) const {
   const auto id = core::raw(engine_.context().life.node);
   if (name == std::to_string(id)) return std::nullopt;
   return ResourceError{.message = fmt::format("unexpected broker ID '{:.100}': this is node {}; "
@@ -157,7 +154,7 @@ std::optional<ResourceError> KafkaService::check_broker(const std::string& name)
 }
 
 /// Fills in the entries of the resource.
-std::optional<ResourceError> KafkaService::describe_resource(
+std::optional<ResourceError> ConfigAdmin::describe_resource(
     const stream::View& view, kafka::DescribeConfigsAnswer::Resource& resource,
     bool with_synonyms) const {
   const std::string& name = resource.name;
@@ -188,10 +185,10 @@ std::optional<ResourceError> KafkaService::describe_resource(
   return unsupported_kind(resource.kind);
 }
 
-ports::Task<kafka::DescribeConfigsAnswer> KafkaService::describe_configs(
+ports::Task<kafka::DescribeConfigsAnswer> ConfigAdmin::describe_configs(
     kafka::DescribeConfigsRequest request) {
   kafka::DescribeConfigsAnswer answer;
-  const stream::ViewPtr now = view();
+  const stream::ViewPtr now = engine_.context().view();
   std::size_t entries = 0;
   for (const auto& resource : request.resources) {
     auto& told = answer.resources.emplace_back();
@@ -213,10 +210,10 @@ ports::Task<kafka::DescribeConfigsAnswer> KafkaService::describe_configs(
   co_return answer;
 }
 
-ports::Task<core::Result<void>> KafkaService::alter_topic(AlterConfigsRequest::Resource resource,
-                                                          bool replaces, bool validate_only) {
+ports::Task<core::Result<void>> ConfigAdmin::alter_topic(AlterConfigsRequest::Resource resource,
+                                                         bool replaces, bool validate_only) {
   for (int left = kTries;; --left) {
-    const stream::ViewPtr now = view();
+    const stream::ViewPtr now = engine_.context().view();
     const stream::Partition first = stream::partition_of(*now, resource.name, 0);
     if (first.row == nullptr)
       co_return core::fail(core::Errc::not_found, "the topic does not exist");
@@ -235,7 +232,7 @@ ports::Task<core::Result<void>> KafkaService::alter_topic(AlterConfigsRequest::R
   }
 }
 
-ports::Task<std::optional<ResourceError>> KafkaService::alter_resource(
+ports::Task<std::optional<ResourceError>> ConfigAdmin::alter_resource(
     AlterConfigsRequest::Resource resource, bool replaces, bool validate_only) {
   if (is_kind(resource.kind, ConfigKind::topic)) {
     const std::string topic = resource.name;
@@ -265,7 +262,7 @@ ports::Task<std::optional<ResourceError>> KafkaService::alter_resource(
       .message = "broker configurations are read-only; use the flags of `clouduler serve`"};
 }
 
-ports::Task<std::vector<kafka::AlteredResource>> KafkaService::alter_configs(
+ports::Task<std::vector<kafka::AlteredResource>> ConfigAdmin::alter_configs(
     AlterConfigsRequest request) {
   std::map<std::pair<std::int8_t, std::string>, std::size_t> counts;
   for (const auto& resource : request.resources) counts[{resource.kind, resource.name}] += 1;

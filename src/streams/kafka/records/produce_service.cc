@@ -1,10 +1,14 @@
+#include "streams/kafka/records/produce_service.h"
+
 #include <memory>
 #include <utility>
 
 #include "base/ports/concurrency.h"
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/kafka_errors.h"
+#include "streams/kafka/partition_leaders.h"
 #include "streams/model/content_type.h"
 #include "streams/model/rewind/rewinds.h"
+#include "streams/model/topic.h"
 
 namespace drivers {
 
@@ -12,7 +16,7 @@ using kafka::ErrorCode;
 using Partition = kafka::ProduceAnswer::Partition;
 
 /// Batches under way together, and those of one request.
-struct KafkaService::Producing {
+struct ProduceService::Producing {
   explicit Producing(ports::asio::any_io_executor executor) : ended(std::move(executor)) {}
   std::vector<Partition> answers;
   std::size_t left = 0;
@@ -59,13 +63,13 @@ void claim(const stream::BatchHeader& header, stream::AppendRequest& request) {
 
 }  // namespace
 
-ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
+ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
   Partition answer;
   answer.index = batch.partition;
   answer.error = batch.error;
   answer.message = std::move(batch.message);
   if (answer.error != ErrorCode::none) co_return answer;
-  const stream::ViewPtr now = view();
+  const stream::ViewPtr now = engine_.context().view();
   const stream::Partition partition = stream::partition_of(*now, batch.topic, batch.partition);
   if (partition.row == nullptr) {
     answer.error = ErrorCode::unknown_topic_or_partition;
@@ -75,8 +79,8 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
   request.name = partition.row->name;
   request.content_type = partition.row->config.content_type;
   const stream::TopicRules rules = stream::rules_of(stream::settings_of(*now, batch.topic));
-  const BatchRules checks{rules, stream::is_json(request.content_type), options_.max_batch,
-                          wall_now()};
+  const BatchRules checks{rules, stream::is_json(request.content_type), max_batch_,
+                          engine_.context().ports.timers.wall_now()};
   batch = co_await preparer_.prepare(request.name, std::move(batch), checks);
   if (batch.error != ErrorCode::none) {
     answer.error = batch.error;
@@ -85,7 +89,7 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
     co_return answer;
   }
   // Nothing may suspend from here to append_in_line(), or a later batch could overtake this one.
-  request.at_ms = wall_now();
+  request.at_ms = engine_.context().ports.timers.wall_now();
   if (rules.stamps) stream::set_append_time(batch.bytes, request.at_ms);
   const core::Offset records = batch.header.end - batch.header.base;
   claim(batch.header, request);
@@ -94,10 +98,11 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
   const core::WallMs at_ms = request.at_ms;
   const auto reply = co_await engine_.append_in_line(std::move(request));
   if (!reply) {
-    co_await await_transfer(partition.id);
+    co_await waits_.await_transfer(partition.id);
     answer.error = kafka_error(reply.error());
     answer.message = reply.error().context;
-    answer.leader = other_leader(batch.topic, batch.partition);
+    answer.leader = other_leader(*engine_.context().view(), engine_.context().life.node,
+                                 batch.topic, batch.partition);
     co_return answer;
   }
   answer.error = error_of(reply->status);
@@ -120,14 +125,14 @@ ports::Task<Partition> KafkaService::append(ProducedBatch batch) {
   co_return answer;
 }
 
-ports::Task<void> KafkaService::produce_one(ProducedBatch batch, std::size_t index,
-                                            std::shared_ptr<Producing> all) {
+ports::Task<void> ProduceService::produce_one(ProducedBatch batch, std::size_t index,
+                                              std::shared_ptr<Producing> all) {
   Partition answer = co_await append(std::move(batch));
   all->answers[index] = std::move(answer);
   if (--all->left == 0) all->ended.notify_all();
 }
 
-ports::Task<kafka::ProduceAnswer> KafkaService::produce(std::vector<ProducedBatch> batches) {
+ports::Task<kafka::ProduceAnswer> ProduceService::produce(std::vector<ProducedBatch> batches) {
   const auto executor = engine_.context().ports.executor;
   const auto all = std::make_shared<Producing>(executor);
   all->answers.resize(batches.size());
@@ -148,7 +153,7 @@ ports::Task<kafka::ProduceAnswer> KafkaService::produce(std::vector<ProducedBatc
     has_leaders = has_leaders || all->answers[i].leader.has_value();
     answer.topics.back().partitions.push_back(std::move(all->answers[i]));
   }
-  if (has_leaders) answer.leaders = brokers(*view());
+  if (has_leaders) answer.leaders = kafka_brokers(*engine_.context().view());
   co_return answer;
 }
 

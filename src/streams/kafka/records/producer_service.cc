@@ -1,4 +1,7 @@
-#include "streams/kafka/kafka_service.h"
+#include "streams/kafka/records/producer_service.h"
+
+#include "streams/kafka/kafka_errors.h"
+#include "streams/model/topic.h"
 
 // What is asked of a partition's producers and their transactions.
 
@@ -6,7 +9,7 @@ namespace drivers {
 
 using kafka::ErrorCode;
 
-ports::Task<kafka::DescribedProducers> KafkaService::describe_producers(
+ports::Task<kafka::DescribedProducers> ProducerService::describe_producers(
     kafka::DescribeProducersRequest request) {
   kafka::DescribedProducers answer;
   for (const auto& topic : request.topics) {
@@ -15,7 +18,7 @@ ports::Task<kafka::DescribedProducers> KafkaService::describe_producers(
     for (const std::int32_t index : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = index;
-      const stream::ViewPtr now = view();
+      const stream::ViewPtr now = engine_.context().view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
@@ -36,6 +39,27 @@ ports::Task<kafka::DescribedProducers> KafkaService::describe_producers(
       });
     }
   }
+  co_return answer;
+}
+
+ports::Task<core::Result<void>> ProducerService::reserve_producer_ids() {
+  constexpr std::uint32_t kProducersAtOnce = 1000;
+  if (next_producer_ != last_producer_) co_return core::Result<void>{};
+  CO_TRY(const std::uint64_t first, co_await engine_.reserve_producers(kProducersAtOnce));
+  next_producer_ = first;
+  last_producer_ = first + kProducersAtOnce;
+  co_return core::Result<void>{};
+}
+
+ports::Task<kafka::ProducerIdAnswer> ProducerService::producer_id() {
+  kafka::ProducerIdAnswer answer;
+  const auto reserved = co_await reserve_producer_ids();
+  if (!reserved) {
+    answer.error = ErrorCode::coordinator_not_available;
+    co_return answer;
+  }
+  answer.id = static_cast<std::int64_t>(next_producer_++);
+  answer.epoch = 0;
   co_return answer;
 }
 
