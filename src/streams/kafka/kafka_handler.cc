@@ -20,8 +20,8 @@ KafkaHandler::KafkaHandler(Engine& engine, KafkaService& service, GroupCoordinat
                            TransactionCoordinator& transactions, ports::asio::any_io_executor logic,
                            const KafkaOptions& options)
     : engine_(engine),
-      reports_(engine.context()),
-      mover_(engine.context()),
+      reports_(engine),
+      mover_(engine),
       services_(service.writer, service.reader, service.offsets, service.producers, service.configs,
                 service.topics, service.cluster, groups.shards, groups.classic, groups.consumers,
                 groups.commits, groups.admin, transactions, reports_, mover_),
@@ -79,7 +79,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
 
 /// Nothing suspends between the access rule and the start of the handler, so both see one view.
 Task<void> KafkaHandler::serve_on_logic(KafkaExchange& exchange) {
-  const bool is_admitted = exchange.admit(engine_.context().view().get());
+  const bool is_admitted = exchange.admit(engine_.view().get());
   if (is_admitted) co_await exchange.handle(services_);
 }
 

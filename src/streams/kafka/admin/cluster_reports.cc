@@ -35,7 +35,7 @@ ports::Task<std::vector<std::string>> ClusterReports::find_topics(TopicScan::Fil
                                                                   std::string from,
                                                                   std::size_t limit) {
   TopicScan scan(*view, std::move(from), limit, std::move(filter));
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   while (scan.step()) {
     if (slice.is_full()) co_await slice.pause();
   }
@@ -44,7 +44,7 @@ ports::Task<std::vector<std::string>> ClusterReports::find_topics(TopicScan::Fil
 
 ports::Task<kafka::TopicPage> ClusterReports::topic_page(kafka::TopicPageRequest request) {
   if (!has_valid_cursor(request)) co_return refuse_cursor(request);
-  const stream::ViewPtr view = context_.view();
+  const stream::ViewPtr view = local_.view();
   TopicPager pager(*view, request);
   if (request.topics.empty()) {
     std::string from = request.cursor ? request.cursor->topic : std::string();
@@ -53,7 +53,7 @@ ports::Task<kafka::TopicPage> ClusterReports::topic_page(kafka::TopicPageRequest
   } else {
     sort_unique_names(request.topics);
   }
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   for (const std::string& topic : request.topics) {
     if (slice.is_full(1 + pager.add(topic))) co_await slice.pause();
   }
@@ -68,9 +68,9 @@ ports::Task<kafka::ConfigResources> ClusterReports::config_resources(
     response.error = kafka::ErrorCode::unsupported_version;
     co_return response;
   }
-  const stream::ViewPtr view = context_.view();
+  const stream::ViewPtr view = local_.view();
   if (request.types.contains(Type::group)) {
-    Slice slice(context_.ports.executor);
+    Slice slice(local_.executor());
     for (auto next = view->group_configs.begin(); next != std::default_sentinel; ++next) {
       if (slice.is_full()) co_await slice.pause();
       const std::string& group = (*next).key;
@@ -96,14 +96,13 @@ ports::Task<kafka::ConfigResources> ClusterReports::config_resources(
 ports::Task<kafka::Quorum> ClusterReports::quorum(kafka::QuorumRequest request) {
   kafka::Quorum refused;
   // A node that cannot read the command log must not report a healthy quorum.
-  const core::Result<void> synced = co_await context_.ports.proposer.sync();
+  const core::Result<void> synced = co_await local_.proposer().sync();
   if (!synced) {
     refused.error = kafka::ErrorCode::request_timed_out;
     refused.message = "the command log is unavailable: " + synced.error().context;
     co_return refused;
   }
-  co_return report_quorum(*context_.view(), context_.life, context_.ports.timers.wall_now(),
-                          request);
+  co_return report_quorum(*local_.view(), local_.life(), local_.timers().wall_now(), request);
 }
 
 }  // namespace drivers

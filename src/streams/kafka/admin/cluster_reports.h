@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/kafka/admin/topic_scan.h"
 #include "streams/protocol/kafka/admin/config_resources.h"
 #include "streams/protocol/kafka/admin/quorum.h"
@@ -15,7 +15,7 @@ namespace drivers {
 /// Serves the admin requests that only read the view. Runs on the logic thread.
 class ClusterReports {
  public:
-  explicit ClusterReports(EngineContext& context) : context_(context) {}
+  explicit ClusterReports(const LocalNode& local) : local_(local) {}
 
   ports::Task<kafka::TopicPage> topic_page(kafka::TopicPageRequest request);
   ports::Task<kafka::ConfigResources> config_resources(kafka::ConfigResourcesRequest request);
@@ -25,7 +25,7 @@ class ClusterReports {
   ports::Task<std::vector<std::string>> find_topics(TopicScan::Filter filter, stream::ViewPtr view,
                                                     std::string from, std::size_t limit);
 
-  EngineContext& context_;
+  const LocalNode& local_;
 };
 
 }  // namespace drivers

@@ -42,7 +42,7 @@ kafka::ErrorCode log_dir_error(const stream::View& view, core::NodeId self,
 /// Collects the results of one request, and proposes their commands in batches.
 class PartitionMover::Batch {
  public:
-  explicit Batch(EngineContext& context) : context_(context), slice_(context.ports.executor) {}
+  explicit Batch(const LocalNode& local) : local_(local), slice_(local.executor()) {}
 
   void begin_topic(const std::string& name) { results_.topics.push_back({name, {}}); }
 
@@ -62,7 +62,7 @@ class PartitionMover::Batch {
     co_await slice_.pause();
     if (pending_.empty()) co_return;
     std::vector<stream::Command> commands = std::exchange(commands_, {});
-    const auto outcomes = co_await context_.ports.proposer.propose_all(std::move(commands));
+    const auto outcomes = co_await local_.proposer().propose_all(std::move(commands));
     for (const Pending& pending : pending_) {
       auto& result = results_.topics[pending.topic].partitions[pending.partition];
       if (!outcomes) {
@@ -85,7 +85,7 @@ class PartitionMover::Batch {
     std::size_t command;
   };
 
-  EngineContext& context_;
+  const LocalNode& local_;
   Slice slice_;
   kafka::PartitionResults results_;
   std::vector<stream::Command> commands_;
@@ -93,7 +93,7 @@ class PartitionMover::Batch {
 };
 
 ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::sync() {
-  const core::Result<void> synced = co_await context_.ports.proposer.sync();
+  const core::Result<void> synced = co_await local_.proposer().sync();
   if (synced) co_return std::nullopt;
   Refusal refusal{kafka::ErrorCode::request_timed_out, "the command log is unavailable; retry"};
   co_return refusal;
@@ -115,11 +115,11 @@ ports::Task<std::optional<PartitionMover::Refusal>> PartitionMover::admit_change
 ports::Task<kafka::PartitionResults> PartitionMover::reassign(kafka::ReassignRequest request) {
   const auto refusal = co_await admit_change(count_named_partitions(request.topics));
   if (refusal) co_return refuse_partitions(request.topics, refusal->error, refusal->message);
-  Batch batch(context_);
+  Batch batch(local_);
   for (const kafka::ReassignRequest::Topic& topic : request.topics) {
     batch.begin_topic(topic.name);
     for (const kafka::ReassignRequest::Partition& partition : topic.partitions) {
-      batch.add(plan_reassignment(*context_.view(), context_.life, topic.name, partition));
+      batch.add(plan_reassignment(*local_.view(), local_.life(), topic.name, partition));
       if (batch.is_full()) co_await batch.flush();
     }
   }
@@ -131,12 +131,11 @@ ports::Task<kafka::PartitionResults> PartitionMover::confirm_log_dirs(
     std::vector<kafka::LogDirMove> moves) {
   const auto refusal = co_await admit_change(count_named_partitions(moves));
   if (refusal) co_return refuse_partitions(moves, refusal->error, refusal->message);
-  Batch batch(context_);
+  Batch batch(local_);
   for (const kafka::LogDirMove& move : moves) {
     batch.begin_topic(move.name);
     for (const std::int32_t index : move.partitions) {
-      const kafka::ErrorCode error =
-          log_dir_error(*context_.view(), context_.life.node, move, index);
+      const kafka::ErrorCode error = log_dir_error(*local_.view(), local_.life().node, move, index);
       batch.add({.result = {index, error}});
       if (batch.is_full()) co_await batch.flush();
     }
@@ -148,7 +147,7 @@ ports::Task<std::vector<kafka::TopicPartitions>> PartitionMover::all_partitions(
     stream::ViewPtr view) {
   TopicScan scan(*view, "", std::numeric_limits<std::size_t>::max(),
                  [](const std::string&) { return true; });
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   while (scan.step()) {
     if (slice.is_full()) co_await slice.pause();
   }
@@ -178,14 +177,14 @@ ports::Task<kafka::PartitionResults> PartitionMover::elect(kafka::ElectRequest r
     co_return refuse_partitions(topics, kafka::ErrorCode::invalid_request, message);
   }
   if (is_of_all) {
-    stream::ViewPtr view = context_.view();
+    stream::ViewPtr view = local_.view();
     topics = co_await all_partitions(std::move(view));
   }
-  Batch batch(context_);
+  Batch batch(local_);
   for (const kafka::TopicPartitions& topic : topics) {
     batch.begin_topic(topic.name);
     for (const std::int32_t index : topic.partitions) {
-      TransferPlan plan = plan_election(*context_.view(), context_.life, topic.name, index, type);
+      TransferPlan plan = plan_election(*local_.view(), local_.life(), topic.name, index, type);
       const bool is_needed = plan.result.error != kafka::ErrorCode::election_not_needed;
       if (is_needed || !is_of_all) batch.add(std::move(plan));
       if (batch.is_full()) co_await batch.flush();
@@ -196,9 +195,9 @@ ports::Task<kafka::PartitionResults> PartitionMover::elect(kafka::ElectRequest r
 }
 
 ports::Task<std::vector<kafka::Reassignments::Topic>> PartitionMover::list_all() {
-  const stream::ViewPtr view = context_.view();
+  const stream::ViewPtr view = local_.view();
   std::map<std::string, std::vector<kafka::Reassignments::Partition>> moving;
-  Slice slice(context_.ports.executor);
+  Slice slice(local_.executor());
   for (auto next = view->transfers.begin(); next != std::default_sentinel; ++next) {
     if (slice.is_full()) co_await slice.pause();
     const stream::StreamRow& row = *view->find((*next).key);
@@ -224,8 +223,8 @@ ports::Task<kafka::Reassignments> PartitionMover::list(kafka::ListReassignmentsR
     response.topics = co_await list_all();
     co_return response;
   }
-  const stream::ViewPtr view = context_.view();
-  Slice slice(context_.ports.executor);
+  const stream::ViewPtr view = local_.view();
+  Slice slice(local_.executor());
   for (const kafka::TopicPartitions& wanted : *request.topics) {
     kafka::Reassignments::Topic topic{wanted.name, {}};
     for (const std::int32_t index : wanted.partitions) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/protocol/kafka/admin/log_dir_moves.h"
 #include "streams/protocol/kafka/admin/reassignments.h"
 
@@ -15,7 +15,7 @@ namespace drivers {
 /// the logic thread.
 class PartitionMover {
  public:
-  explicit PartitionMover(EngineContext& context) : context_(context) {}
+  explicit PartitionMover(const LocalNode& local) : local_(local) {}
 
   /// Returns when the transfers have started.
   ports::Task<kafka::PartitionResults> reassign(kafka::ReassignRequest request);
@@ -39,7 +39,7 @@ class PartitionMover {
   ports::Task<std::vector<kafka::TopicPartitions>> all_partitions(stream::ViewPtr view);
   ports::Task<std::vector<kafka::Reassignments::Topic>> list_all();
 
-  EngineContext& context_;
+  const LocalNode& local_;
 };
 
 }  // namespace drivers

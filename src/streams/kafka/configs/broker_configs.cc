@@ -54,9 +54,8 @@ std::string millis_text(core::Time time) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-void add_node_entries(BrokerEntries& entries, const EngineContext& context,
-                      const KafkaOptions& options) {
-  const std::string id = std::to_string(core::raw(context.life.node));
+void add_node_entries(BrokerEntries& entries, const LocalNode& local, const KafkaOptions& options) {
+  const std::string id = std::to_string(core::raw(local.life().node));
   entries.flag("broker.id", id);
   entries.flag("node.id", id);
   entries.fixed("process.roles", "broker,controller", ConfigType::list);
@@ -68,8 +67,8 @@ void add_node_entries(BrokerEntries& entries, const EngineContext& context,
                  ConfigType::list);
   };
   add_listener("listeners", options.listen_address);
-  const stream::ViewPtr view = context.view();
-  if (const cluster::NodeRow* row = view->nodes.find(context.life.node)) {
+  const stream::ViewPtr view = local.view();
+  if (const cluster::NodeRow* row = view->nodes.find(local.life().node)) {
     add_listener("advertised.listeners", row->kafka);
   }
 }
@@ -84,9 +83,9 @@ void add_topic_entries(BrokerEntries& entries, const KafkaOptions& options) {
   entries.fixed("default.replication.factor", "1");
 }
 
-void add_cleaner_entries(BrokerEntries& entries, const EngineContext& context) {
-  const CleanerOptions& cleaner = context.options.cleaner;
-  const bool is_enabled = context.view()->nodes.cluster.supports(stream::feature::kKeyCompaction);
+void add_cleaner_entries(BrokerEntries& entries, const LocalNode& local) {
+  const CleanerOptions& cleaner = local.options().cleaner;
+  const bool is_enabled = local.view()->nodes.cluster.supports(stream::feature::kKeyCompaction);
   entries.fixed("log.cleaner.enable", is_enabled ? "true" : "false", ConfigType::boolean);
   entries.fixed("log.cleaner.threads", "1");
   entries.flag("log.cleaner.backoff.ms", millis_text(cleaner.interval), ConfigType::int64);
@@ -120,26 +119,26 @@ void add_group_entries(BrokerEntries& entries, const GroupOptions& groups) {
   entries.fixed("offsets.topic.replication.factor", "1", ConfigType::int16);
 }
 
-void add_transaction_entries(BrokerEntries& entries, const EngineContext& context,
+void add_transaction_entries(BrokerEntries& entries, const LocalNode& local,
                              const KafkaOptions& options) {
   entries.flag("transaction.max.timeout.ms", millis_text(options.max_transaction_timeout));
   entries.fixed("transaction.state.log.min.isr", "1");
   entries.fixed("transaction.state.log.replication.factor", "1", ConfigType::int16);
   entries.fixed("transaction.two.phase.commit.enable", "false", ConfigType::boolean);
-  entries.fixed("producer.id.expiration.ms", millis_text(context.options.producer_expiry));
+  entries.fixed("producer.id.expiration.ms", millis_text(local.options().producer_expiry));
 }
 
 }  // namespace
 
 std::vector<kafka::ConfigEntry> broker_config_entries(
-    const EngineContext& context, const KafkaOptions& options,
+    const LocalNode& local, const KafkaOptions& options,
     const std::vector<kafka::ConfigEntry>& topic_defaults) {
   BrokerEntries entries;
-  add_node_entries(entries, context, options);
+  add_node_entries(entries, local, options);
   add_topic_entries(entries, options);
-  add_cleaner_entries(entries, context);
+  add_cleaner_entries(entries, local);
   add_group_entries(entries, options.groups);
-  add_transaction_entries(entries, context, options);
+  add_transaction_entries(entries, local, options);
   for (const kafka::ConfigEntry& topic : topic_defaults) {
     for (const auto& synonym : topic.synonyms)
       entries.fixed(synonym.name, synonym.value, topic.type);

@@ -98,7 +98,7 @@ core::Result<void> change(stream::TopicSettings& settings,
 
 /// Whether the settings can be kept and have their effect.
 core::Result<void> ConfigAdmin::may_keep(const stream::TopicSettings& settings) const {
-  const std::uint32_t level = engine_.context().view()->nodes.cluster.format_level;
+  const std::uint32_t level = engine_.view()->nodes.cluster.format_level;
   if (!settings.empty()) {
     TRY_VOID(stream::feature::kTopicConfigs.require(level));
   }
@@ -146,7 +146,7 @@ std::vector<ConfigEntry> ConfigAdmin::entries_of(const stream::TopicSettings* se
 
 /// Each node has its own flags and its own log, so clients send the request to the node itself.
 std::optional<ResourceError> ConfigAdmin::check_broker(const std::string& name) const {
-  const auto id = core::raw(engine_.context().life.node);
+  const auto id = core::raw(engine_.life().node);
   if (name == std::to_string(id)) return std::nullopt;
   return ResourceError{.message = fmt::format("unexpected broker ID '{:.100}': this is node {}; "
                                               "send the request to the node that it names",
@@ -168,8 +168,7 @@ std::optional<ResourceError> ConfigAdmin::describe_resource(
     case ConfigKind::broker:
       if (name.empty()) return std::nullopt;  // The cluster-wide dynamic defaults: there are none.
       if (auto error = check_broker(name)) return error;
-      resource.entries =
-          broker_config_entries(engine_.context(), options_, entries_of(nullptr, true));
+      resource.entries = broker_config_entries(engine_, options_, entries_of(nullptr, true));
       return std::nullopt;
     case ConfigKind::broker_logger:
       if (auto error = check_broker(name)) return error;
@@ -188,7 +187,7 @@ std::optional<ResourceError> ConfigAdmin::describe_resource(
 ports::Task<kafka::DescribeConfigsAnswer> ConfigAdmin::describe_configs(
     kafka::DescribeConfigsRequest request) {
   kafka::DescribeConfigsAnswer answer;
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   std::size_t entries = 0;
   for (const auto& resource : request.resources) {
     auto& told = answer.resources.emplace_back();
@@ -213,7 +212,7 @@ ports::Task<kafka::DescribeConfigsAnswer> ConfigAdmin::describe_configs(
 ports::Task<core::Result<void>> ConfigAdmin::alter_topic(AlterConfigsRequest::Resource resource,
                                                          bool replaces, bool validate_only) {
   for (int left = kTries;; --left) {
-    const stream::ViewPtr now = engine_.context().view();
+    const stream::ViewPtr now = engine_.view();
     const stream::Partition first = stream::partition_of(*now, resource.name, 0);
     if (first.row == nullptr)
       co_return core::fail(core::Errc::not_found, "the topic does not exist");
@@ -223,7 +222,7 @@ ports::Task<core::Result<void>> ConfigAdmin::alter_topic(AlterConfigsRequest::Re
     for (const auto& config : resource.configs) CO_TRY_VOID(change(wanted, config));
     CO_TRY_VOID(may_keep(wanted));
     if (validate_only || wanted == had) co_return core::Result<void>{};
-    const auto done = co_await engine_.configure_topic(first.id, had, std::move(wanted));
+    const auto done = co_await engine_.admin().configure_topic(first.id, had, std::move(wanted));
     if (done) co_return done;
     // Whoever asks again may hear better.
     if (done.error().code != core::Errc::conflict || left == 1) {
@@ -243,8 +242,7 @@ ports::Task<std::optional<ResourceError>> ConfigAdmin::alter_resource(
   }
   if (is_kind(resource.kind, ConfigKind::group)) {
     GroupConfigChange group{std::move(resource), replaces, validate_only};
-    co_return co_await alter_group_config(engine_.context(), options_.groups.consumers,
-                                          std::move(group));
+    co_return co_await alter_group_config(engine_, options_.groups.consumers, std::move(group));
   }
   if (is_kind(resource.kind, ConfigKind::broker_logger)) {
     if (replaces) co_return ResourceError{.message = "use IncrementalAlterConfigs for a logger"};

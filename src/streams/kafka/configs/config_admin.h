@@ -18,7 +18,7 @@ namespace drivers {
 class ConfigAdmin {
  public:
   ConfigAdmin(Engine& engine, const KafkaOptions& options)
-      : engine_(engine), options_(options), config_refusals_(engine.context()) {}
+      : engine_(engine), options_(options), config_refusals_(engine) {}
 
   ports::Task<kafka::DescribeConfigsAnswer> describe_configs(kafka::DescribeConfigsRequest request);
   ports::Task<std::vector<kafka::AlteredResource>> alter_configs(

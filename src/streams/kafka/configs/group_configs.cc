@@ -103,12 +103,12 @@ std::vector<kafka::ConfigEntry> group_config_entries(const stream::GroupSettings
   return entries;
 }
 
-ports::Task<std::optional<ResourceError>> alter_group_config(EngineContext& context,
+ports::Task<std::optional<ResourceError>> alter_group_config(const LocalNode& local,
                                                              stream::ConsumerLimits limits,
                                                              GroupConfigChange change) {
   if (auto refusal = check_group_request(change)) co_return refusal;
   for (int attempt = 0; attempt < kGroupConfigAttempts; ++attempt) {
-    const stream::ViewPtr view = context.view();
+    const stream::ViewPtr view = local.view();
     const stream::GroupSettings* stored = view->group_configs.find(change.resource.name);
     const stream::GroupSettings seen = stored == nullptr ? stream::GroupSettings() : *stored;
     const auto wanted = changed_settings(seen, change, limits);
@@ -121,11 +121,11 @@ ports::Task<std::optional<ResourceError>> alter_group_config(EngineContext& cont
 
     // Propose even if nothing seems to change: the view may lack another node's latest change.
     const stream::Command command =
-        stream::ConfigureGroup{context.life, change.resource.name, seen, *wanted};
-    const auto outcome = co_await context.ports.proposer.propose(command);
+        stream::ConfigureGroup{local.life(), change.resource.name, seen, *wanted};
+    const auto outcome = co_await local.proposer().propose(command);
     if (!outcome) co_return retry_later(outcome.error().context);
     if (outcome->holds()) {
-      co_await context.ports.archive.try_make_durable();
+      co_await local.try_make_durable();
       co_return std::nullopt;
     }
     if (outcome->verdict == cmdlog::Verdict::not_live) {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 #include "streams/kafka/configs/resource_error.h"
 #include "streams/model/groups/group_settings.h"
 #include "streams/protocol/kafka/configs.h"
@@ -25,7 +25,7 @@ struct GroupConfigChange {
 };
 
 /// Applies all of the changes or none. After REQUEST_TIMED_OUT the outcome is unknown.
-ports::Task<std::optional<ResourceError>> alter_group_config(EngineContext& context,
+ports::Task<std::optional<ResourceError>> alter_group_config(const LocalNode& local,
                                                              stream::ConsumerLimits limits,
                                                              GroupConfigChange change);
 

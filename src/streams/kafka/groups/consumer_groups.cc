@@ -78,10 +78,10 @@ ports::Task<kafka::ConsumerHeartbeatAnswer> ConsumerGroups::beat(
     kafka::ConsumerHeartbeatRequest request, GroupClient client) {
   kafka::ConsumerHeartbeatAnswer answer;
   const bool joins = request.epoch == ConsumerBeat::kJoins;
-  if (!engine_.context().view()->nodes.cluster.supports(stream::feature::kConsumerGroups)) {
+  const auto supported = engine_.view()->nodes.cluster.require(stream::feature::kConsumerGroups);
+  if (!supported) {
     answer.error = ErrorCode::unsupported_version;
-    answer.message = stream::feature::kConsumerGroups.refusal(
-        engine_.context().view()->nodes.cluster.format_level);
+    answer.message = supported.error().context;
     co_return answer;
   }
   const FoundGroup found = co_await shards_.look_up(request.group, joins);

@@ -42,6 +42,11 @@ bool wants_topic(const GroupEntry& entry, const std::string& topic) {
   });
 }
 
+/// Returns the end of a partition. For another node's partition, only uploaded records count.
+core::Offset known_end(const Engine& engine, const stream::Partition& partition) {
+  return std::max(engine.status().tail(partition.id, *partition.row).end, partition.row->end);
+}
+
 }  // namespace
 
 ports::Task<std::vector<kafka::DescribedGroup>> GroupAdmin::describe(kafka::GroupNames request,
@@ -91,7 +96,7 @@ ports::Task<kafka::ListedGroups> GroupAdmin::list(kafka::ListGroupsRequest reque
 
 ports::Task<core::Result<std::vector<GroupStanding>>> GroupAdmin::standings(std::size_t most) {
   CO_TRY(const std::vector<GroupShardPtr> own, co_await shards_.own_shards());
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   std::map<std::string, GroupStanding> found;
   std::size_t positions = 0;
   for (const GroupShardPtr& held : own) {
@@ -108,7 +113,7 @@ ports::Task<core::Result<std::vector<GroupStanding>>> GroupAdmin::standings(std:
         at.topic = place.first;
         at.partition = place.second;
         at.committed = static_cast<core::Offset>(std::max<std::int64_t>(offset.offset, 0));
-        at.end = known_end(engine_.context(), one);
+        at.end = known_end(engine_, one);
       }
     }
   }
@@ -117,14 +122,9 @@ ports::Task<core::Result<std::vector<GroupStanding>>> GroupAdmin::standings(std:
   co_return all;
 }
 
-core::Offset known_end(const EngineContext& context, const stream::Partition& partition) {
-  const ActiveStream* active = context.active.find(partition.id);
-  return active == nullptr ? partition.row->end : std::max(active->durable, partition.row->end);
-}
-
 std::vector<GroupLag> GroupAdmin::lags(std::size_t most) const {
   std::vector<GroupLag> found;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   for (const GroupShardPtr& shard : shards_.held()) {
     if (!shard || !shard->is_loaded || !shards_.is_mine(*shard)) continue;
     for (const auto& [name, group] : shard->ledger.groups()) {
@@ -132,7 +132,7 @@ std::vector<GroupLag> GroupAdmin::lags(std::size_t most) const {
         if (found.size() == most) return found;
         const stream::Partition one = committed_partition(*view, offset);
         if (one.row == nullptr) continue;
-        const core::Offset end = known_end(engine_.context(), one);
+        const core::Offset end = known_end(engine_, one);
         const auto committed = static_cast<core::Offset>(std::max<std::int64_t>(offset.offset, 0));
         found.push_back({name, place.first, place.second, end > committed ? end - committed : 0});
       }

@@ -31,9 +31,6 @@ struct GroupStanding {
   std::vector<Position> positions{};
 };
 
-/// Returns the end of a partition. For another node's partition, only uploaded records count.
-core::Offset known_end(const EngineContext& context, const stream::Partition& partition);
-
 /// Lists, describes and deletes the groups that this node coordinates.
 class GroupAdmin {
  public:

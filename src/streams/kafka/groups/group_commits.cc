@@ -55,7 +55,7 @@ kafka::OffsetCommitAnswer GroupCommits::answer_to(
     const kafka::OffsetCommitRequest& request, ErrorCode error,
     std::vector<stream::StoredOffset>& offsets) const {
   kafka::OffsetCommitAnswer answer;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const bool keeps_streams = view->nodes.cluster.supports(stream::feature::kConsumerGroups);
   for (const auto& topic : request.topics) {
     auto& told = answer.topics.emplace_back();
@@ -114,9 +114,8 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCommits::offsets(kafka::OffsetFetchRe
         return one;
       }
       const auto known = stored.committed().find({topic, index});
-      const bool counts =
-          known != stored.committed().end() &&
-          committed_partition(*engine_.context().view(), known->second).row != nullptr;
+      const bool counts = known != stored.committed().end() &&
+                          committed_partition(*engine_.view(), known->second).row != nullptr;
       if (!counts) return one;
       one.offset = known->second.offset;
       one.leader_epoch = known->second.leader_epoch;
@@ -134,7 +133,7 @@ ports::Task<kafka::OffsetFetchAnswer> GroupCommits::offsets(kafka::OffsetFetchRe
       }
     } else {
       for (const auto& [place, offset] : stored.committed()) {
-        if (committed_partition(*engine_.context().view(), offset).row == nullptr) continue;
+        if (committed_partition(*engine_.view(), offset).row == nullptr) continue;
         if (told.topics.empty() || told.topics.back().name != place.first) {
           told.topics.push_back({place.first, {}});
         }
@@ -170,7 +169,7 @@ void GroupCommits::prevent_reset(const GroupShard& shard, const std::string& gro
   if (!shard.lost_groups.contains(group) &&
       !shard.lost.may_lack_offsets(shards_.wall_now(), kept.count()))
     return;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const stream::StreamRow* row = stream::partition_of(*view, topic, fetched.index).row;
   if (row == nullptr || fetched.error != kafka::ErrorCode::none) return;
   if (fetched.offset >= static_cast<std::int64_t>(row->start)) return;

@@ -13,7 +13,7 @@ struct GroupCoordinator {
   GroupCoordinator(Engine& engine, const GroupOptions& options, core::Random seeded)
       : random(seeded),
         shards(engine, options.consumers),
-        classic(shards, engine.context().ports.timers, random, options.limits),
+        classic(shards, engine.timers(), random, options.limits),
         consumers(engine, shards, random),
         commits(engine, shards, options.offsets_kept),
         admin(engine, shards),

@@ -20,7 +20,7 @@ constexpr std::size_t kStepsPerPosition = 2;
 }  // namespace
 
 ports::Task<void> GroupJanitor::run() {
-  MarkerKeeper keeper(engine_.context(), stream::MarkerKind::groups,
+  MarkerKeeper keeper(engine_, stream::MarkerKind::groups,
                       [this](stream::MarkerDebt debt) { return commits_.end_transaction(debt); });
   co_await ports::first_of(run_groups(), keeper.run());
 }
@@ -31,7 +31,7 @@ void GroupJanitor::end() {
 }
 
 ports::Task<void> GroupJanitor::run_groups() {
-  ports::Timers& timers = engine_.context().ports.timers;
+  ports::Timers& timers = engine_.timers();
   while (!shards_.is_ending()) {
     const core::Time wake = timers.now() + kJanitorInterval;
     co_await ports::first_of(ending_.wait(), timers.sleep_until(wake));
@@ -75,7 +75,7 @@ ports::Task<void> GroupJanitor::look_after(GroupShardPtr shard) {
   }
   // A removal or a snapshot would supersede the records that a repair brings back.
   if (!shard->lost.unreadable.empty()) co_return;
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const std::uint64_t removals = raw(view->next_stream) - view->streams.size();
   if (shard->removals != removals && shards_.now() >= shard->leftovers_look && !shard->is_gone) {
     shard->removals = removals;
@@ -92,11 +92,11 @@ ports::Task<void> GroupJanitor::look_after(GroupShardPtr shard) {
 /// that deletes a topic does not know its groups, and could crash before it notified them.
 ports::Task<void> GroupJanitor::forget_leftovers(GroupShardPtr shard) {
   const std::map<std::string, GroupEntryPtr> entries = shard->entries;
-  Slice slice(engine_.context().ports.executor);
+  Slice slice(engine_.executor());
   for (const auto& [name, entry] : entries) {
     if (!shard->contains(*entry)) continue;
     stream::StoredCommit leftovers{name, {}, entry->used_ms};
-    const stream::ViewPtr view = engine_.context().view();
+    const stream::ViewPtr view = engine_.view();
     const auto& committed = shard->ledger.offsets(name).committed();
     for (const auto& [place, offset] : committed) {
       if (committed_partition(*view, offset).row != nullptr) continue;

@@ -16,7 +16,7 @@ class GroupJanitor {
         consumers_(consumers),
         commits_(commits),
         options_(options),
-        ending_(engine.context().ports.executor) {}
+        ending_(engine.executor()) {}
 
   ports::Task<void> run();
   /// Ends run() and drops the shards, so that waiting members receive NOT_COORDINATOR.

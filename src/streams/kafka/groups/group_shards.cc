@@ -36,8 +36,8 @@ ports::Task<bool> GroupShards::make_streams() {
   if (has_streams_) co_return true;
   for (std::size_t index = 0; index < kGroupShards; ++index) {
     const std::string name = stream_name(index);
-    if (engine_.context().view()->names.find(name) != nullptr) continue;
-    const auto made = co_await engine_.create_anywhere(name);
+    if (engine_.view()->names.find(name) != nullptr) continue;
+    const auto made = co_await engine_.admin().create_anywhere(name);
     if (!made && made.error().code != core::Errc::conflict) co_return false;
   }
   has_streams_ = true;
@@ -45,10 +45,10 @@ ports::Task<bool> GroupShards::make_streams() {
 }
 
 bool GroupShards::is_mine(const GroupShard& shard) const {
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const stream::StreamRow* row = view->find(shard.stream);
-  return !shard.is_gone && row != nullptr && !row->deleted &&
-         row->owner == engine_.context().life && !row->transfer && row->epoch == shard.epoch &&
+  return !shard.is_gone && row != nullptr && !row->deleted && row->owner == engine_.life() &&
+         !row->transfer && row->epoch == shard.epoch &&
          view->nodes.abandoned.size() == shard.rewinds;
 }
 
@@ -70,15 +70,15 @@ ports::Task<core::Result<GroupShardPtr>> GroupShards::shard(std::size_t index) {
                              "the group coordinator could not load its state");
       continue;
     }
-    const stream::ViewPtr view = engine_.context().view();
+    const stream::ViewPtr view = engine_.view();
     const stream::StreamRow* row = view->find(stream_name(index));
     if (row == nullptr)
       co_return core::fail(core::Errc::not_found,
                            "the internal stream for this consumer group does not exist yet");
-    if (row->owner != engine_.context().life || row->transfer) {
+    if (row->owner != engine_.life() || row->transfer) {
       co_return core::fail(core::Errc::elsewhere, "another node is the coordinator of this group");
     }
-    held = std::make_shared<GroupShard>(row->name, engine_.context().ports.executor);
+    held = std::make_shared<GroupShard>(row->name, engine_.executor());
     const GroupShardPtr loading = held;
     const auto loaded = co_await load(loading);
     if (!loaded) {
@@ -113,12 +113,11 @@ ports::Task<core::Result<core::Offset>> GroupShards::append(const GroupShard& sh
 
 /// Its own record first: with it the stream is this life's, and what is read then is all there is.
 ports::Task<core::Result<void>> GroupShards::load(GroupShardPtr shard) {
-  shard->rewinds = engine_.context().view()->nodes.abandoned.size();
-  const auto opening =
-      stream::opening_of(*engine_.context().view(), engine_.context().life.node, shard->rewinds);
+  shard->rewinds = engine_.view()->nodes.abandoned.size();
+  const auto opening = stream::opening_of(*engine_.view(), engine_.life().node, shard->rewinds);
   std::vector<std::string> values{stream::encode_group_record(opening)};
   CO_TRY_VOID(co_await append(*shard, std::move(values)));
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const stream::StreamRow* row = view->find(shard->stream);
   if (row == nullptr)
     co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
@@ -171,7 +170,7 @@ core::Result<void> GroupShards::take_in(GroupShard& shard, stream::GroupReplay& 
 
 void GroupShards::restore_entries(GroupShard& shard) {
   for (const auto& [name, stored] : shard.ledger.groups()) {
-    const auto entry = std::make_shared<GroupEntry>(name, engine_.context().ports.executor);
+    const auto entry = std::make_shared<GroupEntry>(name, engine_.executor());
     entry->used_ms = stored.used_ms;
     if (stored.classic) {
       entry->group = stream::group_of(*stored.classic, now());
@@ -216,8 +215,7 @@ ports::Task<void> GroupShards::rewrite(GroupShardPtr shard) {
   while (shard->in_flight > 0 && !shard->is_gone) co_await shard->changed.wait();
   std::vector<std::vector<std::string>> batches = shard->ledger.snapshot(kRewrittenAtOnce);
   if (batches.empty()) batches.emplace_back();
-  auto opening =
-      stream::opening_of(*engine_.context().view(), engine_.context().life.node, shard->rewinds);
+  auto opening = stream::opening_of(*engine_.view(), engine_.life().node, shard->rewinds);
   opening.abandoned_ms = shard->lost.abandoned_ms;
   batches.front().insert(batches.front().begin(), stream::encode_group_record(opening));
   std::optional<core::Offset> first;
@@ -255,7 +253,7 @@ ports::Task<FoundGroup> GroupShards::look_up(std::string group, bool may_create)
   found.shard = *held;
   GroupEntryPtr& entry = found.shard->entries[group];
   if (!entry && may_create) {
-    entry = std::make_shared<GroupEntry>(group, engine_.context().ports.executor);
+    entry = std::make_shared<GroupEntry>(group, engine_.executor());
     entry->used_ms = wall_now();
   }
   found.entry = entry;
@@ -296,18 +294,18 @@ ports::Task<core::Result<void>> GroupShards::remove_group(GroupShardPtr shard, s
 
 stream::ConsumerGroup::FindTopics GroupShards::finder() const {
   return [this](const stream::TopicWishes& wishes) {
-    return stream::find_topics(*engine_.context().view(), wishes);
+    return stream::find_topics(*engine_.view(), wishes);
   };
 }
 
 stream::ConsumerTimes GroupShards::times_of(const std::string& group) const {
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   return stream::consumer_times(view->group_configs.find(group), limits_);
 }
 
 ports::Task<std::optional<core::StreamId>> GroupShards::stream_of(std::string group) {
   if (group.empty() || !co_await make_streams()) co_return std::nullopt;
-  const core::StreamId* id = engine_.context().view()->names.find(stream_name(index_of(group)));
+  const core::StreamId* id = engine_.view()->names.find(stream_name(index_of(group)));
   co_return id == nullptr ? std::nullopt : std::optional(*id);
 }
 
@@ -323,7 +321,7 @@ ports::Task<std::vector<kafka::Coordinator>> GroupShards::find(
     } else if (!there_are_streams) {
       one.error = ErrorCode::coordinator_not_available;
     } else {
-      const stream::ViewPtr view = engine_.context().view();
+      const stream::ViewPtr view = engine_.view();
       const stream::StreamRow* row = view->find(stream_name(index_of(key)));
       const std::int32_t leader = row == nullptr ? -1 : serving_leader(*view, *row).id;
       one.error = ErrorCode::coordinator_not_available;
@@ -341,14 +339,13 @@ ports::Task<std::vector<kafka::Coordinator>> GroupShards::find(
 /// Returns the offset at which a load continues after a read from `from` returned no records.
 core::Result<core::Offset> GroupShards::skip_unreadable(
     GroupShard& shard, core::Offset from, const core::Result<stream::ReadReply>& read) {
-  const EngineContext& context = engine_.context();
-  const stream::ViewPtr view = context.view();
+  const stream::ViewPtr view = engine_.view();
   const core::StreamId* id = view->names.find(shard.stream);
   const auto run = id == nullptr ? std::nullopt : stream::stored_run_at(*view, *id, from);
   const bool is_corrupt = !read && read.error().code == core::Errc::corrupt;
   if (run && run->extent.is_lost()) {
     shard.lost.abandoned_ms = wall_now();
-  } else if (run && is_corrupt && context.blocks.damaged().affects(*id, run->extent)) {
+  } else if (run && is_corrupt && engine_.status().is_damaged(*id, run->extent)) {
     shard.lost.unreadable.push_back(run->extent);
   } else if (read) {
     return core::fail(core::Errc::unavailable, "the internal consumer group stream cannot be read");
@@ -356,7 +353,7 @@ core::Result<core::Offset> GroupShards::skip_unreadable(
     return tl::unexpected<core::Error>(read.error());
   }
   stream::discard_staged_offsets(shard.ledger);
-  context.log_line(fmt::format(
+  engine_.log(fmt::format(
       "consumer groups may have lost committed offsets: records {} to {} of {} {}; its groups "
       "resume at their last readable offsets, or else at the start of each partition",
       from, run->end - 1, shard.stream,
@@ -366,12 +363,11 @@ core::Result<core::Offset> GroupShards::skip_unreadable(
 
 /// Whether records that the load skipped have been repaired or abandoned since.
 bool GroupShards::needs_reload(const GroupShard& shard) const {
-  const EngineContext& context = engine_.context();
   return std::ranges::any_of(shard.lost.unreadable, [&](const stream::Extent& extent) {
-    const core::StreamId* id = context.view()->names.find(shard.stream);
+    const core::StreamId* id = engine_.view()->names.find(shard.stream);
     if (id == nullptr) return true;
-    const auto run = stream::stored_run_at(*context.view(), *id, extent.end - 1);
-    return !run || run->extent != extent || !context.blocks.damaged().affects(*id, extent);
+    const auto run = stream::stored_run_at(*engine_.view(), *id, extent.end - 1);
+    return !run || run->extent != extent || !engine_.status().is_damaged(*id, extent);
   });
 }
 

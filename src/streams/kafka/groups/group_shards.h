@@ -50,9 +50,9 @@ class GroupShards {
   bool is_ending() const { return is_ending_; }
 
   // The inputs of the groups' state machines.
-  core::Time now() const { return engine_.context().ports.timers.now(); }
+  core::Time now() const { return engine_.timers().now(); }
   /// The expiry clock, so that a jump of the wall clock deletes no committed offsets.
-  core::WallMs wall_now() const { return engine_.context().now_ms(); }
+  core::WallMs wall_now() const { return engine_.now_ms(); }
   stream::ConsumerGroup::FindTopics finder() const;
   stream::ConsumerTimes times_of(const std::string& group) const;
 

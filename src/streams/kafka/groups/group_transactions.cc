@@ -15,7 +15,7 @@ using kafka::ErrorCode;
 /// Whether the producer may commit positions here, by what this node knows.
 ErrorCode GroupCommits::standing_of(const GroupShard& shard,
                                     const kafka::TransactionalProducer& who) const {
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const core::StreamId* stream = view->names.find(shard.stream);
   const auto producer = static_cast<std::uint64_t>(who.id);
   const stream::TransactionRow* row = view->transactions.find(producer);
@@ -35,7 +35,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCommits::commit_in_transaction(
   ErrorCode error = found.error;
   if (error == ErrorCode::none && standing_of(*found.shard, request.producer) != ErrorCode::none) {
     // Another node may have heard of the transaction a moment ago.
-    const auto heard = co_await engine_.context().ports.proposer.sync();
+    const auto heard = co_await engine_.proposer().sync();
     found =
         co_await shards_.look_up(commit.group, true);  // The group may have been deleted meanwhile.
     error = heard ? found.error : ErrorCode::coordinator_not_available;
@@ -70,7 +70,7 @@ ports::Task<kafka::OffsetCommitAnswer> GroupCommits::commit_in_transaction(
 }
 
 ports::Task<core::Result<void>> GroupCommits::end_transaction(stream::MarkerDebt debt) {
-  const stream::ViewPtr view = engine_.context().view();
+  const stream::ViewPtr view = engine_.view();
   const stream::StreamRow* row = view->find(debt.stream);
   if (row == nullptr)
     co_return core::fail(core::Errc::not_found, "the internal consumer group stream was deleted");
@@ -85,7 +85,7 @@ ports::Task<core::Result<void>> GroupCommits::end_transaction(stream::MarkerDebt
   // Then the stream may have positions that are not in memory.
   if (!shards_.is_mine(*held))
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
-  if (!is_owed(*engine_.context().view(), debt.stream, debt.marker)) co_return core::Result<void>{};
+  if (!is_owed(*engine_.view(), debt.stream, debt.marker)) co_return core::Result<void>{};
   const auto producer = static_cast<std::uint64_t>(debt.marker.producer);
   // A repair may bring back staged offsets, which then need their outcome.
   const bool may_have_offsets =

@@ -172,7 +172,7 @@ ports::Task<Fetched> FetchService::fetch_one(Engine::Confirmation confirmed, std
                                              std::size_t room, bool is_first, bool is_committed) {
   Fetched told;
   told.index = wanted.index;
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   const stream::Partition partition = stream::partition_of(*now, topic, wanted.index);
   if (partition.row == nullptr) {
     told.error = ErrorCode::unknown_topic_or_partition;
@@ -186,17 +186,16 @@ ports::Task<Fetched> FetchService::fetch_one(Engine::Confirmation confirmed, std
   const std::size_t most =
       std::min(room, static_cast<std::size_t>(std::max<std::int32_t>(wanted.max_bytes, 1)));
   request.max_bytes = most;
-  request.at_ms = engine_.context().ports.timers.wall_now();
+  request.at_ms = engine_.timers().wall_now();
   const auto fail = [&](const core::Error& error) {
     const bool is_damage = error.code == core::Errc::corrupt;
     told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
-    told.leader =
-        other_leader(*engine_.context().view(), engine_.context().life.node, topic, wanted.index);
+    told.leader = other_leader(*engine_.view(), engine_.life().node, topic, wanted.index);
     if (is_damage) note_damage(partition.row->name, wanted.offset, error);
   };
   core::Offset decided = 0;
   if (is_committed) {
-    const auto end = co_await engine_.decided_end(request.name);
+    const auto end = co_await engine_.transactions().decided_end(request.name);
     if (!end) {
       fail(end.error());
       co_return told;
@@ -280,8 +279,8 @@ void FetchService::note_damage(const std::string& stream, std::int64_t offset,
   constexpr std::size_t kMostNoted = 1'000;
   if (damage_.size() >= kMostNoted) damage_.clear();
   if (!damage_.emplace(stream, offset).second) return;
-  engine_.context().log_line("consumers cannot read " + stream + " from offset " +
-                             std::to_string(offset) + " onward: " + error.context);
+  engine_.log("consumers cannot read " + stream + " from offset " + std::to_string(offset) +
+              " onward: " + error.context);
 }
 
 /// Everything that is there now; how many bytes. `must_answer`: waiting would not help.
@@ -297,8 +296,7 @@ ports::Task<std::size_t> FetchService::fetch_all(const kafka::FetchRequest& requ
     told.id = topic.id;
     told.name = topic.name;
     if (topic.id.is_known()) {
-      const auto name =
-          stream::topic_with_id(*engine_.context().view(), {topic.id.high, topic.id.low});
+      const auto name = stream::topic_with_id(*engine_.view(), {topic.id.high, topic.id.low});
       told.name = name.value_or("");
     }
     for (const auto& wanted : topic.partitions) {
@@ -311,7 +309,7 @@ ports::Task<std::size_t> FetchService::fetch_all(const kafka::FetchRequest& requ
         const std::size_t room = most > bytes ? most - bytes : 0;
         one = co_await fetch_one(confirmed, told.name, wanted, std::max<std::size_t>(room, 1),
                                  bytes == 0, request.is_committed);
-        fence_if_stale(*engine_.context().view(), told.name, wanted.current_epoch, one);
+        fence_if_stale(*engine_.view(), told.name, wanted.current_epoch, one);
       }
       bytes += size_of(one.records);
       must_answer = must_answer || one.error != ErrorCode::none;
@@ -325,14 +323,14 @@ void FetchService::add_leaders(kafka::FetchAnswer& answer) const {
   for (const auto& topic : answer.topics) {
     for (const auto& partition : topic.partitions) {
       if (!partition.leader) continue;
-      answer.leaders = kafka_brokers(*engine_.context().view());
+      answer.leaders = kafka_brokers(*engine_.view());
       return;
     }
   }
 }
 
 ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request) {
-  ports::Timers& timers = engine_.context().ports.timers;
+  ports::Timers& timers = engine_.timers();
   const core::Time wait_end =
       timers.now() + std::chrono::milliseconds(std::max<std::int32_t>(request.max_wait_ms, 0));
   kafka::FetchAnswer answer;
@@ -344,10 +342,10 @@ ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request)
     const bool is_enough = bytes > 0 && bytes >= static_cast<std::size_t>(
                                                      std::max<std::int32_t>(request.min_bytes, 0));
     if (must_answer || is_enough || timers.now() >= deadline || request.min_bytes <= 0) break;
-    Waiter waiter(engine_.context().ports.executor);
+    Waiter waiter(engine_.executor());
     for (const auto& topic : answer.topics) {
       for (const auto& one : topic.partitions) {
-        const stream::ViewPtr now = engine_.context().view();
+        const stream::ViewPtr now = engine_.view();
         const stream::Partition partition = stream::partition_of(*now, topic.name, one.index);
         if (partition.row == nullptr) continue;
         const auto seen = static_cast<core::Offset>(std::max<std::int64_t>(one.high_watermark, 0));

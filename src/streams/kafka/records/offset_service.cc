@@ -30,13 +30,13 @@ ports::Task<core::Result<Found>> OffsetService::offset_at(Engine::Confirmation c
                                                           bool is_committed) {
   Found found;
   CO_TRY(const stream::StreamFacts facts, co_await engine_.facts_with(confirmed, name));
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   const stream::StreamRow* row = now->find(facts.id);
   if (row == nullptr) co_return core::fail(core::Errc::not_found, "the stream was deleted");
   if (timestamp == kafka::kLatest) {
     core::Offset end = facts.tail;
     if (is_committed) {
-      CO_TRY(end, co_await engine_.decided_end(name));
+      CO_TRY(end, co_await engine_.transactions().decided_end(name));
     }
     found.offset = static_cast<std::int64_t>(end);
     found.epoch = current_leader_epoch(*row);
@@ -66,7 +66,7 @@ ports::Task<kafka::ListOffsetsAnswer> OffsetService::list_offsets(
     told.name = topic.name;
     for (const auto& wanted : topic.partitions) {
       Found one;
-      const stream::ViewPtr now = engine_.context().view();
+      const stream::ViewPtr now = engine_.view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
@@ -99,7 +99,7 @@ ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch(
     for (const auto& wanted : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = wanted.index;
-      const stream::ViewPtr before = engine_.context().view();
+      const stream::ViewPtr before = engine_.view();
       const stream::Partition partition = stream::partition_of(*before, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
@@ -113,7 +113,7 @@ ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch(
         continue;
       }
       // What is true of the owner alone is asked of the owner; this view is as new as its answer.
-      const stream::ViewPtr now = engine_.context().view();
+      const stream::ViewPtr now = engine_.view();
       const stream::StreamRow* row = now->find(facts->id);
       if (row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;

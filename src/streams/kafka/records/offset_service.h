@@ -3,8 +3,8 @@
 #include <string>
 
 #include "streams/engine/engine.h"
+#include "streams/engine/read/time_search.h"
 #include "streams/kafka/records/request_waits.h"
-#include "streams/kafka/time_search.h"
 #include "streams/protocol/kafka/leader_epoch.h"
 #include "streams/protocol/kafka/list_offsets.h"
 

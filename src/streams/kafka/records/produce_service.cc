@@ -69,7 +69,7 @@ ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
   answer.error = batch.error;
   answer.message = std::move(batch.message);
   if (answer.error != ErrorCode::none) co_return answer;
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   const stream::Partition partition = stream::partition_of(*now, batch.topic, batch.partition);
   if (partition.row == nullptr) {
     answer.error = ErrorCode::unknown_topic_or_partition;
@@ -80,7 +80,7 @@ ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
   request.content_type = partition.row->config.content_type;
   const stream::TopicRules rules = stream::rules_of(stream::settings_of(*now, batch.topic));
   const BatchRules checks{rules, stream::is_json(request.content_type), max_batch_,
-                          engine_.context().ports.timers.wall_now()};
+                          engine_.timers().wall_now()};
   batch = co_await preparer_.prepare(request.name, std::move(batch), checks);
   if (batch.error != ErrorCode::none) {
     answer.error = batch.error;
@@ -89,7 +89,7 @@ ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
     co_return answer;
   }
   // Nothing may suspend from here to append_in_line(), or a later batch could overtake this one.
-  request.at_ms = engine_.context().ports.timers.wall_now();
+  request.at_ms = engine_.timers().wall_now();
   if (rules.stamps) stream::set_append_time(batch.bytes, request.at_ms);
   const core::Offset records = batch.header.end - batch.header.base;
   claim(batch.header, request);
@@ -101,8 +101,8 @@ ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
     co_await waits_.await_transfer(partition.id);
     answer.error = kafka_error(reply.error());
     answer.message = reply.error().context;
-    answer.leader = other_leader(*engine_.context().view(), engine_.context().life.node,
-                                 batch.topic, batch.partition);
+    answer.leader =
+        other_leader(*engine_.view(), engine_.life().node, batch.topic, batch.partition);
     co_return answer;
   }
   answer.error = error_of(reply->status);
@@ -133,7 +133,7 @@ ports::Task<void> ProduceService::produce_one(ProducedBatch batch, std::size_t i
 }
 
 ports::Task<kafka::ProduceAnswer> ProduceService::produce(std::vector<ProducedBatch> batches) {
-  const auto executor = engine_.context().ports.executor;
+  const auto executor = engine_.executor();
   const auto all = std::make_shared<Producing>(executor);
   all->answers.resize(batches.size());
   all->left = batches.size();
@@ -153,7 +153,7 @@ ports::Task<kafka::ProduceAnswer> ProduceService::produce(std::vector<ProducedBa
     has_leaders = has_leaders || all->answers[i].leader.has_value();
     answer.topics.back().partitions.push_back(std::move(all->answers[i]));
   }
-  if (has_leaders) answer.leaders = kafka_brokers(*engine_.context().view());
+  if (has_leaders) answer.leaders = kafka_brokers(*engine_.view());
   co_return answer;
 }
 

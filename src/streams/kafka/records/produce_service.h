@@ -17,7 +17,7 @@ class ProduceService {
       : engine_(engine),
         waits_(waits),
         max_batch_(options.max_batch),
-        preparer_(engine.context().ports.executor, options.workers) {}
+        preparer_(engine.executor(), options.workers) {}
 
   /// Appends the batches concurrently, and returns when each is durable or has failed.
   ports::Task<kafka::ProduceAnswer> produce(std::vector<ProducedBatch> batches);

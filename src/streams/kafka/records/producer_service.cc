@@ -3,8 +3,6 @@
 #include "streams/kafka/kafka_errors.h"
 #include "streams/model/topic.h"
 
-// What is asked of a partition's producers and their transactions.
-
 namespace drivers {
 
 using kafka::ErrorCode;
@@ -18,13 +16,13 @@ ports::Task<kafka::DescribedProducers> ProducerService::describe_producers(
     for (const std::int32_t index : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = index;
-      const stream::ViewPtr now = engine_.context().view();
+      const stream::ViewPtr now = engine_.view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;
         continue;
       }
-      const auto producers = co_await engine_.producers_of(partition.row->name);
+      const auto producers = co_await engine_.transactions().producers_of(partition.row->name);
       if (!producers) {
         one.error = kafka_error(producers.error());
         continue;
@@ -45,7 +43,8 @@ ports::Task<kafka::DescribedProducers> ProducerService::describe_producers(
 ports::Task<core::Result<void>> ProducerService::reserve_producer_ids() {
   constexpr std::uint32_t kProducersAtOnce = 1000;
   if (next_producer_ != last_producer_) co_return core::Result<void>{};
-  CO_TRY(const std::uint64_t first, co_await engine_.reserve_producers(kProducersAtOnce));
+  CO_TRY(const std::uint64_t first,
+         co_await engine_.transactions().reserve_producers(kProducersAtOnce));
   next_producer_ = first;
   last_producer_ = first + kProducersAtOnce;
   co_return core::Result<void>{};

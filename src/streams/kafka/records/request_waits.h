@@ -8,8 +8,7 @@ namespace drivers {
 /// The waits of requests for partitions, which all end when the node shuts down.
 class RequestWaits {
  public:
-  explicit RequestWaits(Engine& engine)
-      : engine_(engine), ending_(engine.context().ports.executor) {}
+  explicit RequestWaits(Engine& engine) : engine_(engine), ending_(engine.executor()) {}
 
   /// Waits while this node is transferring the stream, for at most the transfer timeout. Until the
   /// stream has moved, a client that receives an error would retry on this node.

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <string>
 
-#include "streams/engine/context.h"
+#include "streams/engine/local_node.h"
 
 namespace drivers {
 namespace {
@@ -28,7 +28,7 @@ std::string loggable(std::string_view text) {
 
 void ConfigRefusals::log(std::string_view topic, const core::Error& error) {
   if (error.code != core::Errc::invalid && error.code != core::Errc::conflict) return;
-  const core::Time now = context_.ports.timers.now();
+  const core::Time now = local_.timers().now();
   if (lines_ == 0 || now - minute_start_ >= std::chrono::minutes(1)) {
     minute_start_ = now;
     lines_ = 0;
@@ -42,7 +42,7 @@ void ConfigRefusals::log(std::string_view topic, const core::Error& error) {
                                  loggable(error.context));
   if (skipped_ > 0) line += fmt::format(" ({} earlier refusals were not logged)", skipped_);
   skipped_ = 0;
-  context_.log_line(line);
+  local_.log(line);
 }
 
 }  // namespace drivers

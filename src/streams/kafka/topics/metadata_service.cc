@@ -57,13 +57,13 @@ MetadataAnswer MetadataService::head(const stream::View& view) const {
   answer.cluster_id = core::text_of(view.nodes.cluster.identity);
   // Any node does what a controller does; the one that is asked, so that nobody has to go
   // elsewhere.
-  answer.controller = nearest_of(answer.brokers, engine_.context().life.node);
+  answer.controller = nearest_of(answer.brokers, engine_.life().node);
   return answer;
 }
 
 ports::Task<MetadataAnswer::Topic> MetadataService::describe_or_create(std::string topic,
                                                                        bool may_create) {
-  MetadataAnswer::Topic told = describe(*engine_.context().view(), topic);
+  MetadataAnswer::Topic told = describe(*engine_.view(), topic);
   if (told.error == ErrorCode::none) co_return told;
   if (!stream::is_topic_name(topic)) {
     told.error = ErrorCode::invalid_topic;
@@ -73,7 +73,7 @@ ports::Task<MetadataAnswer::Topic> MetadataService::describe_or_create(std::stri
   TopicOutcome outcome;
   stream::TopicSettings none;
   co_await topics_.make_partitions(topic, 0, options_.default_partitions, std::move(none), outcome);
-  told = describe(*engine_.context().view(), topic);
+  told = describe(*engine_.view(), topic);
   const bool may_retry = outcome.error == ErrorCode::request_timed_out ||
                          outcome.error == ErrorCode::not_leader_or_follower;
   if (told.error != ErrorCode::none && may_retry) {
@@ -84,7 +84,7 @@ ports::Task<MetadataAnswer::Topic> MetadataService::describe_or_create(std::stri
 
 ports::Task<MetadataAnswer> MetadataService::metadata(kafka::MetadataRequest request) {
   MetadataAnswer answer;
-  const stream::ViewPtr before = engine_.context().view();
+  const stream::ViewPtr before = engine_.view();
   if (!request.topics) {
     for (const std::string& topic : stream::topics(*before)) {
       answer.topics.push_back(describe(*before, topic));
@@ -92,8 +92,7 @@ ports::Task<MetadataAnswer> MetadataService::metadata(kafka::MetadataRequest req
   } else {
     for (const auto& wanted : *request.topics) {
       std::optional<std::string> name = wanted.name;
-      if (!name)
-        name = stream::topic_with_id(*engine_.context().view(), {wanted.id.high, wanted.id.low});
+      if (!name) name = stream::topic_with_id(*engine_.view(), {wanted.id.high, wanted.id.low});
       if (!name) {
         MetadataAnswer::Topic unknown;
         unknown.error = ErrorCode::unknown_topic_id;
@@ -107,7 +106,7 @@ ports::Task<MetadataAnswer> MetadataService::metadata(kafka::MetadataRequest req
   }
   // Creating a topic takes time. Leaders and brokers must come from one view, or a leader could be
   // a node that was fenced meanwhile.
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   for (MetadataAnswer::Topic& topic : answer.topics) {
     if (now != before && topic.error == ErrorCode::none) topic = describe(*now, *topic.name);
   }
@@ -117,12 +116,12 @@ ports::Task<MetadataAnswer> MetadataService::metadata(kafka::MetadataRequest req
 }
 
 ports::Task<MetadataAnswer> MetadataService::describe_cluster(kafka::DescribeClusterRequest) {
-  co_return head(*engine_.context().view());
+  co_return head(*engine_.view());
 }
 
 ports::Task<kafka::LogDirs> MetadataService::log_dirs(kafka::LogDirsRequest request) {
-  const stream::ViewPtr now = engine_.context().view();
-  const auto self = static_cast<std::int32_t>(raw(engine_.context().life.node));
+  const stream::ViewPtr now = engine_.view();
+  const auto self = static_cast<std::int32_t>(raw(engine_.life().node));
   if (!request.topics) {
     request.topics.emplace();
     for (const std::string& topic : stream::topics(*now)) request.topics->push_back({topic, {}});

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "streams/engine/topic_streams.h"
+#include "streams/engine/engine.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/topic.h"
@@ -44,12 +44,11 @@ std::vector<TopicOutcome> refuse_twins(std::vector<Topic>& topics) {
 
 /// Whether the stream may as well have been made now: earlier releases made partitions one by one,
 /// and may have left some.
-bool is_as_new(const EngineContext& context, core::StreamId id, const stream::StreamRow& row) {
+bool is_as_new(const Engine& engine, core::StreamId id, const stream::StreamRow& row) {
   // Only the owner of an open stream knows whether its write-ahead log has records.
-  const ActiveStream* active = context.active.find(id);
   const bool is_unwritten =
-      row.epoch == core::Epoch{} || (context.owns(row) && row.epoch == core::Epoch{1} &&
-                                     (active == nullptr || active->submitted == 0));
+      row.epoch == core::Epoch{} || (engine.owns(row) && row.epoch == core::Epoch{1} &&
+                                     !engine.status().tail(id, row).has_appends);
   return !row.deleted && !row.fork && is_unwritten && row.end == 0 &&
          row.config.content_type == "application/octet-stream";
 }
@@ -67,12 +66,12 @@ bool forbids_delete_records(const stream::View& view, const std::string& topic) 
 /// there since somebody made them over HTTP, or deleted the topic's first one alone.
 std::string TopicAdmin::obstacle(const std::string& topic, std::int32_t from,
                                  std::int32_t upto) const {
-  const stream::ViewPtr now = engine_.context().view();
+  const stream::ViewPtr now = engine_.view();
   for (std::int32_t index = from; index <= upto; ++index) {
     const std::string name = stream::partition_name(topic, index);
     const stream::StreamRow* row = now->find(name);
     if (row == nullptr || (index == upto && row->deleted)) continue;
-    if (index < upto && is_as_new(engine_.context(), *now->names.find(name), *row)) continue;
+    if (index < upto && is_as_new(engine_, *now->names.find(name), *row)) continue;
     if (row->deleted)
       return "the stream " + name + " was deleted, but its name stays reserved while it has forks";
     return "the stream " + name + " already exists and would become a partition of the topic";
@@ -89,8 +88,7 @@ ports::Task<void> TopicAdmin::make_partitions(std::string topic, std::int32_t fr
   for (std::int32_t index = upto - 1; index >= from; --index) {
     names.push_back(stream::partition_name(topic, index));
   }
-  const auto made =
-      co_await create_streams(engine_.context(), std::move(names), std::move(settings));
+  const auto made = co_await engine_.admin().create_streams(std::move(names), std::move(settings));
   if (!made) {
     outcome.error = change_error(made.error());
     outcome.message = made.error().context;
@@ -109,7 +107,7 @@ ports::Task<void> TopicAdmin::create_one(kafka::CreateTopicsRequest::Topic topic
     outcome.message =
         "a topic name must have 1 to 249 characters from [a-zA-Z0-9._-], and must not be '.', '..' "
         "or a reserved name";
-  } else if (stream::partition_of(*engine_.context().view(), topic.name, 0).row != nullptr) {
+  } else if (stream::partition_of(*engine_.view(), topic.name, 0).row != nullptr) {
     outcome.error = ErrorCode::topic_already_exists;
     outcome.message = "a topic or stream with this name already exists";
   } else if (topic.has_assignments) {
@@ -138,7 +136,7 @@ ports::Task<void> TopicAdmin::create_one(kafka::CreateTopicsRequest::Topic topic
   }
   if (validate_only) co_return;
   co_await make_partitions(topic.name, 0, partitions, *settings, outcome);
-  if (const auto id = stream::id_of_topic(*engine_.context().view(), topic.name)) {
+  if (const auto id = stream::id_of_topic(*engine_.view(), topic.name)) {
     outcome.id = {id->first, id->second};
   }
 }
@@ -161,11 +159,10 @@ ports::Task<std::vector<TopicOutcome>> TopicAdmin::create_partitions(
   for (const auto& topic : request.topics) {
     TopicOutcome outcome;
     outcome.name = topic.name;
-    const auto there = static_cast<std::int32_t>(
-        stream::partitions_of(*engine_.context().view(), topic.name).size());
-    const bool is_plain =
-        there == 1 && engine_.context().view()->find(topic.name) != nullptr &&
-        engine_.context().view()->find(stream::partition_name(topic.name, 0)) == nullptr;
+    const auto there =
+        static_cast<std::int32_t>(stream::partitions_of(*engine_.view(), topic.name).size());
+    const bool is_plain = there == 1 && engine_.view()->find(topic.name) != nullptr &&
+                          engine_.view()->find(stream::partition_name(topic.name, 0)) == nullptr;
     if (there == 0) {
       outcome.error = ErrorCode::unknown_topic_or_partition;
     } else if (is_plain) {
@@ -196,7 +193,7 @@ ports::Task<std::vector<TopicOutcome>> TopicAdmin::delete_topics(
     kafka::DeleteTopicsRequest request) {
   std::vector<TopicOutcome> outcomes = refuse_twins(request.topics);
   // Before anything is waited for: these are the topics whose deletion was granted.
-  const stream::ViewPtr granted = engine_.context().view();
+  const stream::ViewPtr granted = engine_.view();
   for (const auto& topic : request.topics) {
     TopicOutcome& outcome = outcomes.emplace_back();
     outcome.id = topic.id;
@@ -212,7 +209,7 @@ ports::Task<std::vector<TopicOutcome>> TopicAdmin::delete_topics(
   }
   for (TopicOutcome& outcome : outcomes) {
     if (outcome.error != ErrorCode::none) continue;
-    const stream::ViewPtr now = engine_.context().view();
+    const stream::ViewPtr now = engine_.view();
     // Meanwhile another topic may have got the name.
     const stream::TopicId id{outcome.id.high, outcome.id.low};
     const bool is_other = outcome.id.is_known() && stream::id_of_topic(*now, outcome.name) != id;
@@ -230,7 +227,7 @@ ports::Task<std::vector<TopicOutcome>> TopicAdmin::delete_topics(
     }
     // The last one first: a topic that is half gone for some node has no gap.
     std::reverse(names.begin(), names.end());
-    const auto removed = co_await remove_streams(engine_, std::move(names));
+    const auto removed = co_await engine_.admin().remove_streams(std::move(names));
     if (removed) continue;
     const bool was_gone = removed.error().code == core::Errc::not_found;
     outcome.error = was_gone ? unknown : change_error(removed.error());
@@ -248,7 +245,7 @@ ports::Task<kafka::DeleteRecordsAnswer> TopicAdmin::delete_records(
     for (const auto& wanted : topic.partitions) {
       auto& one = told.partitions.emplace_back();
       one.index = wanted.index;
-      const stream::ViewPtr now = engine_.context().view();
+      const stream::ViewPtr now = engine_.view();
       const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
       if (partition.row == nullptr) {
         one.error = ErrorCode::unknown_topic_or_partition;

@@ -89,7 +89,7 @@ ports::Task<std::vector<kafka::Coordinator>> TransactionCoordinator::find(
 
 ports::Task<std::vector<DescribedTransaction>> TransactionCoordinator::describe(
     kafka::TransactionNames request) {
-  (void)co_await engine_.context().ports.proposer.sync();
+  (void)co_await engine_.proposer().sync();
   std::vector<DescribedTransaction> all;
   const stream::ViewPtr now = view();
   for (const std::string& name : request.ids) {
@@ -116,8 +116,8 @@ ports::Task<kafka::ListedTransactions> TransactionCoordinator::list(
   const auto is_among = [](const auto& wanted, const auto& one) {
     return wanted.empty() || std::find(wanted.begin(), wanted.end(), one) != wanted.end();
   };
-  const auto self = static_cast<std::int32_t>(raw(engine_.context().life.node));
-  const core::WallMs now_ms = engine_.context().now_ms();
+  const auto self = static_cast<std::int32_t>(raw(engine_.life().node));
+  const core::WallMs now_ms = engine_.now_ms();
   const stream::ViewPtr now = view();
   const std::vector<kafka::Broker> brokers = kafka_brokers(*now);
   for (const auto& [id, row] : now->transactions) {

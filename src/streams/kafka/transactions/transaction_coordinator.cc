@@ -25,17 +25,16 @@ bool TransactionCoordinator::is_served() const {
 }
 
 ports::Task<bool> TransactionCoordinator::wait_for_news(core::Index seen, core::Time deadline) {
-  ports::Timers& timers = engine_.context().ports.timers;
-  if (timers.now() >= deadline || engine_.context().is_stopping) co_return false;
-  co_await ports::first_of(engine_.context().ports.proposer.changed(seen),
-                           timers.sleep_until(deadline));
+  ports::Timers& timers = engine_.timers();
+  if (timers.now() >= deadline || engine_.is_stopping()) co_return false;
+  co_await ports::first_of(engine_.proposer().changed(seen), timers.sleep_until(deadline));
   co_return true;
 }
 
 /// Success once the applied entries would survive the loss of the command log. Clients retry the
 /// other result.
 ports::Task<ErrorCode> TransactionCoordinator::once_durable() {
-  const auto durable = co_await engine_.context().make_durable();
+  const auto durable = co_await engine_.make_durable();
   co_return durable ? ErrorCode::none : ErrorCode::coordinator_not_available;
 }
 
@@ -61,26 +60,25 @@ ErrorCode TransactionCoordinator::check(const kafka::ProducerIdRequest& request)
 /// under its name, or its epoch.
 stream::Command TransactionCoordinator::next_step(const stream::View& view,
                                                   const kafka::ProducerIdRequest& request) {
-  EngineContext& context = engine_.context();
   std::uint64_t id = 0;
   const TransactionRow* row = find_producer(view, *request.transactional_id, id);
   const bool goes_on = request.id >= 0;
   if (row != nullptr && row->state == stream::TransactionState::ongoing) {
-    return stream::EndTransaction{.life = context.life,
+    return stream::EndTransaction{.life = engine_.life(),
                                   .producer = id,
                                   .epoch = row->epoch,
                                   .number = row->number,
                                   .commits = false,
                                   .fences = !goes_on,
-                                  .at_ms = context.now_ms()};
+                                  .at_ms = engine_.now_ms()};
   }
-  return stream::BeginProducer{.life = context.life,
+  return stream::BeginProducer{.life = engine_.life(),
                                .name = *request.transactional_id,
                                .producer = id,
                                .epoch = row == nullptr ? 0 : row->epoch,
                                .goes_on = goes_on,
                                .timeout_ms = static_cast<std::uint64_t>(request.timeout_ms),
-                               .at_ms = context.now_ms()};
+                               .at_ms = engine_.now_ms()};
 }
 
 ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
@@ -88,11 +86,10 @@ ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
   kafka::ProducerIdAnswer answer;
   answer.error = check(request);
   if (answer.error != ErrorCode::none) co_return answer;
-  EngineContext& context = engine_.context();
   const kafka::TransactionalProducer producer{*request.transactional_id, request.id, request.epoch};
-  const core::Time deadline = context.ports.timers.now() + kPatience;
+  const core::Time deadline = engine_.timers().now() + kPatience;
   // Another node may have heard of the producer a moment ago.
-  if (!co_await context.ports.proposer.sync()) {
+  if (!co_await engine_.proposer().sync()) {
     answer.error = ErrorCode::coordinator_not_available;
     co_return answer;
   }
@@ -115,7 +112,7 @@ ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
       co_return answer;
     }
     const stream::Command command = next_step(*now, request);
-    const auto outcome = co_await context.ports.proposer.propose(command);
+    const auto outcome = co_await engine_.proposer().propose(command);
     if (!outcome || outcome->verdict == cmdlog::Verdict::not_live) {
       answer.error = ErrorCode::coordinator_not_available;
       co_return answer;
@@ -130,10 +127,9 @@ ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
 
 ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::TransactionalProducer producer,
                                                             std::vector<core::StreamId> streams) {
-  EngineContext& context = engine_.context();
-  const core::Time deadline = context.ports.timers.now() + kPatience;
+  const core::Time deadline = engine_.timers().now() + kPatience;
   std::sort(streams.begin(), streams.end());
-  bool has_asked = !context.options.is_log_shared;
+  bool has_asked = !engine_.options().is_log_shared;
   for (;;) {
     const stream::ViewPtr now = view();
     const TransactionVerdict verdict = judge_joining(*now, producer, streams);
@@ -142,7 +138,7 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
       if (has_asked && verdict.error != ErrorCode::none) co_return verdict.error;
       if (has_asked) co_return co_await once_durable();
       has_asked = true;
-      if (!co_await context.ports.proposer.sync()) co_return ErrorCode::coordinator_not_available;
+      if (!co_await engine_.proposer().sync()) co_return ErrorCode::coordinator_not_available;
       continue;
     }
     if (verdict.action == TransactionAction::wait) {
@@ -151,12 +147,12 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
       co_return ErrorCode::concurrent_transactions;
     }
     const stream::Command command =
-        stream::JoinTransaction{.life = context.life,
+        stream::JoinTransaction{.life = engine_.life(),
                                 .producer = static_cast<std::uint64_t>(producer.id),
                                 .epoch = static_cast<std::uint32_t>(producer.epoch),
                                 .streams = streams,
-                                .at_ms = context.now_ms()};
-    const auto outcome = co_await context.ports.proposer.propose(command);
+                                .at_ms = engine_.now_ms()};
+    const auto outcome = co_await engine_.proposer().propose(command);
     if (!outcome) co_return ErrorCode::coordinator_not_available;
     if (outcome->holds()) co_return co_await once_durable();
     switch (outcome->verdict) {
@@ -203,8 +199,7 @@ ports::Task<ErrorCode> TransactionCoordinator::join_offsets(kafka::AddOffsetsReq
 }
 
 ports::Task<ErrorCode> TransactionCoordinator::end(kafka::EndTransactionRequest request) {
-  EngineContext& context = engine_.context();
-  bool has_asked = !context.options.is_log_shared;
+  bool has_asked = !engine_.options().is_log_shared;
   for (;;) {
     const stream::ViewPtr now = view();
     const TransactionVerdict verdict = judge_ending(*now, request.producer, request.commits);
@@ -213,18 +208,18 @@ ports::Task<ErrorCode> TransactionCoordinator::end(kafka::EndTransactionRequest 
       if (has_asked && verdict.error != ErrorCode::none) co_return verdict.error;
       if (has_asked) co_return co_await once_durable();
       has_asked = true;
-      if (!co_await context.ports.proposer.sync()) co_return ErrorCode::coordinator_not_available;
+      if (!co_await engine_.proposer().sync()) co_return ErrorCode::coordinator_not_available;
       continue;
     }
     std::uint64_t id = 0;
     const TransactionRow* row = find_producer(*now, request.producer.transactional_id, id);
-    const stream::Command command = stream::EndTransaction{.life = context.life,
+    const stream::Command command = stream::EndTransaction{.life = engine_.life(),
                                                            .producer = id,
                                                            .epoch = row->epoch,
                                                            .number = row->number,
                                                            .commits = request.commits,
-                                                           .at_ms = context.now_ms()};
-    const auto outcome = co_await context.ports.proposer.propose(command);
+                                                           .at_ms = engine_.now_ms()};
+    const auto outcome = co_await engine_.proposer().propose(command);
     if (!outcome) co_return ErrorCode::coordinator_not_available;
     if (outcome->holds()) co_return co_await once_durable();
     if (outcome->verdict == cmdlog::Verdict::not_live) {

@@ -41,7 +41,7 @@ class TransactionCoordinator {
  private:
   ports::Task<kafka::ErrorCode> once_durable();
   ports::Task<kafka::ProducerIdAnswer> once_durable(kafka::ProducerIdAnswer answer);
-  stream::ViewPtr view() const { return engine_.context().view(); }
+  stream::ViewPtr view() const { return engine_.view(); }
   bool is_served() const;
   kafka::ErrorCode check(const kafka::ProducerIdRequest& request) const;
   stream::Command next_step(const stream::View& view, const kafka::ProducerIdRequest& request);

@@ -20,7 +20,9 @@ class ProducerHistoryTest : public ReloadWorld, public testing::WithParamInterfa
 
   ProducerHistoryTest() { node.options().engine.producer_expiry = kExpiry; }
 
-  stream::ProducerTable table() { return run(node.engine()->producers_of(kStream)).value(); }
+  stream::ProducerTable table() {
+    return run(node.engine()->transactions().producers_of(kStream)).value();
+  }
   static core::WallMs since(const stream::ProducerTable& known) {
     return known.newest_ms() - kExpiry.count();
   }
@@ -69,9 +71,9 @@ class ProducerHistoryTest : public ReloadWorld, public testing::WithParamInterfa
   /// Everything that decides the next append and the last stable offset.
   std::string describe() {
     const stream::ProducerTable known = table();
-    std::string text =
-        fmt::format("stable {} seq {}\n", run(node.engine()->decided_end(kStream)).value(),
-                    known.stream_seq().value_or("none"));
+    std::string text = fmt::format("stable {} seq {}\n",
+                                   run(node.engine()->transactions().decided_end(kStream)).value(),
+                                   known.stream_seq().value_or("none"));
     known.for_each([&](const std::string& id, const stream::ProducerState& state) {
       const bool is_expired = known.find(id, since(known)) == nullptr;
       if (is_expired && state.open_from == stream::kNoTransaction) return;
