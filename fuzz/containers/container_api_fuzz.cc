@@ -10,13 +10,12 @@
 
 #include "base/core/check.h"
 #include "base/drivers/access/access_handler.h"
-#include "base/drivers/access/token_handler.h"
 #include "base/drivers/http/stranger_handler.h"
 #include "base/web/page_handler.h"
 #include "containers/model/state/format.h"
 #include "containers/service/access_tokens.h"
 #include "containers/service/api/api_handler.h"
-#include "containers/service/api/api_needs.h"
+#include "containers/service/api/api_routes.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
@@ -88,15 +87,13 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::DrivesModule drives(context, node.drives());
   drivers::VolumesModule volumes(context, volume_store, [] {});
   drivers::ContainerApiOptions options = api_options();
-  options.modules = {&exec, &images, &logs, &stats, &runs, &drives, &volumes};
-  for (drivers::Module* module : options.modules) world.spawn(kNode, module->run());
+  options.modules = {&exec, &logs, &stats, &images, &volumes, &drives, &runs};
+  for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());
 
   // The order is that of ApiDoor.
   drivers::TokenBook book(fuzz::admin_token());
-  drivers::AccessKeeper keeper(node, timers);
-  drivers::ContainerApi api(node, timers, context.logic, options);
-  drivers::TokenHandler tokens(std::string(drivers::kAccessPath), api, keeper, book, context.logic);
-  drivers::AccessHandler access(tokens, book, drivers::api_needs, timers, {});
+  drivers::ContainerApi api(node, timers, context.logic, book, options);
+  drivers::AccessHandler access(api, book, drivers::api_needs, timers, {});
   drivers::StrangerHandler origins(access, true);
   app::PageHandler page(origins);
 

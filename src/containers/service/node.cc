@@ -28,6 +28,7 @@ using std::chrono::seconds;
 namespace {
 
 constexpr core::Time kAskEngineAgain = seconds(1);
+constexpr core::Time kPullPollTimeout = seconds(5);
 constexpr core::Time kReportAgain = milliseconds(500);
 
 // A machine that goes off waits for so long for a leader, and beyond the graces of what runs on it.
@@ -120,8 +121,9 @@ void ContainerNode::wire() {
     leader_.wake();
   });
   ports_.peers.on_ask(PeerTopic::probe, [this](core::NodeId, std::string) { return on_probe(); });
-  requests_.handle_untyped(
-      [this](core::NodeId, std::string question) { return on_question(std::move(question)); });
+  requests_.handle(NodeRequest::pull, [this](core::NodeId, std::string message) {
+    return on_pull(std::move(message));
+  });
 }
 
 Task<Result<void>> ContainerNode::start() {
@@ -351,6 +353,19 @@ container::ProbeAnswer ContainerNode::answer_probe() const {
 
 Task<Result<std::string>> ContainerNode::on_probe() {
   co_return core::encoded(answer_probe());
+}
+
+Task<Result<PullStatus>> ContainerNode::pull(core::NodeId node, container::ImageRequest request) {
+  std::string message = core::encoded(request);
+  CO_TRY(const std::string response,
+         co_await requests_.send(node, NodeRequest::pull, std::move(message), kPullPollTimeout));
+  co_return core::decoded<PullStatus>(response);
+}
+
+Task<Result<std::string>> ContainerNode::on_pull(std::string message) {
+  CO_TRY(auto request, core::decoded<container::ImageRequest>(message));
+  const PullStatus status = co_await prefetch_.poll(std::move(request));
+  co_return core::encoded(status);
 }
 
 Task<void> ContainerNode::report(std::vector<container::InstanceReport> reports,

@@ -66,8 +66,6 @@ class ContainerNode final : public ContainerService {
   ports::Task<core::Result<std::string>> digest(std::string image) override {
     return ports_.engine.digest(std::move(image));
   }
-  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance, std::uint32_t lines,
-                                              bool exited) override;
   ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                              container::ImageRequest request) override;
 
@@ -106,9 +104,7 @@ class ContainerNode final : public ContainerService {
   bool has_work() const;
   std::string foreign_drive() const;
   std::string problem() const;
-  ports::Task<core::Result<std::string>> local_logs(container::InstanceKey instance,
-                                                    std::uint32_t lines, bool exited);
-  ports::Task<core::Result<std::string>> on_question(std::string question);
+  ports::Task<core::Result<std::string>> on_pull(std::string message);
   ports::Task<core::Result<std::string>> on_probe();
   ports::Task<void> report(std::vector<container::InstanceReport> reports,
                            std::vector<container::StoppedRun> stopped);

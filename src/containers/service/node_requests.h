@@ -21,6 +21,8 @@ enum class NodeRequest : std::uint8_t {
   volumes = 6,
   drives = 7,
   fence = 8,
+  pull = 9,
+  log_text = 10,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.
@@ -39,10 +41,7 @@ class NodeRequests {
 
   void handle(NodeRequest kind, Handler handler) { handlers_[kind] = std::move(handler); }
 
-  /// For the log and pull requests that all releases send, which have no kind.
-  void handle_untyped(Handler handler) { untyped_ = std::move(handler); }
-
-  /// Errors are those of Peers::ask(). conflict: the node runs a release without typed requests.
+  /// Errors are those of Peers::ask(). conflict: the node runs a release without this request.
   /// `timeout` does not apply to a request to this node.
   ports::Task<core::Result<std::string>> send(core::NodeId to, NodeRequest kind, std::string body,
                                               core::Time timeout);
@@ -54,7 +53,6 @@ class NodeRequests {
   const core::NodeId self_;
   View view_;
   std::map<NodeRequest, Handler> handlers_;
-  Handler untyped_;
 };
 
 }  // namespace drivers

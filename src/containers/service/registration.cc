@@ -23,7 +23,7 @@ namespace {
 constexpr core::Time kFactsPatience = seconds(3);
 constexpr core::Time kFactsPause = milliseconds(50);
 // Facts change without a new view: a drive goes away, Docker hangs.
-constexpr core::Time kLookAgain = seconds(1);
+constexpr core::Time kRegistrationPause = seconds(1);
 
 std::string why_refused(const container::State& state, cmdlog::Verdict verdict) {
   const std::uint32_t level = state.cluster.format_level;
@@ -49,7 +49,7 @@ Task<core::Error> Registration::run() {
     done = co_await keep_up_to_date();
     if (!done) break;
     co_await ports::first_of(proposer_.changed(seen),
-                             ports_.timers.sleep_until(ports_.timers.now() + kLookAgain));
+                             ports_.timers.sleep_until(ports_.timers.now() + kRegistrationPause));
   }
   co_return done.error();
 }

@@ -74,11 +74,6 @@ class ContainerService {
   /// `pulling`. An error means that the node could not be asked.
   virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                                      container::ImageRequest request) = 0;
-
-  /// The last lines that an instance wrote, from whatever node it runs on. `exited`: those of its
-  /// most recently exited container, even if a restart has replaced that container.
-  virtual ports::Task<core::Result<std::string>> logs(container::InstanceKey instance,
-                                                      std::uint32_t lines, bool exited) = 0;
 };
 
 }  // namespace drivers

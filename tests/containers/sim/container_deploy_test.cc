@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "containers/model/state/run_status.h"
+#include "containers/service/modules/logs/log_texts.h"
 #include "tests/containers/sim/container_node_world.h"
 
 namespace sim {
@@ -69,8 +70,12 @@ TEST_F(ContainerDeployTest, AnyNodeReturnsTheLogOfAContainerThatARestartHasRemov
   start_all();
   deploy(on_second("good"));
   ASSERT_TRUE(wait([&] { return is_stable(seen()); }));
+  drivers::LogTexts client(host(1).daemon()->module_context(),
+                           host(1).daemon()->reconciler().exit_logs());
+  drivers::LogTexts server(host(2).daemon()->module_context(),
+                           host(2).daemon()->reconciler().exit_logs());
   const auto logs = [&](bool exited) {
-    return world_.run(NodeId{1}, host(1).daemon()->logs(kWriter, 10, exited));
+    return world_.run(NodeId{1}, client.current(kWriter, 10, exited));
   };
   const std::string first = logs(false).value();
   EXPECT_FALSE(logs(true));

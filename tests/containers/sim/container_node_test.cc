@@ -2,6 +2,7 @@
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/state/features.h"
+#include "containers/service/modules/logs/log_texts.h"
 #include "tests/containers/sim/container_node_world.h"
 
 // Stories of container nodes on simulated machines.
@@ -417,7 +418,11 @@ TEST_F(ContainerNodeTest, AnyNodeTellsWhatAnInstanceWrote) {
   const std::uint32_t before = deploy_writer();
   ASSERT_TRUE(wait([&] { return view()->instances.at(kWriter).seen.container != ""; }));
   const std::uint32_t asked = other_than(before);
-  const auto text = world_.run(NodeId{asked}, host(asked).daemon()->logs(kWriter, 10, false));
+  drivers::LogTexts client(host(asked).daemon()->module_context(),
+                           host(asked).daemon()->reconciler().exit_logs());
+  drivers::LogTexts server(host(before).daemon()->module_context(),
+                           host(before).daemon()->reconciler().exit_logs());
+  const auto text = world_.run(NodeId{asked}, client.current(kWriter, 10, false));
   ASSERT_TRUE(text) << text.error().context;
   EXPECT_NE(text->find("started at"), std::string::npos);
 }

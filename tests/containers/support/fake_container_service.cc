@@ -23,13 +23,6 @@ ports::Task<core::Result<std::string>> FakeContainerService::digest(std::string 
   co_return found->second;
 }
 
-ports::Task<core::Result<std::string>> FakeContainerService::logs(container::InstanceKey instance,
-                                                                  std::uint32_t, bool exited) {
-  const auto found = written.find(text_of(instance) + (exited ? " exited" : ""));
-  if (found == written.end()) co_return core::fail(core::Errc::unavailable, "it does not run");
-  co_return found->second;
-}
-
 ports::Task<core::Result<drivers::PullStatus>> FakeContainerService::pull(
     core::NodeId node, container::ImageRequest request) {
   pulled.push_back(request.image + " on " + std::to_string(core::raw(node)));

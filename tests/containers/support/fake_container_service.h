@@ -25,8 +25,6 @@ class FakeContainerService final : public drivers::ContainerService {
   ports::Task<core::Result<cmdlog::Outcome>> propose(container::Command command) override;
   ports::Task<void> changed(core::Index after) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
-  ports::Task<core::Result<std::string>> logs(container::InstanceKey instance, std::uint32_t lines,
-                                              bool exited) override;
   ports::Task<core::Result<drivers::PullStatus>> pull(core::NodeId node,
                                                       container::ImageRequest request) override;
 
@@ -35,7 +33,6 @@ class FakeContainerService final : public drivers::ContainerService {
   std::optional<container::Command> overtaken_by;  // Gets into the log before the next proposal.
   bool has_leader = true;                          // Else proposals are refused as unavailable.
   std::map<std::string, std::string> digests;      // What registries say, by image.
-  std::map<std::string, std::string> written;      // What logs() answers, by instance.
   /// What pull() returns, by node. Other nodes have every image.
   std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
   std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().

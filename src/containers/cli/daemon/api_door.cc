@@ -7,7 +7,7 @@
 #include "base/cli/server/access_samples.h"
 #include "base/cli/server/take_port.h"
 #include "base/drivers/http/json_answer.h"
-#include "containers/service/api/api_needs.h"
+#include "containers/service/api/api_routes.h"
 
 namespace app {
 namespace {
@@ -72,14 +72,10 @@ void ApiDoor::follow(drivers::ContainerNode& node) {
   node.proposer().on_change([this](const container::StatePtr& view) { tokens_.update(*view); });
 }
 
-void ApiDoor::open(ports::HttpHandler& api, drivers::ContainerNode& node,
-                   ports::asio::any_io_executor logic) {
+void ApiDoor::open(ports::HttpHandler& api, drivers::ContainerNode& node) {
   tokens_.update(*node.view());
-  keeper_ = std::make_unique<drivers::AccessKeeper>(node, clock_);
-  token_handler_ = std::make_unique<drivers::TokenHandler>(std::string(drivers::kAccessPath), api,
-                                                           *keeper_, book_, std::move(logic));
-  const auto way = [this](auto needs, drivers::AccessHandler::Options options, bool is_local) {
-    return std::make_unique<Way>(*token_handler_, book_, clock_, needs, options, is_local);
+  const auto way = [&](auto needs, drivers::AccessHandler::Options options, bool is_local) {
+    return std::make_unique<Way>(api, book_, clock_, needs, options, is_local);
   };
   from_elsewhere_ = way(drivers::api_needs, {.asks = !trusts_everybody_}, false);
   from_here_ = way(drivers::api_needs, {.asks = config_.loopback == LoopbackAccess::token}, true);

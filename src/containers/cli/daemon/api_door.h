@@ -10,7 +10,6 @@
 #include "base/cli/server/gate.h"
 #include "base/drivers/access/access_handler.h"
 #include "base/drivers/access/token_book.h"
-#include "base/drivers/access/token_handler.h"
 #include "base/drivers/http/stranger_handler.h"
 #include "base/drivers/metrics_text.h"
 #include "base/ports/timers.h"
@@ -37,8 +36,9 @@ class ApiDoor {
   void follow(drivers::ContainerNode& node);
 
   /// From now on `api` answers, which outlives this.
-  void open(ports::HttpHandler& api, drivers::ContainerNode& node,
-            ports::asio::any_io_executor logic);
+  void open(ports::HttpHandler& api, drivers::ContainerNode& node);
+
+  const drivers::TokenBook& tokens() const { return book_; }
 
   /// What other nodes tell of this one; empty: only its own machine reaches it.
   std::string url() const;
@@ -69,8 +69,6 @@ class ApiDoor {
   std::unique_ptr<adapters::CertificateFiles> certificate_;  // Null: no TLS.
   drivers::TokenBook book_;
   drivers::AccessTokens tokens_{book_};
-  std::unique_ptr<drivers::AccessKeeper> keeper_;
-  std::unique_ptr<drivers::TokenHandler> token_handler_;
   std::unique_ptr<Way> from_elsewhere_;
   std::unique_ptr<Way> from_here_;
   std::unique_ptr<Way> from_restricted_user_;

@@ -4,6 +4,7 @@
 
 #include "base/adapters/tls/keys.h"
 #include "containers/cli/recovery.h"
+#include "containers/service/membership_changes.h"
 
 namespace app {
 
@@ -17,21 +18,11 @@ container::SecretBox ClusterKeys::secrets() const {
 }
 
 ports::Task<core::Result<void>> ClusterKeys::rotate(drivers::ContainerService& node) {
-  const container::StatePtr view = node.view();
-  const auto self = view->nodes.find(node.status().self);
-  if (self == view->nodes.end() || self->second.role != container::NodeRole::voter) {
-    co_return core::fail(core::Errc::conflict,
-                         "cannot rotate keys on a learner, which may not hold the cluster's CA "
-                         "key; send the request to a voter");
-  }
+  CO_TRY_VOID(drivers::check_may_rotate_keys(node));
   const core::WallMs now = timers_.wall_now();
-  drawn_ = {adapters::make_authority(view->cluster.identity, now), adapters::make_secret()};
-  const container::Command command = container::RotateKeys{drawn_->authority.certificate, now};
-  CO_TRY(const cmdlog::Outcome outcome, co_await node.propose(command));
-  if (outcome.holds()) co_return core::Result<void>{};
-  co_return core::fail(core::Errc::conflict,
-                       "an earlier key rotation is still in progress and must finish first; GET "
-                       "/v1/cluster lists the nodes that it is waiting for");
+  drawn_ = {adapters::make_authority(node.view()->cluster.identity, now), adapters::make_secret()};
+  const container::RotateKeys command{drawn_->authority.certificate, now};
+  co_return co_await drivers::start_key_rotation(node, command);
 }
 
 std::optional<adapters::KeyChange> ClusterKeys::change_due(const container::State& state) const {

@@ -166,8 +166,8 @@ core::Result<std::string> new_config_text(const Flags& flags, const MachineDefau
   const auto parsed = parse_node_config(text, "");
   if (parsed && parsed->mistakes.empty()) return text;
   const std::string& problem = parsed ? parsed->mistakes.front() : parsed.error().context;
-  return core::fail(core::Errc::invalid, fmt::format("cannot write {} with these flags: {}", file,
-                                                     problem.substr(problem.find(": ") + 2)));
+  return core::fail(core::Errc::invalid,
+                    fmt::format("cannot write {} with these flags: {}", file, problem));
 }
 
 core::Result<void> check_flags_match(const Flags& flags, const NodeConfig& config,

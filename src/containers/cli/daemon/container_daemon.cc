@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 #include <random>
-#include <set>
 #include <utility>
 
 #include "base/adapters/files/file.h"
@@ -27,9 +25,8 @@
 #include "containers/cli/daemon/restart.h"
 #include "containers/cli/recovery.h"
 #include "containers/guard/process.h"
-#include "containers/model/network/node_health.h"
-#include "containers/model/state/timing_warnings.h"
-#include "containers/model/state/voters.h"
+#include "containers/service/cluster_warnings.h"
+#include "containers/service/membership_changes.h"
 
 namespace app {
 namespace {
@@ -72,6 +69,11 @@ std::string tunnel_secret(const adapters::NodeIdentity& identity) {
   return identity.key + identity.sealing_key.substr(0, identity.sealing_key.find('\n'));
 }
 
+ports::Task<void> stop_unused_slice(adapters::SystemdSlices& slices, std::string run) {
+  const auto stopped = co_await slices.stop(run);
+  if (!stopped) spdlog::warn("cannot stop an unused systemd slice: {}", stopped.error().context);
+}
+
 void log_line(const std::string& line) {
   spdlog::info("{}", line);
 }
@@ -94,7 +96,7 @@ int ContainerDaemon::run() {
     }
   }
   make_node();
-  ports::spawn(logic_, live());
+  ports::spawn(logic_.get_executor(), live());
   logic_.run();
   // Destructors would wait for running fences, and nothing needs cleaning up.
   spdlog::default_logger()->flush();
@@ -191,7 +193,7 @@ void ContainerDaemon::make_node() {
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
   node_->log_line = log_line;
   node_->log_warning = [](const std::string& line) { spdlog::warn("{}", line); };
-  modules_ = make_modules({node_->module_context(), config, *engine_, *node_});
+  modules_.emplace(config, *engine_, *node_);
 }
 
 // ---- who may join ----------------------------------------------------------------------------
@@ -223,30 +225,15 @@ adapters::PeerRoster ContainerDaemon::roster() {
 
 ports::Task<core::Result<adapters::Admission>> ContainerDaemon::admit(
     adapters::Applicant applicant) {
-  const std::string name = applicant.name;
   const container::AddNode command{.token_hash = applicant.token_hash,
                                    .name = applicant.name,
                                    .address = applicant.address,
                                    .key = applicant.key,
                                    .at_ms = timers_.wall_now()};
-  CO_TRY(const cmdlog::Outcome outcome, co_await node_->propose(command));
-  using cmdlog::Verdict;
-  if (outcome.verdict == Verdict::not_found) {
-    co_return core::fail(core::Errc::not_found,
-                         "the join token has expired, was revoked or was already used; create a "
-                         "new one with `clouduler node token`");
-  }
-  if (outcome.verdict == Verdict::exists) {
-    co_return core::fail(core::Errc::conflict,
-                         fmt::format("the cluster already has a node named '{}'", name));
-  }
-  if (!outcome.holds()) {
-    co_return core::fail(core::Errc::invalid,
-                         fmt::format("the cluster rejected the request to add node '{}'", name));
-  }
+  CO_TRY(const core::NodeId added, co_await drivers::add_member(*node_, command));
   const container::StatePtr view = node_->view();
   adapters::Admission admission;
-  admission.node = core::NodeId{static_cast<std::uint32_t>(outcome.value)};
+  admission.node = added;
   for (const auto& [id, row] : view->nodes) admission.members[id] = row.facts.address;
   const auto row = view->nodes.find(admission.node);
   admission.is_voter = row != view->nodes.end() && row->second.role == container::NodeRole::voter;
@@ -309,11 +296,7 @@ ports::Task<bool> ContainerDaemon::prepare_guard() {
 ports::Task<void> ContainerDaemon::manage_slices() {
   slices_ = std::make_unique<adapters::SystemdSlices>(guard_group(identity_));
   fence_guard_->on_released = [this](const std::string& run) {
-    const auto report = [](const std::exception_ptr&, const core::Result<void>& stopped) {
-      if (!stopped)
-        spdlog::warn("cannot stop an unused systemd slice: {}", stopped.error().context);
-    };
-    asio::co_spawn(logic_, slices_->stop(run), report);
+    ports::spawn(logic_.get_executor(), stop_unused_slice(*slices_, run));
   };
   const auto exempted = co_await slices_->exempt_from_shutdown();
   if (exempted) co_return;
@@ -368,21 +351,19 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
     spdlog::warn(
         "Docker is not responding at {}; this node cannot run containers until Docker responds",
         options_.config.docker_socket);
-    ports::spawn(logic_, prepare_guard_later());
+    ports::spawn(logic_.get_executor(), prepare_guard_later());
   }
   CO_TRY_VOID(co_await node_->start());
-  ports::spawn(logic_, peers_->run_renewal(options_.config.data_dir));
-  ports::spawn(logic_, run_warnings());
+  ports::spawn(logic_.get_executor(), peers_->run_renewal(options_.config.data_dir));
+  ports::spawn(logic_.get_executor(), drivers::log_cluster_warnings(*node_, node_->log_warning));
 
   drivers::ContainerApiOptions api;
-  for (const ModulePtr& module : modules_) {
-    node_->spawn(module->run());
-    api.modules.push_back(module.get());
-  }
+  api.modules = modules_->set();
+  for (drivers::Module* module : api.modules.all()) node_->spawn(module->run());
   api.new_token = [this] { return new_token(); };
   api.seal_keys = [this](const std::string& key) { return seal_keys(peers_->identity(), key); };
   api.rotate_keys = [this] { return keys_->rotate(*node_); };
-  api.compose_parser = compose_parser_.get_executor();
+  api.worker = api_worker_.get_executor();
   api.secrets = keys_->secrets();
   api.process_samples = [this] {
     auto samples = process_samples();
@@ -390,32 +371,13 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
     return samples;
   };
   api_ = std::make_unique<drivers::ContainerApi>(*node_, timers_, logic_.get_executor(),
-                                                 std::move(api));
-  door_->open(*api_, *node_, logic_.get_executor());
+                                                 door_->tokens(), std::move(api));
+  door_->open(*api_, *node_);
   release_free_memory();  // What loading the log needed.
   spdlog::info("listening: API on {}, peers on {}", door_->text(), options_.config.address.text());
   spdlog::info("started: {} is node {}; containers will run once the node has confirmed a quorum",
                options_.config.name, core::raw(identity_.node));
   co_return core::Result<void>{};
-}
-
-/// Says what is allowed and risky (C16, Q47) whenever it comes up.
-ports::Task<void> ContainerDaemon::run_warnings() {
-  std::set<std::string> said;
-  for (;;) {
-    const container::StatePtr view = node_->view();
-    std::set<std::string> now;
-    if (view->cluster.identity.is_known()) {
-      for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
-      for (auto& warning : voter_warnings(*view)) now.insert(warning);
-      for (auto& warning : network_warnings(*view)) now.insert(warning);
-    }
-    for (const std::string& warning : now) {
-      if (!said.contains(warning)) spdlog::warn("{}", warning);
-    }
-    said = std::move(now);
-    co_await node_->changed(view->applied);
-  }
 }
 
 ports::Task<void> ContainerDaemon::stop() {

@@ -23,9 +23,9 @@
 #include "containers/adapters/raft/raft_log.h"
 #include "containers/cli/daemon/api_door.h"
 #include "containers/cli/daemon/cluster_keys.h"
+#include "containers/cli/daemon/daemon_modules.h"
 #include "containers/cli/daemon/node_config.h"
 #include "containers/cli/daemon/node_drives.h"
-#include "containers/cli/modules/modules.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/node.h"
 
@@ -64,7 +64,6 @@ class ContainerDaemon {
   ports::Task<void> live();
   ports::Task<core::Result<void>> start();
   ports::Task<void> stop();
-  ports::Task<void> run_warnings();
   ports::Task<bool> prepare_guard();
   ports::Task<void> manage_slices();
   ports::Task<void> prepare_guard_later();
@@ -98,9 +97,9 @@ class ContainerDaemon {
   std::unique_ptr<adapters::GitWorker> backups_;
   std::unique_ptr<adapters::LinuxNetwork> network_;
   std::unique_ptr<drivers::ContainerNode> node_;
-  std::vector<ModulePtr> modules_;
+  std::optional<DaemonModules> modules_;
   std::unique_ptr<drivers::ContainerApi> api_;
-  boost::asio::thread_pool compose_parser_{1};
+  boost::asio::thread_pool api_worker_{1};
   std::unique_ptr<ApiDoor> door_;  // Last: its thread calls all of the above.
 };
 

@@ -32,7 +32,7 @@ namespace asio = boost::asio;
 using container::Witness;
 using core::Errc;
 
-constexpr const char* kCommand = "emergency";
+constexpr const char* kEmergencyCommand = "emergency";
 
 /// All that this node's part of the log comes to.
 struct Kept : drivers::KeptState {
@@ -187,17 +187,18 @@ core::Result<void> end_quorumless(const NodeConfig& config, const Flags& flags) 
 int run_emergency(const Invocation& invocation) {
   const std::string file = find_config(invocation.flags);
   const auto config = read_node_config(file);
-  if (!config) return complain(kCommand, config.error());
+  if (!config) return complain(kEmergencyCommand, config.error());
   const auto done = end_quorumless(*config, invocation.flags);
-  if (!done) return complain(kCommand, done.error());
-  return finish(kCommand, print(fmt::format("{} is now the only voter; start it with\n  {}\n",
-                                            config->name, start_command(file))));
+  if (!done) return complain(kEmergencyCommand, done.error());
+  return finish(kEmergencyCommand,
+                print(fmt::format("{} is now the only voter; start it with\n  {}\n", config->name,
+                                  start_command(file))));
 }
 
 }  // namespace
 
 CommandSpec emergency_command() {
-  return {.path = kCommand,
+  return {.path = kEmergencyCommand,
           .summary = "Force quorum recovery by making this node the only voter",
           .arguments = {},
           .flags = {config_flag(),

@@ -7,7 +7,7 @@ namespace {
 
 constexpr const char* kGuardCommand = "guard";
 
-int run(const Invocation& invocation) {
+int run_guard_command(const Invocation& invocation) {
   const auto slices = invocation.flags.on("slices");
   if (!slices) return complain(kGuardCommand, slices.error());
   const guard::ProcessOptions options{.directory = invocation.flags.text("directory"),
@@ -37,7 +37,7 @@ CommandSpec guard_command() {
           .examples =
               "  # Start a guard for node a\n"
               "  clouduler guard --directory /run/clouduler/a --group a\n",
-          .run = run,
+          .run = run_guard_command,
           .details =
               "The daemon starts the guard automatically, so you do not need to run this command "
               "yourself. See docs/internals/guard.md."};

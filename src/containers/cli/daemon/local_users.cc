@@ -6,9 +6,9 @@
 
 #include "base/adapters/http/peer_user.h"
 #include "base/drivers/http/json_answer.h"
+#include "base/http/target.h"
 #include "containers/adapters/users/socket_access.h"
-#include "containers/service/api/api_needs.h"
-#include "containers/service/api/api_path.h"
+#include "containers/service/api/api_routes.h"
 
 namespace app {
 
@@ -44,10 +44,9 @@ ports::Task<bool> LocalUserHandler::is_trusted(ports::HttpExchange& exchange) {
 }
 
 std::vector<permit::Need> restricted_user_needs(const core::HttpRequest& request) {
-  const auto path = drivers::parse_api_path(request.target);
-  const bool is_read =
-      request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
-  if (is_read && path && *path == drivers::ApiPath{"metrics"}) return {};
+  const std::string_view path = http::split_target(request.target).path;
+  const http::RouteSpec* route = drivers::container_routes().match(request.method, path).route;
+  if (route != nullptr && route->methods == http::kRead && route->pattern == "/metrics") return {};
   return drivers::api_needs(request);
 }
 

@@ -11,6 +11,7 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
+#include "base/core/path.h"
 #include "containers/cli/daemon/drive_config.h"
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/syntax/plain_text.h"
@@ -214,11 +215,12 @@ constexpr yaml::Key<Written> kKeys[] = {
     {"images", [](const yaml::Place& place, Written& into) { read_map(place, kImageKeys, into); }},
 };
 
+/// Generated text has no file name, and its line numbers are omitted.
 std::string line_of(const std::string& file, const yaml::Message& message) {
-  std::string text = file;
-  if (message.line > 0) text += fmt::format(":{}", message.line);
-  if (!message.path.empty()) text += ": " + message.path;
-  return text + ": " + message.text;
+  std::string place = file;
+  if (!file.empty()) place += message.line > 0 ? fmt::format(":{}: ", message.line) : ": ";
+  if (!message.path.empty()) place += message.path + ": ";
+  return place + message.text;
 }
 
 /// Reports the likely cause in `text` instead of `message`, if there is one.
@@ -228,16 +230,12 @@ tl::unexpected<core::Error> refuse(const std::string& file, std::string_view tex
                     line_of(file, yaml::find_no_break_space(text).value_or(message)));
 }
 
-bool lies_in(const fs::path& inner, const fs::path& outer) {
-  return std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
-}
-
 /// Two names for one place would hide from the cluster that two services write there.
 core::Result<void> check_drives(const std::string& file,
                                 const std::map<std::string, DriveConfig>& drives) {
   for (const auto& [name, drive] : drives) {
     for (const auto& [other, outer] : drives) {
-      if (name == other || !lies_in(drive.path, outer.path)) continue;
+      if (name == other || !core::is_within(drive.path, outer.path)) continue;
       return core::fail(
           core::Errc::invalid,
           fmt::format("{}: drives.{}.path: {} is inside drive '{}' ({}); drives must not overlap",

@@ -2,6 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
+#include "base/http/target.h"
+
 namespace drivers {
 
 using core::Errc;
@@ -12,6 +18,34 @@ core::Result<std::optional<std::string>> text_in(const ApiJson& asked, const std
   if (found == asked.end() || found->is_null()) return std::nullopt;
   if (!found->is_string()) return fail(Errc::invalid, fmt::format("'{}' must be a string", name));
   return found->get<std::string>();
+}
+
+core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback) {
+  const auto found = asked.find(name);
+  if (found == asked.end() || found->is_null()) return fallback;
+  if (found->is_boolean()) return found->get<bool>();
+  return core::fail(core::Errc::invalid, fmt::format("'{}' must be true or false", name));
+}
+
+bool is_text_list(const ApiJson& json) {
+  return json.is_array() && std::all_of(json.begin(), json.end(),
+                                        [](const ApiJson& item) { return item.is_string(); });
+}
+
+core::Result<ApiJson> body_object(const std::string& body) {
+  if (body.empty()) return ApiJson::object();
+  return core::read_json_body(body);
+}
+
+core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
+                                                     std::uint64_t most) {
+  const auto parsed = http::Query::parse(query);
+  const std::string text = parsed ? parsed->first(name) : "?";
+  if (text.empty()) return std::nullopt;
+  const auto value = core::parse_number<std::uint64_t>(text);
+  if (value && *value <= most) return value;
+  return core::fail(core::Errc::invalid,
+                    fmt::format("{} must be a number from 0 to {}", name, most));
 }
 
 core::Result<void> check_names(const ApiJson& asked, std::initializer_list<const char*> names) {

@@ -15,6 +15,18 @@ namespace drivers {
 /// The text at `name`; none if it is not given. invalid: it is no text.
 core::Result<std::optional<std::string>> text_in(const ApiJson& asked, const std::string& name);
 
+/// The boolean field `name`, or `fallback` if it is absent.
+core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback);
+
+bool is_text_list(const ApiJson& json);
+
+/// A request's JSON object; an empty body counts as `{}`. invalid: it is something else.
+core::Result<ApiJson> body_object(const std::string& body);
+
+/// A number in a query; none if it is absent. invalid: it is not a number from 0 to `most`.
+core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
+                                                     std::uint64_t most);
+
 /// invalid: something else than `names` is given. Nobody may believe that it had an effect.
 core::Result<void> check_names(const ApiJson& asked, std::initializer_list<const char*> names);
 

@@ -15,10 +15,6 @@ using core::fail;
 
 constexpr core::Time kLookPatience = std::chrono::seconds(20);
 
-ApiJson text_or_null(const std::string& text) {
-  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
-}
-
 const char* name_of(container::Credential kind) {
   switch (kind) {
     case container::Credential::ssh_key: return "ssh-key";
@@ -36,6 +32,15 @@ const char* state_of(const BackupRow& row) {
 ApiJson recovery_key_json(const container::RecoveryKey& key) {
   if (key.public_key.empty()) return nullptr;
   return ApiJson{{"public_key", key.public_key}, {"made_at", time_json(key.made_ms)}};
+}
+
+/// Returns the new version of the configuration.
+ports::Task<core::Result<std::uint64_t>> propose_backup(const ApiCall& call,
+                                                        container::BackupPlace place) {
+  container::SetBackup command{.place = std::move(place),
+                               .seen = call.service.view()->backup.version,
+                               .at_ms = call.timers.wall_now()};
+  return call.propose(std::move(command), "the backup configuration");
 }
 
 }  // namespace
@@ -64,65 +69,55 @@ ApiJson backup_json(const container::State& state) {
                  {"recovery_key", recovery_key_json(state.recovery)}};
 }
 
-ports::Task<core::Result<core::Index>> BackupChanges::propose(container::BackupPlace place,
-                                                              core::Index seen) {
-  container::Command command =
-      container::SetBackup{.place = std::move(place), .seen = seen, .at_ms = timers_.wall_now()};
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(std::move(command)));
-  if (outcome.holds()) co_return core::Index{outcome.value};
-  co_return tl::unexpected(refusal(outcome.verdict, "the backup configuration"));
-}
-
-BackupChanges::Answer BackupChanges::set(ApiJson asked) {
-  const container::StatePtr view = service_.view();
-  CO_TRY(container::BackupPlace place, read_backup_request(asked, view->backup.place, secrets_));
+ApiTask configure_git_backup(ApiCall& call) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY(container::BackupPlace place,
+         read_backup_request(call.body, view->backup.place, call.options.secrets));
   if (view->recovery.public_key.empty()) {
     co_return fail(Errc::conflict,
                    "the cluster has no recovery key, which is needed to restore a backup; create "
                    "one with `clouduler recovery-key create`");
   }
-  CO_TRY_VOID(co_await propose(std::move(place), view->backup.version));
-  co_return backup_json(*service_.view());
+  CO_TRY_VOID(co_await propose_backup(call, std::move(place)));
+  co_return backup_json(*call.service.view());
 }
 
-BackupChanges::Answer BackupChanges::turn_off() {
-  const container::StatePtr view = service_.view();
-  CO_TRY_VOID(co_await propose(container::BackupPlace(), view->backup.version));
-  co_return backup_json(*service_.view());
+ApiTask turn_off_git_backup(ApiCall& call) {
+  const container::BackupPlace none;
+  CO_TRY_VOID(co_await propose_backup(call, none));
+  co_return backup_json(*call.service.view());
 }
 
-BackupChanges::Answer BackupChanges::look_now() {
-  container::StatePtr view = service_.view();
+ApiTask run_git_backup(ApiCall& call) {
+  container::StatePtr view = call.service.view();
   if (view->backup.place.url.empty()) {
     co_return fail(Errc::conflict,
                    "no backup is configured; set a repository with `clouduler backup set`");
   }
-  CO_TRY(const core::Index asked, co_await propose(view->backup.place, view->backup.version));
-  const core::Time until = timers_.now() + kLookPatience;
-  for (view = service_.view(); view->backup.version == asked && view->backup.tried < asked;
-       view = service_.view()) {
-    const auto first =
-        co_await ports::first_of(service_.changed(view->applied), timers_.sleep_until(until));
+  CO_TRY(const std::uint64_t version, co_await propose_backup(call, view->backup.place));
+  const core::Index asked{version};
+  const core::Time until = call.timers.now() + kLookPatience;
+  for (view = call.service.view(); view->backup.version == asked && view->backup.tried < asked;
+       view = call.service.view()) {
+    const auto first = co_await ports::first_of(call.service.changed(view->applied),
+                                                call.timers.sleep_until(until));
     if (first.index() == 1) break;
   }
-  view = service_.view();
+  view = call.service.view();
   ApiJson response = backup_json(*view);
   response["checked"] = view->backup.tried >= asked;
   co_return response;
 }
 
-BackupChanges::Answer BackupChanges::set_recovery_key(ApiJson asked) {
-  CO_TRY_VOID(check_names(asked, {"public_key"}));
-  CO_TRY(const auto public_key, text_in(asked, "public_key"));
+ApiTask set_recovery_key(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {"public_key"}));
+  CO_TRY(const auto public_key, text_in(call.body, "public_key"));
   if (!public_key) co_return fail(Errc::invalid, R"(the body must be {"public_key": TEXT})");
-  CO_TRY(container::RecoveryKey key, seal_keys_(*public_key));
-  key.made_ms = timers_.wall_now();
+  CO_TRY(container::RecoveryKey key, call.options.seal_keys(*public_key));
+  key.made_ms = call.timers.wall_now();
   container::Command command = container::SetRecoveryKey{.key = std::move(key)};
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(std::move(command)));
-  if (!outcome.holds()) {
-    co_return tl::unexpected(refusal(outcome.verdict, "the recovery key"));
-  }
-  co_return recovery_key_json(service_.view()->recovery);
+  CO_TRY_VOID(co_await call.propose(std::move(command), "the recovery key"));
+  co_return recovery_key_json(call.service.view()->recovery);
 }
 
 }  // namespace drivers

@@ -1,16 +1,13 @@
 #pragma once
 
-#include <string>
-
-#include "containers/model/secret/secret_box.h"
-#include "containers/model/state/command.h"
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/api_call.h"
 
 namespace drivers {
 
-/// `{"base64": TEXT}` as the command that keeps it, a secret sealed. Which version it replaces and
-/// its time are missing.
-core::Result<container::PutFile> read_file_request(container::FileKey file, const ApiJson& asked,
-                                                   const container::SecretBox& secrets);
+/// Creates (POST) or replaces (PUT) a config or a secret. A secret is encrypted before it leaves
+/// the connection's thread.
+core::Result<ApiTask> put_kept_file(ApiCall& call, bool is_secret);
+
+ApiTask remove_kept_file(ApiCall& call, bool is_secret);
 
 }  // namespace drivers

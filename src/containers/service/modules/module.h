@@ -6,12 +6,10 @@
 
 #include "base/core/random.h"
 #include "base/drivers/metrics_text.h"
-#include "base/ports/http.h"
 #include "base/ports/timers.h"
 #include "containers/model/reconcile/found.h"
 #include "containers/model/secret/secret_box.h"
 #include "containers/ports/container_engine.h"
-#include "containers/service/api/api_path.h"
 #include "containers/service/node_requests.h"
 #include "containers/service/service.h"
 
@@ -33,7 +31,7 @@ struct ModuleContext {
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 };
 
-/// A group of operator commands, such as exec or logs: its API routes, its requests between nodes
+/// A group of operator commands, such as exec or logs: its handlers, its requests between nodes
 /// and its background work. Failover never waits for a module.
 class Module {
  public:
@@ -42,12 +40,11 @@ class Module {
   Module& operator=(const Module&) = delete;
   virtual ~Module() = default;
 
-  /// Responds to an authorized request; false if the route is not one of this module's. Runs on the
-  /// connection's thread.
-  virtual ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) = 0;
-
   /// Background work on the logic thread. It is cancelled when the node stops.
   virtual ports::Task<void> run() { co_return; }
+
+  /// Takes the measurements for the next call of samples(), on the logic thread.
+  virtual ports::Task<void> refresh_samples() { co_return; }
 
   /// Samples for /metrics. Called on the logic thread.
   virtual std::vector<Sample> samples() const { return {}; }

@@ -1,12 +1,30 @@
 #include "containers/service/modules/node_poll.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <memory>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace drivers {
+namespace {
+
+/// Shared, because the requests may outlive a caller that is cancelled.
+struct NodePoll {
+  explicit NodePoll(const ports::asio::any_io_executor& executor) : arrived(executor) {}
+
+  NodeResponses responses;
+  ports::Signal arrived;
+};
+
+ports::Task<void> collect_response(std::shared_ptr<NodePoll> round, core::NodeId node,
+                                   ports::Task<core::Result<std::string>> request) {
+  auto response = co_await std::move(request);
+  round->responses.emplace(node, std::move(response));
+  round->arrived.notify_all();
+}
+
+}  // namespace
 
 ports::Task<core::Result<std::string>> request_if_reachable(const ModuleContext& context,
                                                             core::NodeId node, NodeRequest kind,
@@ -23,21 +41,13 @@ ports::Task<core::Result<std::string>> request_if_reachable(const ModuleContext&
 
 ports::Task<NodeResponses> poll_nodes(const ModuleContext& context, std::set<core::NodeId> nodes,
                                       NodeRequest kind, std::string body, core::Time timeout) {
-  const auto responses = std::make_shared<NodeResponses>();
-  const auto arrived = std::make_shared<ports::Signal>(context.logic);
+  const auto round = std::make_shared<NodePoll>(context.logic);
   for (const core::NodeId node : nodes) {
-    ports::asio::co_spawn(context.logic, request_if_reachable(context, node, kind, body, timeout),
-                          [responses, arrived, node](const std::exception_ptr& error,
-                                                     core::Result<std::string> response) {
-                            if (error)
-                              response =
-                                  core::fail(core::Errc::unknown, "the request was cancelled");
-                            responses->emplace(node, std::move(response));
-                            arrived->notify_all();
-                          });
+    auto request = request_if_reachable(context, node, kind, body, timeout);
+    ports::spawn(context.logic, collect_response(round, node, std::move(request)));
   }
-  while (responses->size() < nodes.size()) co_await arrived->wait();
-  co_return std::move(*responses);
+  while (round->responses.size() < nodes.size()) co_await round->arrived.wait();
+  co_return std::move(round->responses);
 }
 
 std::set<core::NodeId> member_ids(const container::State& state) {

@@ -12,6 +12,7 @@
 #include "containers/model/state/format.h"
 #include "containers/service/api/api_handler.h"
 #include "tests/base/support/lone_exchange.h"
+#include "tests/containers/service/api/schema_check.h"
 #include "tests/containers/support/fake_container_service.h"
 
 namespace drivers {
@@ -49,6 +50,7 @@ class ContainerApiTest : public testing::Test {
     boost::asio::co_spawn(io, handler.handle(exchange), boost::asio::detached);
     io.restart();
     io.run();
+    EXPECT_EQ(tests::schema_violation(exchange.request_, exchange.answer), "");
     return std::move(exchange.answer);
   }
 
@@ -106,7 +108,8 @@ class ContainerApiTest : public testing::Test {
   boost::asio::io_context io;
   StoppedClock clock;
   tests::FakeContainerService service{io.get_executor()};
-  ContainerApi api{service, clock, io.get_executor(), options()};
+  TokenBook tokens;
+  ContainerApi api{service, clock, io.get_executor(), tokens, options()};
   StrangerHandler handler{api, true};
 };
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "containers/service/api/api_needs.h"
+#include "containers/service/api/api_routes.h"
 
 namespace drivers {
 namespace {

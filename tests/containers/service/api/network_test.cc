@@ -314,7 +314,8 @@ TEST_F(NetworkApiTest, DiscoveryRoutesPassOnTheNetworkParameter) {
   EXPECT_TRUE(get("/v1/discovery/prometheus?network=shop_default").is_array());
   EXPECT_THAT(refusal(HttpMethod::get, "/v1/discovery/traefik?network=x"), StartsWith("404 "));
   EXPECT_THAT(refusal(HttpMethod::get, "/v1/discovery/traefik?network=%zz"), StartsWith("400 "));
-  EXPECT_THAT(refusal(HttpMethod::get, "/v1/discovery/consul"), StartsWith("404 unknown API path"));
+  EXPECT_THAT(refusal(HttpMethod::get, "/v1/discovery/consul"),
+              StartsWith("404 path /v1/discovery/consul"));
 }
 
 }  // namespace network_test

@@ -108,17 +108,6 @@ TEST_F(ContainerApiTest, AnInstanceThatWaitsForAnOldCopySaysForWhichAndHowLong) 
   EXPECT_EQ(answer["leaving"][0]["writes"], true);
 }
 
-TEST_F(ContainerApiTest, LogsComeAsText) {
-  service.world.deploy("shop", tests::stack({tests::service("web")}));
-  service.written["shop.web.1"] = "one\ntwo\n";
-  const auto response = call(HttpMethod::get, "/v1/instances/shop.web.1/logs?lines=2");
-  EXPECT_EQ(response.body.at(0).view(), "one\ntwo\n");
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/instances/shop.web.1/logs?lines=x"),
-            "400 lines must be a number from 0 to 100000");
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/instances/shop.x.1/logs"),
-            "404 instance 'shop.x.1' does not exist");
-}
-
 TEST_F(ContainerApiTest, EventsGoOnWhereAReaderWas) {
   const ApiJson all = get("/v1/events")["events"];
   ASSERT_GE(all.size(), 2u);
@@ -161,8 +150,8 @@ TEST_F(ContainerApiTest, MetricsTellOfTheClusterAndOfEachNode) {
 }
 
 TEST_F(ContainerApiTest, WhatIsNotThereIsNamed) {
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nothing"), "404 unknown API path /v1/nothing");
-  EXPECT_EQ(refusal(HttpMethod::get, "/%zz"), "400 the request path has invalid percent-encoding");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nothing"), "404 path /v1/nothing does not exist");
+  EXPECT_EQ(refusal(HttpMethod::get, "/%zz"), "400 path '/%zz' has invalid percent-encoding");
 }
 
 }  // namespace

@@ -128,9 +128,21 @@ TEST_F(LogsModuleTest, BadRequestsAndUnreadableLogsAreExplained) {
   EXPECT_THAT(get("/v1/stacks/shop/logs?previous=1").text(), HasSubstr("only to an instance"));
   EXPECT_THAT(get("/v1/services/web/logs").text(), HasSubstr("STACK.SERVICE"));
   EXPECT_EQ(get("/v1/services/shop.cache/logs").answer.status, 404U);
-  EXPECT_EQ(get("/v1/instances/shop.web.1/logs?lines=5").answers, 0U);
   for (int client = 0; client < 32; ++client) request("/v1/services/shop.web/logs?follow=1");
   EXPECT_THAT(get("/v1/stacks/shop/logs").text(), HasSubstr("already streams logs to 32 clients"));
+}
+
+TEST_F(LogsModuleTest, LogsComeAsText) {
+  count(b, "db", 3);
+  remove(b, "db");
+  EXPECT_EQ(get("/v1/instances/shop.db.1/logs?exited=1&lines=2").text(), "1\n2\n");
+  EXPECT_THAT(get("/v1/instances/shop.db.1/logs").text(), HasSubstr("has no container yet"));
+  const StreamingClient& malformed = get("/v1/instances/shop.db.1/logs?lines=x");
+  EXPECT_EQ(malformed.answer.status, 400U);
+  EXPECT_THAT(malformed.text(), HasSubstr("lines must be a number from 0 to 100000"));
+  const StreamingClient& missing = get("/v1/instances/shop.x.1/logs");
+  EXPECT_EQ(missing.answer.status, 404U);
+  EXPECT_THAT(missing.text(), HasSubstr("instance 'shop.x.1' does not exist"));
 }
 
 TEST_F(LogsModuleTest, ThePreviousLogOutlivesItsRunButNotItsService) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "containers/service/api/api_handler.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "sim/base/timers.h"
@@ -17,6 +18,7 @@
 #include "sim/containers/modules/container_stats.h"
 #include "sim/containers/peers.h"
 #include "tests/base/support/lone_exchange.h"
+#include "tests/containers/service/api/schema_check.h"
 #include "tests/containers/support/fake_container_service.h"
 
 namespace tests {
@@ -96,6 +98,9 @@ class ObservedClusterTest : public testing::Test {
       stats = fake_stats.get();
       logs_module.emplace(context, std::move(fake_logs), exit_logs);
       stats_module.emplace(context, std::move(fake_stats), exit_logs);
+      drivers::ContainerApiOptions options;
+      options.modules = {.logs = &*logs_module, .stats = &*stats_module};
+      api.emplace(service, test.timers, executor, tokens, options);
       test.world.spawn(id, logs_module->run());
       test.world.spawn(id, stats_module->run());
     }
@@ -112,6 +117,8 @@ class ObservedClusterTest : public testing::Test {
     sim::FakeContainerStats* stats = nullptr;
     std::optional<drivers::LogsModule> logs_module;
     std::optional<drivers::StatsModule> stats_module;
+    drivers::TokenBook tokens;
+    std::optional<drivers::ContainerApi> api;
   };
 
   static void start(Node& node, const std::string& instance, const std::string& id) {
@@ -167,9 +174,8 @@ class ObservedClusterTest : public testing::Test {
   }
 
   static ports::Task<void> serve(Node& node, StreamingClient& client) {
-    const drivers::ApiPath path = *drivers::parse_api_path(client.request_.target);
-    const bool is_handled = co_await node.logs_module->handle(client, path);
-    if (!is_handled) co_await node.stats_module->handle(client, path);
+    co_await node.api->handle(client);
+    EXPECT_EQ(schema_violation(client.request_, client.answer), "");
     client.is_done = true;
   }
 };

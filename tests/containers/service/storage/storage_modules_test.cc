@@ -3,11 +3,13 @@
 #include <array>
 
 #include "containers/model/reconcile/labels.h"
+#include "containers/service/api/api_handler.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/runtime/named_volumes.h"
 #include "sim/containers/modules/volume_store.h"
 #include "tests/base/support/lone_exchange.h"
+#include "tests/containers/service/api/schema_check.h"
 #include "tests/containers/sim/container_node_world.h"
 
 namespace sim::storage_modules_test {
@@ -24,6 +26,11 @@ ports::SharedUpload upload_of(container::UploadEntry::Kind kind, const std::stri
   return upload;
 }
 
+ports::Task<bool> serve(drivers::ContainerApi& api, tests::LoneExchange& exchange) {
+  co_await api.handle(exchange);
+  co_return exchange.answers == 1;
+}
+
 class StorageModulesTest : public ContainerNodeWorld {
  protected:
   void start_modules() {
@@ -37,19 +44,24 @@ class StorageModulesTest : public ContainerNodeWorld {
   }
 
   /// The status and the body of node 1's response.
-  std::string call(drivers::Module& module, HttpMethod method, const std::string& target,
-                   const std::string& body = "") {
+  std::string call(HttpMethod method, const std::string& target, const std::string& body = "") {
     tests::LoneExchange exchange;
     exchange.request_.method = method;
     exchange.request_.target = target;
     exchange.request_.body = body;
-    EXPECT_TRUE(world_.run(NodeId{1}, module.handle(exchange, *drivers::parse_api_path(target))));
+    const drivers::ModuleContext context = host(1).daemon()->module_context();
+    const drivers::TokenBook tokens;
+    drivers::ContainerApiOptions options;
+    options.modules = {.volumes = volumes_.front().get(), .run = runs_.get()};
+    drivers::ContainerApi api(context.service, context.timers, context.logic, tokens, options);
+    EXPECT_TRUE(world_.run(NodeId{1}, serve(api, exchange)));
+    EXPECT_EQ(tests::schema_violation(exchange.request_, exchange.answer), "");
     return std::to_string(exchange.answer.status) + " " +
            std::string(exchange.answer.body.at(0).view());
   }
 
   std::string remove(const std::string& rest) {
-    return call(*volumes_.front(), HttpMethod::remove, "/v1/volumes/" + rest);
+    return call(HttpMethod::remove, "/v1/volumes/" + rest);
   }
 
   void add_volume(std::uint32_t node, const std::string& name) {
@@ -111,7 +123,7 @@ TEST_F(StorageModulesTest, ANodeThatIsDownIsReportedAndMakesEveryNameAmbiguous) 
   add_volume(2, "old_db");
   host(3).cut_power();
   ASSERT_TRUE(wait([this] { return !view()->nodes.at(NodeId{3}).is_reachable; }));
-  const std::string listed = call(*volumes_.front(), HttpMethod::get, "/v1/volumes");
+  const std::string listed = call(HttpMethod::get, "/v1/volumes");
   EXPECT_THAT(listed, HasSubstr("old_db"));
   EXPECT_THAT(listed, HasSubstr("cannot list the volumes of node n3"));
   EXPECT_THAT(remove("old_db"), HasSubstr("select a node with --node"));
@@ -125,12 +137,13 @@ TEST_F(StorageModulesTest, ARepeatedRequestStartsOneRunAndBadRequestsStartNone) 
   stack.services["web"].image = "good";
   propose(container::DeployStack{.name = "shop", .spec = stack, .source = {}, .variables = {}});
   const auto run = [this](const std::string& body) {
-    return call(*runs_, HttpMethod::post, "/v1/services/shop.web/run", body);
+    return call(HttpMethod::post, "/v1/services/shop.web/run", body);
   };
   for (const char* body : {R"({"command": "ls"})", R"({"privileged": true})", R"({"key": "a.b"})",
                            R"({"environment": {"A=B": ""}})", R"({"workdir": "x"})"}) {
     EXPECT_THAT(run(body), StartsWith("400")) << body;
   }
+  EXPECT_THAT(run("{}" + std::string(128 << 10, ' ')), StartsWith("400"));
   EXPECT_EQ(view()->stacks.size(), 1u);
   EXPECT_THAT(run(R"({"key": "k"})"), HasSubstr("shop-run-k.web-run-k.1"));
   EXPECT_THAT(run(R"({"key": "k"})"), HasSubstr("shop-run-k.web-run-k.1"));

@@ -23,7 +23,7 @@ Sample gauge(const char* name, const char* help, std::size_t value) {
   return gauge(name, help, static_cast<double>(value));
 }
 
-double seconds(core::Time time) {
+double in_seconds(core::Time time) {
   return static_cast<double>(time.count()) / 1e6;
 }
 
@@ -116,7 +116,7 @@ std::vector<Sample> container_samples(const ApiMoment& moment) {
     samples.push_back(gauge("guard_seconds",
                             "Seconds until the guard stops this node's containers unless the "
                             "daemon renews the deadline",
-                            seconds(*status.guard_until - moment.now)));
+                            in_seconds(*status.guard_until - moment.now)));
   }
   for (const auto& [id, row] : state.nodes) {
     samples.push_back(gauge("node_reachable",

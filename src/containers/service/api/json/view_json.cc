@@ -11,6 +11,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/apply/generation.h"
 #include "containers/model/placement/drives.h"
+#include "containers/model/state/events.h"
 #include "containers/model/state/format.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
@@ -23,16 +24,6 @@ namespace {
 
 using container::NodeRow;
 using container::State;
-
-ApiJson text_or_null(const std::string& text) {
-  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
-}
-
-ApiJson texts_json(const container::Texts& texts) {
-  ApiJson object = ApiJson::object();
-  for (const auto& [name, value] : texts) object[name] = value;
-  return object;
-}
 
 const ContainerStatus::Probe* probe_of(const ApiMoment& moment, core::NodeId id) {
   const auto probe = moment.status.probes.find(id);
@@ -100,7 +91,7 @@ ApiJson node_row(const ApiMoment& moment, const container::NetworkHealth& health
                  {"last_probe", last_probe(moment, id)},
                  {"problem", text_or_null(problem_of(moment, id, row))},
                  {"address", row.facts.address},
-                 {"labels", texts_json(row.facts.labels)},
+                 {"labels", row.facts.labels},
                  {"drives", std::move(drives)},
                  {"instance_count", instances},
                  {"network", node_network_json(*moment.view, health, id)}};
@@ -119,6 +110,10 @@ void add_own_clocks(const ApiMoment& moment, ApiJson& node) {
 }
 
 }  // namespace
+
+ApiJson text_or_null(const std::string& text) {
+  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
+}
 
 ApiJson time_json(core::WallMs at_ms) {
   if (at_ms <= 0) return nullptr;
@@ -222,7 +217,8 @@ ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, s
     list.push_back(ApiJson{{"index", core::raw(event->index)},
                            {"at", time_json(event->at_ms)},
                            {"what", event->what},
-                           {"text", event->text}});
+                           {"text", event->text},
+                           {"fields", container::event_fields(*event)}});
   }
   return ApiJson{{"events", std::move(list)}};
 }

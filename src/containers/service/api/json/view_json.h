@@ -46,6 +46,9 @@ ApiJson volume_settings_json(const container::State& state);
 /// Those of failover, and the others below `volumes`.
 ApiJson settings_json(const container::State& state);
 
+/// Null for the empty string.
+ApiJson text_or_null(const std::string& text);
+
 /// `2026-12-17T05:57:25.123Z`; null for 0.
 ApiJson time_json(core::WallMs at_ms);
 

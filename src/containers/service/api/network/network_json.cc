@@ -21,10 +21,6 @@ using container::NetworkHealth;
 using container::ServiceKey;
 using container::State;
 
-ApiJson null_if_empty(const std::string& text) {
-  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
-}
-
 ApiJson floating_ip_json(const State& state) {
   const container::FloatingIpRow& row = state.network.floating;
   const bool is_held = row.holder != core::NodeId{};
@@ -40,7 +36,7 @@ ApiJson tunnel_node_json(const State& state, const NetworkHealth& health, core::
   const container::NodeNetwork& facts = node.facts.network;
   ApiJson json{{"name", node.name}, {"id", core::raw(id)}};
   json.update(node_network_json(state, health, id));
-  json["public_key"] = null_if_empty(facts.public_key);
+  json["public_key"] = text_or_null(facts.public_key);
   json["link_mtu"] = facts.link_mtu == 0 ? ApiJson(nullptr) : ApiJson(facts.link_mtu);
   json["unreached"] = ApiJson::array();
   for (const core::NodeId other : facts.unreached) {
@@ -171,7 +167,7 @@ NodeNetworkStatus node_network_status(const State& state, const NetworkHealth& h
 
 ApiJson node_network_json(const State& state, const NetworkHealth& health, core::NodeId node) {
   const NodeNetworkStatus status = node_network_status(state, health, node);
-  return {{"state", status.state}, {"problem", null_if_empty(status.problem)}};
+  return {{"state", status.state}, {"problem", text_or_null(status.problem)}};
 }
 
 ApiJson network_status_json(const State& state) {

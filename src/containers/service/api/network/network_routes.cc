@@ -30,12 +30,15 @@ std::string no_such_network(const std::string& name) {
                      name);
 }
 
-core::Result<ApiJson> read_discovery(const container::State& state, const std::string& format,
-                                     const std::string& query) {
-  const auto parsed = http::Query::parse(query);
+core::Result<std::string> discovery_network_in(const ApiMoment& now, const ApiCall& call) {
+  if (now.status.is_fenced) {
+    // After an error, Traefik and Prometheus keep what they have.
+    return fail(Errc::unavailable,
+                "this node may have outdated addresses: " + now.status.fenced_because);
+  }
+  const auto parsed = http::Query::parse(call.query);
   if (!parsed) return fail(Errc::invalid, "the query has invalid percent-encoding");
-  const std::string network = parsed->first("network");
-  return format == "traefik" ? traefik_config(state, network) : prometheus_targets(state, network);
+  return parsed->first("network");
 }
 
 /// A verdict has no text, so this finds the reason why CreateNetwork would be rejected.
@@ -84,41 +87,38 @@ core::Result<void> check_remove(const container::State& state, const std::string
 
 }  // namespace
 
-std::optional<core::Result<ApiJson>> read_network_route(const container::State& state,
-                                                        const ApiPath& path,
-                                                        const std::string& query) {
-  using Found = core::Result<ApiJson>;
-  if (path == ApiPath{"v1", "network"}) return Found(network_status_json(state));
-  if (path == ApiPath{"v1", "networks"}) return Found(networks_json(state));
-  if (path == ApiPath{"v1", "services"}) return Found(services_json(state));
-  if (path.size() != 3 || path[0] != "v1") return std::nullopt;
-  const std::string& kind = path[1];
-  const std::string& name = path[2];
-  if (kind == "settings" && name == "network") return Found(network_settings_json(state));
-  if (kind == "networks") return or_not_found(network_json(state, name), no_such_network(name));
-  if (kind == "services") {
-    return or_not_found(
-        service_json(state, name),
-        fmt::format("service '{}' does not exist; use an ID of the form STACK.SERVICE from "
-                    "`clouduler service ls`",
-                    name));
-  }
-  if (kind == "discovery" && (name == "traefik" || name == "prometheus")) {
-    return read_discovery(state, name, query);
-  }
-  return std::nullopt;
+core::Result<ApiJson> show_network(const ApiMoment& now, const ApiCall& call) {
+  return or_not_found(network_json(*now.view, call.name), no_such_network(call.name));
 }
 
-NetworkChanges::Response NetworkChanges::set_settings(ApiJson request) {
+core::Result<ApiJson> show_service(const ApiMoment& now, const ApiCall& call) {
+  return or_not_found(service_json(*now.view, call.name),
+                      fmt::format("service '{}' does not exist; use an ID of the form "
+                                  "STACK.SERVICE from `clouduler service ls`",
+                                  call.name));
+}
+
+core::Result<ApiJson> show_traefik_config(const ApiMoment& now, const ApiCall& call) {
+  TRY(const std::string network, discovery_network_in(now, call));
+  return traefik_config(*now.view, network);
+}
+
+core::Result<ApiJson> show_prometheus_targets(const ApiMoment& now, const ApiCall& call) {
+  TRY(const std::string network, discovery_network_in(now, call));
+  return prometheus_targets(*now.view, network);
+}
+
+ApiTask set_network_settings(ApiCall& call) {
   for (int attempt = 1;; ++attempt) {
-    const container::StatePtr view = service_.view();
+    const container::StatePtr view = call.service.view();
     CO_TRY_VOID(view->cluster.require(container::feature::kClusterNetwork));
-    CO_TRY(const auto settings, read_network_settings(*view, request));
-    const container::SetNetworkSettings command{
-        .settings = settings, .seen = view->network.settings_version, .at_ms = timers_.wall_now()};
-    CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
+    CO_TRY(const auto settings, read_network_settings(*view, call.body));
+    const container::SetNetworkSettings command{.settings = settings,
+                                                .seen = view->network.settings_version,
+                                                .at_ms = call.timers.wall_now()};
+    CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
     if (outcome.holds()) {
-      co_return changed_network_settings_json(*service_.view(), view->network.settings);
+      co_return changed_network_settings_json(*call.service.view(), view->network.settings);
     }
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxSettingsAttempts) {
       co_return tl::unexpected(refusal(outcome.verdict, "the network settings"));
@@ -126,30 +126,30 @@ NetworkChanges::Response NetworkChanges::set_settings(ApiJson request) {
   }
 }
 
-NetworkChanges::Response NetworkChanges::create(std::string name, ApiJson request) {
-  CO_TRY_VOID(check_names(request, {"internal"}));
-  const ApiJson internal = request.value("internal", ApiJson(false));
+ApiTask create_cluster_network(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {"internal"}));
+  const ApiJson internal = call.body.value("internal", ApiJson(false));
   if (!internal.is_boolean()) co_return fail(Errc::invalid, "'internal' must be true or false");
   const container::CreateNetwork command{
-      .name = name, .is_internal = internal.get<bool>(), .at_ms = timers_.wall_now()};
-  CO_TRY_VOID(check_create(*service_.view(), name, command.is_internal));
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
+      .name = call.name, .is_internal = internal.get<bool>(), .at_ms = call.timers.wall_now()};
+  CO_TRY_VOID(check_create(*call.service.view(), call.name, command.is_internal));
+  CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
   if (!outcome.holds()) {
-    CO_TRY_VOID(check_create(*service_.view(), name, command.is_internal));
-    co_return tl::unexpected(refusal(outcome.verdict, "network " + name));
+    CO_TRY_VOID(check_create(*call.service.view(), call.name, command.is_internal));
+    co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
-  co_return or_not_found(network_json(*service_.view(), name), no_such_network(name));
+  co_return or_not_found(network_json(*call.service.view(), call.name), no_such_network(call.name));
 }
 
-NetworkChanges::Response NetworkChanges::remove(std::string name) {
-  CO_TRY_VOID(check_remove(*service_.view(), name));
-  const container::RemoveNetwork command{.name = name, .at_ms = timers_.wall_now()};
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
+ApiTask remove_cluster_network(ApiCall& call) {
+  CO_TRY_VOID(check_remove(*call.service.view(), call.name));
+  const container::RemoveNetwork command{.name = call.name, .at_ms = call.timers.wall_now()};
+  CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
   if (!outcome.holds()) {
-    CO_TRY_VOID(check_remove(*service_.view(), name));
-    co_return tl::unexpected(refusal(outcome.verdict, "network " + name));
+    CO_TRY_VOID(check_remove(*call.service.view(), call.name));
+    co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
-  co_return ApiJson{{"removed", name}};
+  co_return ApiJson{{"removed", call.name}};
 }
 
 }  // namespace drivers

@@ -1,40 +1,17 @@
 #pragma once
 
-#include <optional>
-#include <string>
-
-#include "base/core/result.h"
-#include "base/ports/timers.h"
-#include "containers/service/api/api_path.h"
-#include "containers/service/api/json/view_json.h"
-#include "containers/service/service.h"
+#include "containers/service/api/api_call.h"
 
 namespace drivers {
 
-/// Handles a GET request for the cluster network, services or service discovery. None: the path is
-/// not one of those routes.
-std::optional<core::Result<ApiJson>> read_network_route(const container::State& state,
-                                                        const ApiPath& path,
-                                                        const std::string& query);
+// Handlers for the cluster network, services and service discovery. api_routes.cc describes each.
 
-/// Changes of the cluster network. Runs on the logic thread. An error's code decides the status of
-/// the response.
-class NetworkChanges {
- public:
-  using Response = ports::Task<core::Result<ApiJson>>;
-
-  NetworkChanges(ContainerService& service, const ports::Timers& timers)
-      : service_(service), timers_(timers) {}
-
-  /// Changes the settings in `request`, and keeps concurrent changes of the other settings.
-  Response set_settings(ApiJson request);
-  /// Succeeds if the same standalone network exists.
-  Response create(std::string name, ApiJson request);
-  Response remove(std::string name);
-
- private:
-  ContainerService& service_;
-  const ports::Timers& timers_;
-};
+core::Result<ApiJson> show_network(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_service(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_traefik_config(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_prometheus_targets(const ApiMoment& now, const ApiCall& call);
+ApiTask set_network_settings(ApiCall& call);
+ApiTask create_cluster_network(ApiCall& call);
+ApiTask remove_cluster_network(ApiCall& call);
 
 }  // namespace drivers

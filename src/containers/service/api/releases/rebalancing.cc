@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/ports/concurrency.h"
+#include "containers/model/schedule/rebalance.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/releases/release_json.h"
@@ -47,13 +49,8 @@ tl::unexpected<core::Error> malformed_moves() {
 
 core::Result<container::Words> move_list_in(const ApiJson& move, const char* name) {
   const auto list = move.find(name);
-  if (list == move.end() || !list->is_array()) return malformed_moves();
-  container::Words words;
-  for (const ApiJson& word : *list) {
-    if (!word.is_string()) return malformed_moves();
-    words.push_back(word.get<std::string>());
-  }
-  return words;
+  if (list == move.end() || !is_text_list(*list)) return malformed_moves();
+  return list->get<container::Words>();
 }
 
 core::Result<core::NodeId> move_node_in(const container::State& state, const ApiJson& move,
@@ -84,6 +81,24 @@ core::Result<RebalanceMove> read_planned_move(const container::State& state, con
   return move;
 }
 
+/// The first of the request's `moves`, provided that none of them is stale.
+ports::Task<core::Result<RebalanceMove>> next_rebalance_move(container::StatePtr view,
+                                                             const ApiJson& asked) {
+  CO_TRY_VOID(check_names(asked, {"moves"}));
+  const auto list = asked.find("moves");
+  if (list == asked.end() || !list->is_array() || list->empty() ||
+      list->size() > container::kMaxRebalanceMoves) {
+    co_return malformed_moves();
+  }
+  std::vector<RebalanceMove> moves;
+  for (const ApiJson& json : *list) {
+    CO_TRY(RebalanceMove move, read_planned_move(*view, json));
+    moves.push_back(std::move(move));
+  }
+  CO_TRY_VOID(check_rebalance(*view, moves));
+  co_return moves.front();
+}
+
 }  // namespace
 
 ApiJson rebalance_json(const container::State& state) {
@@ -100,33 +115,16 @@ ApiJson rebalance_json(const container::State& state) {
                  {"pinned", std::move(pinned)}};
 }
 
-core::Result<RebalanceMove> next_rebalance_move(const container::State& state,
-                                                const ApiJson& asked) {
-  TRY_VOID(check_names(asked, {"moves"}));
-  const auto list = asked.find("moves");
-  if (list == asked.end() || !list->is_array() || list->empty() ||
-      list->size() > container::kMaxRebalanceMoves) {
-    return malformed_moves();
-  }
-  std::vector<RebalanceMove> moves;
-  for (const ApiJson& json : *list) {
-    TRY(RebalanceMove move, read_planned_move(state, json));
-    moves.push_back(std::move(move));
-  }
-  TRY_VOID(check_rebalance(state, moves));
-  return moves.front();
-}
-
-ports::Task<core::Result<ApiJson>> start_rebalance_move(ContainerService& service,
-                                                        const ports::Timers& timers,
-                                                        RebalanceMove move) {
-  const container::MoveInstance command{
-      .instance = move.instance, .epoch = move.epoch, .to = move.to, .at_ms = timers.wall_now()};
-  CO_TRY(const cmdlog::Outcome outcome, co_await service.propose(command));
-  if (!outcome.holds()) {
-    co_return tl::unexpected(refusal(outcome.verdict, "instance " + text_of(move.instance)));
-  }
-  const container::StatePtr view = service.view();
+ApiTask start_rebalance_move(ApiCall& call) {
+  auto checking = next_rebalance_move(call.service.view(), call.body);
+  CO_TRY(const RebalanceMove move,
+         co_await ports::run_on(call.options.worker, std::move(checking)));
+  const container::MoveInstance command{.instance = move.instance,
+                                        .epoch = move.epoch,
+                                        .to = move.to,
+                                        .at_ms = call.timers.wall_now()};
+  CO_TRY_VOID(co_await call.propose(command, "instance " + text_of(move.instance)));
+  const container::StatePtr view = call.service.view();
   co_return ApiJson{{"started", planned_move_json(*view, move)},
                     {"applied_index", core::raw(view->applied)}};
 }

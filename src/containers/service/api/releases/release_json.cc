@@ -10,10 +10,6 @@
 namespace drivers {
 namespace {
 
-ApiJson nullable_text(const std::string& text) {
-  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
-}
-
 ApiJson version_json(const container::StackVersion& version, bool is_current,
                      const container::Words& changes) {
   ApiJson images = ApiJson::object();
@@ -25,7 +21,7 @@ ApiJson version_json(const container::StackVersion& version, bool is_current,
                  {"deployed_at", time_json(version.deployed_ms)},
                  {"cause", name_of(cause.kind)},
                  {"restores", restores ? ApiJson(core::raw(cause.restores)) : ApiJson(nullptr)},
-                 {"service", nullable_text(cause.service)},
+                 {"service", text_or_null(cause.service)},
                  {"images", std::move(images)},
                  {"changes", changes}};
 }
@@ -69,8 +65,8 @@ ApiJson forecast_json(const std::vector<container::ServiceForecast>& forecasts,
                 {"settings", forecast.settings},
                 {"restarts", instance_ids_json(forecast.restarts)},
                 {"failed", instance_ids_json(forecast.retries)},
-                {"order", nullable_text(restarts ? order : "")},
-                {"stop_first_reason", nullable_text(restarts ? forecast.stop_first_reason : "")},
+                {"order", text_or_null(restarts ? order : "")},
+                {"stop_first_reason", text_or_null(restarts ? forecast.stop_first_reason : "")},
                 {"parallelism", restarts ? ApiJson(forecast.at_once) : ApiJson(nullptr)},
                 {"unbuilt", std::ranges::find(unbuilt, forecast.service) != unbuilt.end()}});
   }

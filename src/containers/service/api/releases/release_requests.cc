@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
 
 #include "base/core/encoding/duration.h"
@@ -23,13 +22,6 @@ core::Result<ServiceAddress> read_service_id(const std::string& id) {
                       fmt::format("invalid service '{}': use STACK.SERVICE, such as shop.web", id));
   }
   return ServiceAddress{.stack = id.substr(0, dot), .service = id.substr(dot + 1)};
-}
-
-core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback) {
-  const auto found = asked.find(name);
-  if (found == asked.end() || found->is_null()) return fallback;
-  if (found->is_boolean()) return found->get<bool>();
-  return core::fail(core::Errc::invalid, fmt::format("'{}' must be true or false", name));
 }
 
 core::Result<std::optional<core::Time>> pull_wait_in(const ApiJson& asked) {
@@ -74,8 +66,7 @@ core::Result<DryRunOptions> read_dry_run_options(const ApiJson& asked) {
   TRY(options.resolves_images, flag_in(asked, "resolve_images", true));
   const auto unbuilt = asked.find("unbuilt");
   if (unbuilt == asked.end()) return options;
-  const auto is_name = [](const ApiJson& name) { return name.is_string(); };
-  if (!unbuilt->is_array() || !std::all_of(unbuilt->begin(), unbuilt->end(), is_name)) {
+  if (!is_text_list(*unbuilt)) {
     return core::fail(core::Errc::invalid, "'unbuilt' must be a list of service names");
   }
   options.unbuilt = unbuilt->get<container::Words>();

@@ -20,9 +20,6 @@ struct ServiceAddress {
 /// Splits STACK.SERVICE.
 core::Result<ServiceAddress> read_service_id(const std::string& id);
 
-/// The boolean field `name`, or `fallback` if it is absent.
-core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback);
-
 /// How long a deploy may wait for its images; none if the request does not specify it.
 core::Result<std::optional<core::Time>> pull_wait_in(const ApiJson& asked);
 

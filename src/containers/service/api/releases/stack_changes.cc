@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/release/deploy_forecast.h"
@@ -13,9 +14,11 @@
 #include "containers/model/secret/environment.h"
 #include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
+#include "containers/service/api/deploy_request.h"
 #include "containers/service/api/image_pins.h"
 #include "containers/service/api/image_pulls.h"
 #include "containers/service/api/releases/release_json.h"
+#include "containers/service/api/releases/release_requests.h"
 
 namespace drivers {
 namespace {
@@ -56,23 +59,18 @@ void keep_deployed_image(const container::StackSpec& deployed, const std::string
   if (service.image_id.empty()) service.image_id = found->second.image_id;
 }
 
-core::Result<void> require_operations_format(const container::State& state, const char* operation) {
-  return state.cluster.require(container::feature::kOperations.named(operation));
-}
-
-}  // namespace
-
-void StackChanges::encrypt_environments(DeployStack& command) const {
-  const container::StatePtr view = service_.view();
+void encrypt_environments(const ApiCall& call, DeployStack& command) {
+  const container::StatePtr view = call.service.view();
   if (!view->cluster.supports(container::feature::kSealedEnvironments)) return;
   const auto before = view->stacks.find(command.name);
-  seal_environments(secrets_, before == view->stacks.end() ? nullptr : &before->second, command);
+  seal_environments(call.options.secrets, before == view->stacks.end() ? nullptr : &before->second,
+                    command);
 }
 
 /// Resolves image names to digests. The services `skipped` keep their deployed images.
-ports::Task<StackChanges::Draft> StackChanges::resolve_images(Draft draft, Words skipped) {
+ports::Task<DeployRequest> resolve_images(const ApiCall& call, DeployRequest draft, Words skipped) {
   DeployStack& command = draft.command;
-  const container::StatePtr view = service_.view();
+  const container::StatePtr view = call.service.view();
   if (!view->cluster.supports(container::feature::kImagePins)) {
     if (command.inputs) command.variables = std::move(command.inputs->variables);
     command.inputs.reset();
@@ -82,7 +80,7 @@ ports::Task<StackChanges::Draft> StackChanges::resolve_images(Draft draft, Words
   container::StackSpec kept;
   for (const std::string& name : skipped) kept.services.insert(command.spec.services.extract(name));
   for (auto& [name, service] : kept.services) keep_deployed_image(deployed, name, service);
-  auto pinning = pin_images(service_, std::move(command.spec), std::move(deployed));
+  auto pinning = pin_images(call.service, std::move(command.spec), std::move(deployed));
   PinnedStack pinned = co_await std::move(pinning);
   command.spec = std::move(pinned.spec);
   command.spec.services.merge(kept.services);
@@ -90,8 +88,8 @@ ports::Task<StackChanges::Draft> StackChanges::resolve_images(Draft draft, Words
   co_return draft;
 }
 
-void StackChanges::compare_with_scale(Draft& draft) const {
-  const container::StatePtr view = service_.view();
+void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
+  const container::StatePtr view = call.service.view();
   const auto row = view->stacks.find(draft.command.name);
   if (row == view->stacks.end()) return;
   keep_matching_scale(row->second, draft.command);
@@ -99,33 +97,22 @@ void StackChanges::compare_with_scale(Draft& draft) const {
   draft.warnings.insert(draft.warnings.end(), resets.begin(), resets.end());
 }
 
-StackChanges::Response StackChanges::deploy(DeployStack command, Words warnings,
-                                            std::optional<core::Time> pull_wait) {
-  encrypt_environments(command);
-  Draft requested{.command = std::move(command), .warnings = std::move(warnings)};
-  auto resolving = resolve_images(std::move(requested), Words());
-  Draft draft = co_await std::move(resolving);
-  compare_with_scale(draft);
-  // A verdict has no reason, so the reason for a refusal is found here.
-  CO_TRY_VOID(check(*service_.view(), draft.command.name, draft.command.spec));
-  co_return co_await pull_and_propose(std::move(draft), pull_wait);
-}
-
-StackChanges::Response StackChanges::dry_run(DeployStack command, Words warnings,
-                                             DryRunOptions options) {
-  encrypt_environments(command);
+/// The reason why a deploy would fail is in the response's `refusal`, because `restore` compares
+/// stacks before their external secrets and networks exist.
+ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
+  CO_TRY(const DryRunOptions options, read_dry_run_options(call.body));
+  const DeployStack& command = requested.command;
   ApiJson response{{"name", command.name},
-                   {"change", definition_change(*service_.view(), command)}};
+                   {"change", definition_change(*call.service.view(), command)}};
   Words skipped = options.unbuilt;
   if (!options.resolves_images) {
     for (const auto& [name, service] : command.spec.services) skipped.push_back(name);
   }
-  Draft requested{.command = std::move(command), .warnings = std::move(warnings)};
-  auto resolving = resolve_images(std::move(requested), std::move(skipped));
-  Draft draft = co_await std::move(resolving);
-  compare_with_scale(draft);
+  auto resolving = resolve_images(call, std::move(requested), std::move(skipped));
+  DeployRequest draft = co_await std::move(resolving);
+  compare_with_scale(call, draft);
   response["warnings"] = draft.warnings;
-  const auto forecasts = forecast_deploy(*service_.view(), draft.command, secrets_);
+  const auto forecasts = forecast_deploy(*call.service.view(), draft.command, call.options.secrets);
   if (forecasts) {
     response["services"] = forecast_json(*forecasts, options.unbuilt);
   } else {
@@ -134,13 +121,39 @@ StackChanges::Response StackChanges::dry_run(DeployStack command, Words warnings
   co_return response;
 }
 
-StackChanges::Response StackChanges::pull_and_propose(Draft draft,
-                                                      std::optional<core::Time> pull_wait) {
+/// Withdraws the stack's instances that have failed or cannot be started, so that the leader places
+/// them again. None of them has a running container.
+ports::Task<core::Result<void>> retry_failed(const ApiCall& call, std::string stack) {
+  const container::StatePtr view = call.service.view();
+  for (const auto& [key, row] : view->instances) {
+    if (key.stack != stack || !is_retried_by_deploy(row)) continue;
+    const container::WithdrawInstance command{.lead = call.service.view()->lead.index,
+                                              .instance = key,
+                                              .epoch = row.epoch,
+                                              .at_ms = call.timers.wall_now()};
+    const auto outcome = co_await call.service.propose(command);
+    // A refusal under the same leader means that the instance has been replaced or removed.
+    if (outcome && (outcome->holds() || call.service.view()->lead.index == command.lead)) continue;
+    co_return core::fail(
+        core::Errc::unknown,
+        fmt::format("stack {} is deployed, but the failed instance {} was not started again ({}): "
+                    "repeat the deploy",
+                    stack, text_of(command.instance),
+                    outcome ? std::string("the leader changed") : outcome.error().context));
+  }
+  co_return core::Result<void>();
+}
+
+/// Pulls new images before the stack changes. If a pull takes longer than `pull_wait`, nothing
+/// changes and the response lists it in `pulling`. Without `pull_wait` the deploy proceeds after a
+/// default time, with a warning.
+ApiTask pull_and_propose(const ApiCall& call, DeployRequest draft,
+                         std::optional<core::Time> pull_wait) {
   const std::string name = draft.command.name;
   Words& warnings = draft.warnings;
-  auto pulling =
-      pull_images(service_, timers_, images_needed(*service_.view(), name, draft.command.spec),
-                  timers_.now() + pull_wait.value_or(kDefaultPullWait));
+  auto pulling = pull_images(call.service, call.timers,
+                             images_needed(*call.service.view(), name, draft.command.spec),
+                             call.timers.now() + pull_wait.value_or(kDefaultPullWait));
   CO_TRY(const PullOutcome pulls, co_await std::move(pulling));
   warnings.insert(warnings.end(), pulls.warnings.begin(), pulls.warnings.end());
   ApiJson pending = ApiJson::array();
@@ -155,60 +168,59 @@ StackChanges::Response StackChanges::pull_and_propose(Draft draft,
   if (pull_wait && !pending.empty()) {
     co_return ApiJson{{"name", name}, {"pulling", pending}, {"warnings", warnings}};
   }
-  draft.command.at_ms = timers_.wall_now();
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(std::move(draft.command)));
-  if (!outcome.holds()) co_return tl::unexpected(refusal(outcome.verdict, "stack " + name));
-  CO_TRY_VOID(co_await retry_failed(name));
-  co_return ApiJson{{"name", name}, {"version", outcome.value}, {"warnings", warnings}};
+  draft.command.at_ms = call.timers.wall_now();
+  CO_TRY(const std::uint64_t version,
+         co_await call.propose(std::move(draft.command), "stack " + name));
+  CO_TRY_VOID(co_await retry_failed(call, name));
+  co_return ApiJson{{"name", name}, {"version", version}, {"warnings", warnings}};
 }
 
-/// Withdraws the stack's instances that have failed or cannot be started, so that the leader places
-/// them again. None of them has a running container.
-ports::Task<core::Result<void>> StackChanges::retry_failed(std::string stack) {
-  const container::StatePtr view = service_.view();
-  for (const auto& [key, row] : view->instances) {
-    if (key.stack != stack || !is_retried_by_deploy(row)) continue;
-    const container::WithdrawInstance command{.lead = service_.view()->lead.index,
-                                              .instance = key,
-                                              .epoch = row.epoch,
-                                              .at_ms = timers_.wall_now()};
-    const auto outcome = co_await service_.propose(command);
-    // A refusal under the same leader means that the instance has been replaced or removed.
-    if (outcome && (outcome->holds() || service_.view()->lead.index == command.lead)) continue;
-    co_return core::fail(
-        core::Errc::unknown,
-        fmt::format("stack {} is deployed, but the failed instance {} was not started again ({}): "
-                    "repeat the deploy",
-                    stack, text_of(command.instance),
-                    outcome ? std::string("the leader changed") : outcome.error().context));
+/// Waits a few seconds for the node's first registration. Before that, the view lacks the network
+/// settings of a new cluster, and the facts by which a deploy chooses the stack's network.
+ports::Task<void> await_registration(const ApiCall& call) {
+  constexpr int kMaxChecks = 100;
+  constexpr core::Time kCheckPause = std::chrono::milliseconds(50);
+  for (int checks = 0; checks < kMaxChecks; ++checks) {
+    const container::StatePtr view = call.service.view();
+    const auto self = view->nodes.find(call.service.status().self);
+    if (self != view->nodes.end() && self->second.epoch != core::Epoch{}) break;
+    co_await call.timers.sleep_until(call.timers.now() + kCheckPause);
   }
-  co_return core::Result<void>();
 }
 
-StackChanges::Response StackChanges::roll_back(RollbackRequest request) {
-  const container::StatePtr view = service_.view();
-  CO_TRY_VOID(require_operations_format(*view, "a rollback"));
-  Draft draft;
-  CO_TRY(draft.command, plan_rollback(*view, request.stack, request.version));
-  const core::Index restores = draft.command.cause.restores;
-  if (restores != draft.command.base) encrypt_environments(draft.command);
-  draft.warnings = home_warnings(*view, request.stack, draft.command.spec);
-  CO_TRY(ApiJson response, co_await pull_and_propose(std::move(draft), request.pull_wait));
-  response["restores"] = core::raw(restores);
-  co_return response;
+ports::Task<core::Result<DeployRequest>> parse_deploy(ApiCall& call, container::StatePtr view) {
+  co_return read_deploy_request(*view, call.name, call.body, call.options.secrets,
+                                &call.diagnostics);
 }
 
-StackChanges::Response StackChanges::scale(ServiceAddress id, std::uint32_t replicas, bool is_dry) {
-  CO_TRY_VOID(require_operations_format(*service_.view(), "scaling"));
+ApiTask run_deploy(ApiCall& call, bool is_dry) {
+  co_await await_registration(call);
+  auto parsing = parse_deploy(call, call.service.view());
+  CO_TRY(DeployRequest requested, co_await ports::run_on(call.options.worker, std::move(parsing)));
+  CO_TRY(const auto pull_wait, pull_wait_in(call.body));
+  encrypt_environments(call, requested.command);
+  if (is_dry) co_return co_await preview_deploy(call, std::move(requested));
+  auto resolving = resolve_images(call, std::move(requested), Words());
+  DeployRequest draft = co_await std::move(resolving);
+  compare_with_scale(call, draft);
+  // A verdict has no reason, so the reason for a refusal is found here.
+  CO_TRY_VOID(check(*call.service.view(), draft.command.name, draft.command.spec));
+  co_return co_await pull_and_propose(call, std::move(draft), pull_wait);
+}
+
+ApiTask propose_scale(const ApiCall& call, ServiceAddress id, std::uint32_t replicas, bool is_dry) {
+  CO_TRY_VOID(
+      call.service.view()->cluster.require(container::feature::kOperations.named("scaling")));
   for (int attempt = 1;; ++attempt) {
-    CO_TRY(container::ScalePlan plan, plan_scale(*service_.view(), id.stack, id.service, replicas));
+    CO_TRY(container::ScalePlan plan,
+           plan_scale(*call.service.view(), id.stack, id.service, replicas));
     ApiJson response{{"id", id.stack + "." + id.service},
                      {"version", core::raw(plan.command.base)},
                      {"replicas", replicas},
                      {"warnings", plan.warnings}};
     if (is_dry) co_return response;
-    plan.command.at_ms = timers_.wall_now();
-    CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(std::move(plan.command)));
+    plan.command.at_ms = call.timers.wall_now();
+    CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(std::move(plan.command)));
     if (outcome.holds()) {
       response["version"] = outcome.value;
       co_return response;
@@ -219,9 +231,41 @@ StackChanges::Response StackChanges::scale(ServiceAddress id, std::uint32_t repl
   }
 }
 
-StackChanges::Response StackChanges::restart(ServiceAddress id) {
-  const container::StatePtr view = service_.view();
-  CO_TRY_VOID(require_operations_format(*view, "a restart"));
+}  // namespace
+
+core::Result<ApiTask> deploy_stack(ApiCall& call) {
+  TRY(const bool is_dry, call.parse_change());
+  return run_deploy(call, is_dry);
+}
+
+core::Result<ApiTask> scale_service(ApiCall& call) {
+  TRY(const bool is_dry, call.parse_change());
+  TRY(ServiceAddress id, read_service_id(call.name));
+  TRY(const std::uint32_t replicas, read_scale_request(call.body));
+  return propose_scale(call, std::move(id), replicas, is_dry);
+}
+
+ApiTask roll_back_stack(ApiCall& call) {
+  CO_TRY(const RollbackRequest request, read_rollback_request(call.name, call.body));
+  const container::StatePtr view = call.service.view();
+  CO_TRY_VOID(view->cluster.require(container::feature::kOperations.named("a rollback")));
+  DeployRequest draft;
+  CO_TRY(draft.command, plan_rollback(*view, request.stack, request.version));
+  const core::Index restores = draft.command.cause.restores;
+  if (restores != draft.command.base) encrypt_environments(call, draft.command);
+  draft.warnings = home_warnings(*view, request.stack, draft.command.spec);
+  CO_TRY(ApiJson response, co_await pull_and_propose(call, std::move(draft), request.pull_wait));
+  response["restores"] = core::raw(restores);
+  co_return response;
+}
+
+ApiTask restart_service(ApiCall& call) {
+  CO_TRY(const ServiceAddress id, read_service_id(call.name));
+  if (!call.body.empty()) {
+    co_return core::fail(core::Errc::invalid, "the body of a restart must be {}");
+  }
+  const container::StatePtr view = call.service.view();
+  CO_TRY_VOID(view->cluster.require(container::feature::kOperations.named("a restart")));
   CO_TRY(const container::ServiceSpec* service,
          find_changeable_service(*view, id.stack, id.service));
   const std::string name = id.stack + "." + id.service;
@@ -230,12 +274,11 @@ StackChanges::Response StackChanges::restart(ServiceAddress id) {
     warnings.push_back(fmt::format("warning: {} has no replicas, so nothing restarts", name));
   }
   const container::RestartService command{
-      .stack = id.stack, .service = id.service, .at_ms = timers_.wall_now()};
-  CO_TRY(const cmdlog::Outcome outcome, co_await service_.propose(command));
-  if (!outcome.holds()) co_return tl::unexpected(refusal(outcome.verdict, "service " + name));
+      .stack = id.stack, .service = id.service, .at_ms = call.timers.wall_now()};
+  CO_TRY(const std::uint64_t since, co_await call.propose(command, "service " + name));
   co_return ApiJson{{"id", name},
                     {"version", core::raw(view->stacks.at(id.stack).version)},
-                    {"since", outcome.value},
+                    {"since", since},
                     {"warnings", warnings}};
 }
 

@@ -4,11 +4,9 @@
 #include <chrono>
 
 #include "base/core/encoding/codec.h"
-#include "base/ports/concurrency.h"
 #include "containers/model/drives/mount_plan.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
-#include "containers/service/api/responses.h"
 #include "containers/service/modules/node_poll.h"
 
 namespace drivers {
@@ -85,15 +83,6 @@ ApiJson drives_json(const container::State& state, const NodeResponses& response
 }
 
 }  // namespace
-
-ports::Task<bool> DrivesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  const bool lists = path.size() == 2 && path[0] == "v1" && path[1] == "drives" &&
-                     exchange.request().method == core::HttpMethod::get;
-  if (!lists) co_return false;
-  auto listed = co_await ports::run_on(context_.logic, list());
-  exchange.respond(answered(std::move(listed)));
-  co_return true;
-}
 
 ports::Task<core::Result<ApiJson>> DrivesModule::list() {
   const container::StatePtr view = context_.service.view();

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/api_call.h"
 #include "containers/service/drives/drive_tracker.h"
 #include "containers/service/modules/module.h"
 
@@ -15,14 +15,16 @@ class DrivesModule final : public Module {
   DrivesModule(ModuleContext context, const DriveTracker& drives)
       : context_(std::move(context)), drives_(drives) {}
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  ports::Task<core::Result<ApiJson>> list();
   std::vector<Sample> samples() const override;
 
  private:
-  ports::Task<core::Result<ApiJson>> list();
-
   ModuleContext context_;
   const DriveTracker& drives_;
 };
+
+inline ApiTask list_drives(ApiCall& call) {
+  return call.options.modules.drives->list();
+}
 
 }  // namespace drivers

@@ -7,8 +7,8 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/drivers/access/caller.h"
+#include "base/drivers/http/json_answer.h"
 #include "base/ports/concurrency.h"
-#include "containers/service/api/responses.h"
 
 namespace drivers {
 namespace {
@@ -36,24 +36,16 @@ std::vector<Sample> ExecModule::samples() const {
                     Sample::Kind::gauge, static_cast<double>(host_.session_count()))};
 }
 
-ports::Task<bool> ExecModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  if (path.size() != 4 || path[0] != "v1" || path[1] != "instances" || path[3] != "exec") {
-    co_return false;
-  }
-  co_await serve(exchange, path[2]);
-  co_return true;
-}
-
 ports::Task<void> ExecModule::serve(ports::HttpExchange& exchange, std::string instance) {
   const core::HttpRequest& request = exchange.request();
   if (auto refusal = refuse_exec_upgrade(request, is_own_name_)) {
     co_return exchange.respond(std::move(*refusal));
   }
   auto options = parse_exec_body(request.body);
-  if (!options) co_return exchange.respond(refused(options.error()));
+  if (!options) co_return exchange.respond(error_answer(options.error()));
   auto opening = open(caller_of(request), std::move(instance), std::move(*options));
   const auto remote = co_await ports::run_on(context_.logic, std::move(opening));
-  if (!remote) co_return exchange.respond(refused(remote.error()));
+  if (!remote) co_return exchange.respond(error_answer(remote.error()));
 
   core::HttpResponse head;
   head.status = 101;

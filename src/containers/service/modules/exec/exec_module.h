@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/exec/exec_host.h"
 #include "containers/service/modules/exec/exec_relay.h"
 #include "containers/service/modules/exec/exec_request.h"
@@ -19,12 +20,12 @@ class ExecModule final : public Module {
   ExecModule(ModuleContext context, std::unique_ptr<ports::ExecRunner> runner,
              IsOwnName is_own_name);
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  /// Runs on the connection's thread.
+  ports::Task<void> serve(ports::HttpExchange& exchange, std::string instance);
   ports::Task<void> run() override { return host_.run(); }
   std::vector<Sample> samples() const override;
 
  private:
-  ports::Task<void> serve(ports::HttpExchange& exchange, std::string instance);
   /// Runs on the logic thread.
   ports::Task<core::Result<RemoteExec>> open(std::string caller, std::string instance,
                                              container::ExecOptions options);
@@ -34,5 +35,9 @@ class ExecModule final : public Module {
   const IsOwnName is_own_name_;
   ExecHost host_;
 };
+
+inline ports::Task<void> serve_exec(ApiCall& call) {
+  return call.options.modules.exec->serve(call.exchange, call.name);
+}
 
 }  // namespace drivers

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/ports/http.h"
 #include "base/ports/signal.h"
 #include "containers/service/modules/exec/exec_messages.h"
 #include "containers/service/modules/module.h"

@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <limits>
 
 #include "base/drivers/http/json_answer.h"
 #include "containers/model/exec/exec_frame.h"
 #include "containers/service/api/asked.h"
-#include "containers/service/api/responses.h"
 
 namespace drivers {
 namespace {
@@ -29,10 +27,7 @@ tl::unexpected<core::Error> wrong_exec_field(const char* name, const char* expec
 core::Result<std::vector<std::string>> exec_words(const ApiJson& body, const char* name) {
   if (!body.contains(name)) return std::vector<std::string>();
   const ApiJson& words = body[name];
-  const auto is_text = [](const ApiJson& word) { return word.is_string(); };
-  if (!words.is_array() || !std::all_of(words.begin(), words.end(), is_text)) {
-    return wrong_exec_field(name, "an array of strings");
-  }
+  if (!is_text_list(words)) return wrong_exec_field(name, "an array of strings");
   return words.get<std::vector<std::string>>();
 }
 

@@ -7,15 +7,12 @@
 #include <utility>
 
 #include "base/core/encoding/base64.h"
-#include "base/ports/concurrency.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/service/api/asked.h"
-#include "containers/service/api/responses.h"
 
 namespace drivers {
 
 using core::Errc;
-using core::HttpMethod;
 using core::Result;
 using ports::Task;
 
@@ -37,10 +34,6 @@ Result<std::string> chunk_in(const ApiJson& body) {
     }
   }
   return core::fail(Errc::invalid, "'base64' must be a string in padded Base64");
-}
-
-tl::unexpected<core::Error> no_image_route() {
-  return core::fail(Errc::not_found, "the API does not support this method on this path");
 }
 
 }  // namespace
@@ -81,55 +74,37 @@ Task<void> ImagesModule::run() {
   }
 }
 
-Task<bool> ImagesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  if (path.size() < 2 || path[0] != "v1" || (path[1] != "images" && path[1] != "registries")) {
-    co_return false;
-  }
-  auto operation = route(exchange.request(), path);
-  if (!operation) {
-    exchange.respond(refused(operation.error()));
-    co_return true;
-  }
-  auto json = co_await ports::run_on(context_.logic, std::move(*operation));
-  exchange.respond(answered(std::move(json)));
-  co_return true;
+Result<ApiTask> log_in_to_registry(ApiCall& call) {
+  TRY(const ApiJson body, body_object(call.exchange.request().body));
+  return call.options.modules.images->logins().login(call.name, body);
 }
 
-Result<ImagesModule::Operation> ImagesModule::route(const core::HttpRequest& request,
-                                                    const ApiPath& path) {
-  const HttpMethod method = request.method == HttpMethod::head ? HttpMethod::get : request.method;
-  if (path[1] == "images") return route_image(method, path, request.body);
-  if (path.size() == 2 && method == HttpMethod::get) return logins_.list();
-  const bool is_login = method == HttpMethod::put;
-  if (path.size() != 3 || (!is_login && method != HttpMethod::remove)) return no_image_route();
-  TRY(ApiJson body, body_object(request.body));
-  if (is_login) return logins_.login(path[2], std::move(body));
+Result<ApiTask> log_out_of_registry(ApiCall& call) {
+  TRY(const ApiJson body, body_object(call.exchange.request().body));
   TRY_VOID(check_names(body, {}));
-  return logins_.logout(path[2]);
+  return call.options.modules.images->logins().logout(call.name);
 }
 
-Result<ImagesModule::Operation> ImagesModule::route_image(HttpMethod method, const ApiPath& path,
-                                                          const std::string& text) {
-  if (path.size() == 3 && method == HttpMethod::get) return uploads_.describe(path[2]);
-  if (path.size() != 4) return no_image_route();
-  if (method == HttpMethod::put && path[2] == "uploads") {
-    TRY(const ApiJson body, body_object(text));
-    TRY_VOID(check_names(body, {"offset", "base64"}));
-    TRY(const std::uint64_t offset, byte_count_in(body, "offset"));
-    TRY(std::string chunk, chunk_in(body));
-    return uploads_.write(path[3], offset, std::move(chunk));
-  }
-  if (method == HttpMethod::post && path[3] == "uploads") {
-    TRY(const ApiJson body, body_object(text));
-    TRY_VOID(check_names(body, {"size"}));
-    TRY(const std::uint64_t size, byte_count_in(body, "size"));
-    return uploads_.begin(path[2], size);
-  }
-  if (method != HttpMethod::post || path[3] != "distribute") return no_image_route();
-  TRY(const ApiJson body, body_object(text));
+Result<ApiTask> begin_image_upload(ApiCall& call) {
+  TRY(const ApiJson body, body_object(call.exchange.request().body));
+  TRY_VOID(check_names(body, {"size"}));
+  TRY(const std::uint64_t size, byte_count_in(body, "size"));
+  return call.options.modules.images->uploads().begin(call.name, size);
+}
+
+Result<ApiTask> write_image_chunk(ApiCall& call) {
+  TRY(const ApiJson body, body_object(call.exchange.request().body));
+  TRY_VOID(check_names(body, {"offset", "base64"}));
+  TRY(const std::uint64_t offset, byte_count_in(body, "offset"));
+  TRY(std::string chunk, chunk_in(body));
+  return call.options.modules.images->uploads().write(call.name, offset, std::move(chunk));
+}
+
+Result<ApiTask> distribute_image(ApiCall& call) {
+  TRY(const ApiJson body, body_object(call.exchange.request().body));
   TRY_VOID(check_names(body, {"upload"}));
   TRY(const auto upload, text_in(body, "upload"));
-  return uploads_.distribute(path[2], upload.value_or(""));
+  return call.options.modules.images->uploads().distribute(call.name, upload.value_or(""));
 }
 
 }  // namespace drivers

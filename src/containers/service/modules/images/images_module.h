@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/images/image_cleaner.h"
 #include "containers/service/modules/images/image_uploads.h"
 #include "containers/service/modules/images/registry_logins.h"
@@ -21,7 +22,6 @@ class ImagesModule final : public Module {
  public:
   ImagesModule(ModuleContext context, ImagePorts image_ports, container::CleanupPolicy policy);
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
   ports::Task<void> run() override;
 
   /// Replaces ContainerEngine::pull() for the node: gets a sent image from another node and any
@@ -32,13 +32,6 @@ class ImagesModule final : public Module {
   RegistryLogins& logins() { return logins_; }
 
  private:
-  using Operation = ports::Task<core::Result<ApiJson>>;
-
-  /// These parse a request on the connection's thread, and return its work for the logic thread.
-  core::Result<Operation> route(const core::HttpRequest& request, const ApiPath& path);
-  core::Result<Operation> route_image(core::HttpMethod method, const ApiPath& path,
-                                      const std::string& text);
-
   const ModuleContext context_;
   const ImagePorts ports_;
   ImageLedger ledger_;
@@ -47,5 +40,19 @@ class ImagesModule final : public Module {
   ImageUploads uploads_;
   RegistryLogins logins_;
 };
+
+core::Result<ApiTask> log_in_to_registry(ApiCall& call);
+core::Result<ApiTask> log_out_of_registry(ApiCall& call);
+core::Result<ApiTask> begin_image_upload(ApiCall& call);
+core::Result<ApiTask> write_image_chunk(ApiCall& call);
+core::Result<ApiTask> distribute_image(ApiCall& call);
+
+inline ApiTask show_image(ApiCall& call) {
+  return call.options.modules.images->uploads().describe(call.name);
+}
+
+inline ApiTask list_registry_logins(ApiCall& call) {
+  return call.options.modules.images->logins().list();
+}
 
 }  // namespace drivers

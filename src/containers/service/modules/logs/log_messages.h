@@ -69,4 +69,13 @@ struct PreviousLog {
 
 using LogMessage = std::variant<PullLogs, CloseLogs, PreviousLogRequest>;
 
+/// The message of NodeRequest::log_text. The response is the text itself.
+struct LogTextRequest {
+  container::InstanceKey instance = {};
+  std::uint32_t lines = 0;
+  bool exited = false;  // Earlier releases refuse a request in which this is set.
+
+  static constexpr std::size_t kFieldsAtFirst = 2;
+};
+
 }  // namespace drivers

@@ -4,19 +4,21 @@
 
 #include "base/core/encoding/number.h"
 #include "base/http/target.h"
+#include "containers/service/api/asked.h"
+#include "containers/service/api/names.h"
 
 namespace drivers {
 namespace {
 
 constexpr std::uint32_t kMaxLogTail = 100'000;
-constexpr std::uint32_t kDefaultPreviousLines = 100;
+constexpr std::uint32_t kDefaultTextLines = 100;
 
-core::Result<LogSelector> parse_log_selector(const std::string& kind, const std::string& name) {
-  if (kind == "stacks") return LogSelector{.stack = name};
-  if (kind == "instances") {
+core::Result<LogSelector> parse_log_selector(LogScope scope, const std::string& name) {
+  if (scope == LogScope::stack) return LogSelector{.stack = name};
+  if (scope == LogScope::instance) {
     const auto key = container::parse_instance_key(name);
     if (key && key->slot != 0) return LogSelector{key->stack, key->service, key->slot};
-    return core::fail(core::Errc::not_found, fmt::format("instance '{}' does not exist", name));
+    return no_such("instance", name);
   }
   const std::size_t dot = name.find('.');
   if (dot == std::string::npos || dot + 1 == name.size()) {
@@ -43,14 +45,13 @@ core::Result<std::optional<std::uint32_t>> parse_log_tail(const http::Query& que
                                                      name, text, kMaxLogTail));
 }
 
-core::Result<LogRequest> read_log_request(const ApiPath& path, const http::Query& query,
+core::Result<LogRequest> read_log_request(const LogSelector& selector, const http::Query& query,
                                           core::WallMs now) {
-  LogRequest request;
-  TRY(request.query.selector, parse_log_selector(path[1], path[2]));
+  LogRequest request{.query = {.selector = selector}};
   TRY(request.query.follows, parse_log_switch(query, "follow"));
   TRY(request.query.tail, parse_log_tail(query));
   TRY(request.ends_when_done, parse_log_switch(query, "until_done"));
-  TRY(request.is_previous, parse_log_switch(query, "previous"));
+  TRY(const bool is_previous, parse_log_switch(query, "previous"));
   const std::string since = query.first("since");
   if (!since.empty()) {
     TRY(request.query.since_ns, container::parse_log_since(since, now));
@@ -59,38 +60,38 @@ core::Result<LogRequest> read_log_request(const ApiPath& path, const http::Query
   if (!format.empty() && format != "ndjson") {
     return core::fail(core::Errc::invalid, fmt::format("format '{}' must be ndjson", format));
   }
-  if (!request.is_previous) return request;
-  if (path[1] != "instances" || request.query.follows || !since.empty() || !format.empty()) {
+  if (!is_previous) return request;
+  request.kind = LogRequest::Kind::previous;
+  if (selector.slot == 0 || request.query.follows || !since.empty() || !format.empty()) {
     return core::fail(core::Errc::invalid,
                       "previous applies only to an instance, without follow, since or format");
   }
   if (!request.query.tail) {
     const bool is_given = !query.first("tail").empty() || !query.first("lines").empty();
-    request.query.tail = is_given ? kMaxLogTail : kDefaultPreviousLines;
+    request.query.tail = is_given ? kMaxLogTail : kDefaultTextLines;
   }
   return request;
 }
 
 }  // namespace
 
-std::optional<core::Result<LogRequest>> parse_log_request(const ApiPath& path,
-                                                          std::string_view query,
-                                                          core::WallMs now) {
-  if (path.size() != 4 || path[0] != "v1" || path[3] != "logs") return std::nullopt;
-  if (path[1] != "stacks" && path[1] != "services" && path[1] != "instances") return std::nullopt;
+core::Result<LogRequest> parse_log_request(LogScope scope, const std::string& name,
+                                           const std::string& query, core::WallMs now) {
   const auto parsed = http::Query::parse(query);
-  if (!parsed) {
-    return core::Result<LogRequest>(
-        core::fail(core::Errc::invalid, "the query has invalid percent-encoding"));
-  }
-  const auto is_on = [&parsed](const char* name) {
-    const std::string text = parsed->first(name);
+  if (!parsed) return core::fail(core::Errc::invalid, "the query has invalid percent-encoding");
+  TRY(const LogSelector selector, parse_log_selector(scope, name));
+  const auto is_on = [&parsed](const char* parameter) {
+    const std::string text = parsed->first(parameter);
     return !text.empty() && text != "0";
   };
   const bool is_text =
       !is_on("format") && !is_on("follow") && !is_on("since") && !is_on("previous");
-  if (path[1] == "instances" && is_text) return std::nullopt;
-  return read_log_request(path, *parsed, now);
+  if (scope != LogScope::instance || !is_text) return read_log_request(selector, *parsed, now);
+  TRY(const auto lines, number_in(query, "lines", kMaxLogTail));
+  TRY(const auto exited, number_in(query, "exited", 1));
+  const auto tail = static_cast<std::uint32_t>(lines.value_or(kDefaultTextLines));
+  return LogRequest{.kind = exited == 1U ? LogRequest::Kind::exited : LogRequest::Kind::current,
+                    .query = {.selector = selector, .tail = tail}};
 }
 
 }  // namespace drivers

@@ -7,11 +7,8 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/drivers/http/json_answer.h"
-#include "base/http/target.h"
 #include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
-#include "containers/service/api/responses.h"
-#include "containers/service/modules/node_poll.h"
 
 namespace drivers {
 
@@ -25,16 +22,12 @@ constexpr std::size_t kMaxLogClients = 32;
 constexpr core::Time kLogIdlePause = std::chrono::milliseconds(100);
 // Keeps proxies and clients from closing a quiet response.
 constexpr core::Time kLogKeepAlive = std::chrono::seconds(10);
-constexpr core::Time kPreviousLogTimeout = std::chrono::seconds(10);
 
 tl::unexpected<core::Error> no_such_selection(const LogSelector& selector) {
-  std::string name = fmt::format("stack '{}'", selector.stack);
-  if (selector.slot != 0) {
-    name = fmt::format("instance '{}.{}.{}'", selector.stack, selector.service, selector.slot);
-  } else if (!selector.service.empty()) {
-    name = fmt::format("service '{}.{}'", selector.stack, selector.service);
-  }
-  return core::fail(core::Errc::not_found, name + " does not exist");
+  if (selector.service.empty()) return no_such("stack", selector.stack);
+  const std::string service = selector.stack + "." + selector.service;
+  if (selector.slot == 0) return no_such("service", service);
+  return no_such("instance", fmt::format("{}.{}", service, selector.slot));
 }
 
 std::string ndjson_of(std::vector<ClusterLog::Line> lines) {
@@ -60,37 +53,29 @@ LogsModule::LogsModule(ModuleContext context, std::unique_ptr<ports::ContainerLo
                        ExitLogs& exit_logs)
     : context_(std::move(context)),
       reader_(std::move(reader)),
-      exit_logs_(exit_logs),
+      texts_(context_, exit_logs),
       sessions_({.context = context_, .reader = *reader_, .exit_logs = exit_logs}) {
-  exit_logs_.use_reader(*reader_);
+  exit_logs.use_reader(*reader_);
   context_.requests.handle(NodeRequest::logs, [this](core::NodeId from, std::string body) {
     return on_request(from, std::move(body));
   });
 }
 
-Task<bool> LogsModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  const core::HttpMethod method = exchange.request().method;
-  if (method != core::HttpMethod::get && method != core::HttpMethod::head) co_return false;
-  const auto request = parse_log_request(path, http::split_target(exchange.request().target).query,
-                                         context_.timers.wall_now());
-  if (!request) co_return false;
-  if (!*request) {
-    exchange.respond(refused(request->error()));
-  } else if ((*request)->is_previous) {
-    auto reading = previous((*request)->query);
-    auto text = co_await ports::run_on(context_.logic, std::move(reading));
-    exchange.respond(text ? text_answer(200, "text/plain; charset=utf-8", std::move(*text))
-                          : refused(text.error()));
-  } else {
-    co_await stream(exchange, **request);
-  }
-  co_return true;
+Task<void> LogsModule::serve(ApiCall& call, LogScope scope) {
+  const auto request = parse_log_request(scope, call.name, call.query, call.timers.wall_now());
+  if (!request) co_return call.exchange.respond(error_answer(request.error()));
+  if (request->kind == LogRequest::Kind::records)
+    co_return co_await stream(call.exchange, *request);
+  auto reading = read_text(*request);
+  auto text = co_await ports::run_on(context_.logic, std::move(reading));
+  if (!text) co_return call.exchange.respond(error_answer(text.error()));
+  call.exchange.respond(text_answer(200, "text/plain; charset=utf-8", std::move(*text)));
 }
 
 Task<void> LogsModule::stream(ports::HttpExchange& exchange, LogRequest request) {
   auto opening = open(std::move(request));
   const auto log = co_await ports::run_on(context_.logic, std::move(opening));
-  if (!log) co_return exchange.respond(refused(log.error()));
+  if (!log) co_return exchange.respond(error_answer(log.error()));
   core::HttpResponse head = text_answer(200, "application/x-ndjson", "");
   head.body.clear();
   exchange.begin(std::move(head));
@@ -145,48 +130,14 @@ Task<void> LogsModule::close(std::shared_ptr<ClusterLog> log) {
   co_return;
 }
 
-/// Requests the log from every node, because the instance may have moved since.
-Task<core::Result<std::string>> LogsModule::previous(LogQuery query) {
-  const container::StatePtr view = context_.service.view();
-  const LogSelector& selector = query.selector;
-  if (!selection_exists(*view, selector)) co_return no_such_selection(selector);
-  const PreviousLogRequest request{.instance = {selector.stack, selector.service, selector.slot},
-                                   .lines = query.tail.value_or(0)};
-  auto polling = poll_nodes(context_, member_ids(*view), NodeRequest::logs,
-                            core::encoded(LogMessage(request)), kPreviousLogTimeout);
-  const NodeResponses responses = co_await std::move(polling);
-  std::optional<PreviousLog> newest;
-  std::string problems;
-  for (const auto& [node, response] : responses) {
-    auto log = response.and_then([](const auto& body) { return core::decoded<PreviousLog>(body); });
-    if (log && (!newest || log->epoch > newest->epoch)) newest = std::move(*log);
-    if (log || log.error().code == core::Errc::not_found) continue;
-    problems += fmt::format("; node {}: {}", node_name(*view, node), log.error().context);
-  }
-  if (newest) co_return std::move(newest->text);
-  co_return core::fail(core::Errc::not_found,
-                       fmt::format("no log of a previous container is available for {}{}",
-                                   text_of(request.instance), problems));
-}
-
-Task<core::Result<PreviousLog>> LogsModule::local_previous(PreviousLogRequest request) {
-  std::optional<container::Found> ended;
-  for (const container::Found& found : context_.containers()) {
-    const bool has_ended = found.state == container::Found::State::ended;
-    if (found.run.instance != request.instance || !has_ended) continue;
-    if (!ended || found.run.epoch > ended->run.epoch) ended = found;
-  }
-  if (ended) {
-    const auto log = co_await exit_logs_.read(ended->run, ended->id);
-    if (log) co_return PreviousLog{.epoch = log->run.epoch, .text = log->text(request.lines)};
-    if (log.error().code != core::Errc::not_found) co_return tl::unexpected(log.error());
-  }
-  const SavedLog* last = nullptr;
-  for (const SavedLog& log : exit_logs_.saved()) {
-    if (log.run.instance == request.instance) last = &log;
-  }
-  if (last == nullptr) co_return core::fail(core::Errc::not_found, "no container has ended here");
-  co_return PreviousLog{.epoch = last->run.epoch, .text = last->text(request.lines)};
+Task<core::Result<std::string>> LogsModule::read_text(LogRequest request) {
+  const LogSelector& selector = request.query.selector;
+  if (!selection_exists(*context_.service.view(), selector)) co_return no_such_selection(selector);
+  const container::InstanceKey instance{selector.stack, selector.service, selector.slot};
+  const std::uint32_t lines = request.query.tail.value_or(0);
+  if (request.kind == LogRequest::Kind::previous)
+    co_return co_await texts_.previous(instance, lines);
+  co_return co_await texts_.current(instance, lines, request.kind == LogRequest::Kind::exited);
 }
 
 Task<core::Result<std::string>> LogsModule::on_request(core::NodeId from, std::string body) {
@@ -196,7 +147,7 @@ Task<core::Result<std::string>> LogsModule::on_request(core::NodeId from, std::s
     co_return core::encoded(batch);
   }
   if (auto* request = std::get_if<PreviousLogRequest>(&message)) {
-    CO_TRY(const PreviousLog log, co_await local_previous(std::move(*request)));
+    CO_TRY(const PreviousLog log, co_await texts_.local_previous(std::move(*request)));
     co_return core::encoded(log);
   }
   sessions_.close(from, std::get<CloseLogs>(message).session);

@@ -4,9 +4,11 @@
 #include <memory>
 #include <string>
 
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/logs/cluster_log.h"
 #include "containers/service/modules/logs/log_request.h"
 #include "containers/service/modules/logs/log_sessions.h"
+#include "containers/service/modules/logs/log_texts.h"
 
 namespace drivers {
 
@@ -19,7 +21,8 @@ class LogsModule final : public Module {
   LogsModule(ModuleContext context, std::unique_ptr<ports::ContainerLogs> reader,
              ExitLogs& exit_logs);
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  /// Runs on the connection's thread.
+  ports::Task<void> serve(ApiCall& call, LogScope scope);
   ports::Task<void> run() override { return sessions_.run(); }
 
  private:
@@ -30,15 +33,18 @@ class LogsModule final : public Module {
   // On the logic thread.
   ports::Task<core::Result<std::shared_ptr<ClusterLog>>> open(LogRequest request);
   ports::Task<void> close(std::shared_ptr<ClusterLog> log);
-  ports::Task<core::Result<std::string>> previous(LogQuery query);
-  ports::Task<core::Result<PreviousLog>> local_previous(PreviousLogRequest request);
+  ports::Task<core::Result<std::string>> read_text(LogRequest request);
   ports::Task<core::Result<std::string>> on_request(core::NodeId from, std::string body);
 
   ModuleContext context_;
   std::unique_ptr<ports::ContainerLogs> reader_;
-  ExitLogs& exit_logs_;
+  LogTexts texts_;
   LogSessions sessions_;
   std::size_t clients_ = 0;
 };
+
+inline ports::Task<void> serve_logs(ApiCall& call, LogScope scope) {
+  return call.options.modules.logs->serve(call, scope);
+}
 
 }  // namespace drivers

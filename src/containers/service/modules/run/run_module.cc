@@ -5,9 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/ports/concurrency.h"
 #include "containers/service/api/asked.h"
-#include "containers/service/api/responses.h"
 
 namespace drivers {
 
@@ -18,7 +16,6 @@ using ports::Task;
 
 namespace {
 
-constexpr std::size_t kMaxRunBodyBytes = std::size_t{128} << 10;  // Linux's limit for one argument.
 constexpr std::size_t kMaxRunKeyLength = 16;
 constexpr core::Time kRunSweepPause = std::chrono::seconds(2);
 
@@ -57,10 +54,6 @@ Result<OneOffRequest> read_run_request(const std::string& id, const std::string&
   if (dot == std::string::npos) {
     return core::fail(Errc::invalid, fmt::format("'{}' must have the form STACK.SERVICE", id));
   }
-  if (text.size() > kMaxRunBodyBytes) {
-    return core::fail(Errc::invalid, fmt::format("the request has {} bytes; the maximum is {}",
-                                                 text.size(), kMaxRunBodyBytes));
-  }
   TRY(const ApiJson body, body_object(text));
   TRY_VOID(check_names(body, {"command", "entrypoint", "environment", "user", "workdir", "key"}));
   TRY(const auto key, text_in(body, "key"));
@@ -86,19 +79,9 @@ Result<OneOffRequest> read_run_request(const std::string& id, const std::string&
 
 }  // namespace
 
-Task<bool> RunModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  const bool is_run = path.size() == 4 && path[0] == "v1" && path[1] == "services" &&
-                      path[3] == "run" && exchange.request().method == core::HttpMethod::post;
-  if (!is_run) co_return false;
-  auto request = read_run_request(path[2], exchange.request().body);
-  if (!request) {
-    exchange.respond(refused(request.error()));
-    co_return true;
-  }
-  auto starting = start(std::move(*request));
-  auto started = co_await ports::run_on(context_.logic, std::move(starting));
-  exchange.respond(answered(std::move(started)));
-  co_return true;
+Result<ApiTask> start_one_off_run(ApiCall& call) {
+  TRY(OneOffRequest request, read_run_request(call.name, call.exchange.request().body));
+  return call.options.modules.run->start(std::move(request));
 }
 
 Task<Result<ApiJson>> RunModule::start(OneOffRequest request) {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "containers/model/run/one_off.h"
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -13,13 +13,13 @@ class RunModule final : public Module {
  public:
   explicit RunModule(ModuleContext context) : context_(std::move(context)) {}
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  ports::Task<core::Result<ApiJson>> start(container::OneOffRequest request);
   ports::Task<void> run() override;
 
  private:
-  ports::Task<core::Result<ApiJson>> start(container::OneOffRequest request);
-
   ModuleContext context_;
 };
+
+core::Result<ApiTask> start_one_off_run(ApiCall& call);
 
 }  // namespace drivers

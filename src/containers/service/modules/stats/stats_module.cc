@@ -7,9 +7,7 @@
 #include <utility>
 
 #include "base/core/encoding/codec.h"
-#include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
-#include "containers/service/api/responses.h"
 #include "containers/service/modules/node_poll.h"
 
 namespace drivers {
@@ -22,13 +20,6 @@ namespace {
 constexpr core::Time kScrapeUsageWait = std::chrono::seconds(2);
 constexpr core::Time kUsageWait = std::chrono::seconds(8);
 constexpr core::Time kStatsRequestTimeout = std::chrono::seconds(10);
-
-bool is_stats_route(const ApiPath& path) {
-  if (path.size() == 2) return path[0] == "v1" && path[1] == "stats";
-  if (path.size() != 4 || path[0] != "v1") return false;
-  return (path[1] == "stacks" && path[3] == "stats") ||
-         (path[1] == "instances" && path[3] == "health");
-}
 
 }  // namespace
 
@@ -43,35 +34,20 @@ StatsModule::StatsModule(ModuleContext context, std::unique_ptr<ports::Container
   });
 }
 
-Task<bool> StatsModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  const core::HttpMethod method = exchange.request().method;
-  if (method != core::HttpMethod::get && method != core::HttpMethod::head) co_return false;
-  if (path.size() == 1 && path[0] == "metrics") {
-    // The API handler then builds the response, and calls samples().
-    auto refreshing = sampler_.refresh(kScrapeUsageWait);
-    co_await ports::run_on(context_.logic, std::move(refreshing));
-  }
-  if (!is_stats_route(path)) co_return false;
-  auto routing = route(std::move(path));
-  auto json = co_await ports::run_on(context_.logic, std::move(routing));
-  exchange.respond(answered(std::move(json)));
-  co_return true;
+Task<void> StatsModule::refresh_samples() {
+  return sampler_.refresh(kScrapeUsageWait);
 }
 
-StatsModule::Response StatsModule::route(ApiPath path) {
-  if (path[1] == "stacks") co_return co_await stack_stats(path[2]);
-  if (path[1] == "instances") co_return co_await health(path[2]);
+ApiTask StatsModule::node_stats() {
   const container::StatePtr view = context_.service.view();
   auto collecting = collect(member_ids(*view), "");
   const ClusterUsage usage = co_await std::move(collecting);
   co_return node_stats_json(*view, usage);
 }
 
-StatsModule::Response StatsModule::stack_stats(std::string stack) {
+ApiTask StatsModule::stack_stats(std::string stack) {
   const container::StatePtr view = context_.service.view();
-  if (!view->stacks.contains(stack)) {
-    co_return core::fail(core::Errc::not_found, fmt::format("stack '{}' does not exist", stack));
-  }
+  if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
   std::set<core::NodeId> nodes;
   for (const auto& [key, row] : view->instances) {
     if (key.stack == stack && row.node != core::NodeId{}) nodes.insert(row.node);
@@ -92,13 +68,10 @@ Task<ClusterUsage> StatsModule::collect(std::set<core::NodeId> nodes, std::strin
   co_return usage;
 }
 
-StatsModule::Response StatsModule::health(std::string id) {
+ApiTask StatsModule::health(std::string id) {
   const container::StatePtr view = context_.service.view();
-  const auto key = container::parse_instance_key(id);
-  const auto row = key ? view->instances.find(*key) : view->instances.end();
-  if (row == view->instances.end()) {
-    co_return core::fail(core::Errc::not_found, fmt::format("instance '{}' does not exist", id));
-  }
+  CO_TRY(const auto key, existing_instance(*view, id));
+  const auto row = view->instances.find(key);
   const core::NodeId node = row->second.node;
   if (node == core::NodeId{}) {
     co_return core::fail(core::Errc::not_found, id + " has not been placed on a node yet");

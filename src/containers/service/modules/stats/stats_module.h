@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/stats/stats_json.h"
 #include "containers/service/modules/stats/usage_sampler.h"
 #include "containers/service/runtime/exit_logs.h"
@@ -17,16 +18,15 @@ class StatsModule final : public Module {
   StatsModule(ModuleContext context, std::unique_ptr<ports::ContainerStats> stats,
               const ExitLogs& exit_logs);
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  ApiTask node_stats();
+  ApiTask stack_stats(std::string stack);
+  ApiTask health(std::string id);
+
   ports::Task<void> run() override { return sampler_.run(); }
+  ports::Task<void> refresh_samples() override;
   std::vector<Sample> samples() const override;
 
  private:
-  using Response = ports::Task<core::Result<ApiJson>>;
-
-  Response route(ApiPath path);
-  Response stack_stats(std::string stack);
-  Response health(std::string id);
   ports::Task<ClusterUsage> collect(std::set<core::NodeId> nodes, std::string stack);
 
   ports::Task<core::Result<std::string>> on_request(std::string body);
@@ -40,5 +40,17 @@ class StatsModule final : public Module {
   const ExitLogs& exit_logs_;
   UsageSampler sampler_;
 };
+
+inline ApiTask show_node_stats(ApiCall& call) {
+  return call.options.modules.stats->node_stats();
+}
+
+inline ApiTask show_stack_stats(ApiCall& call) {
+  return call.options.modules.stats->stack_stats(call.name);
+}
+
+inline ApiTask show_instance_health(ApiCall& call) {
+  return call.options.modules.stats->health(call.name);
+}
 
 }  // namespace drivers

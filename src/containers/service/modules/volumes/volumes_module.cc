@@ -7,9 +7,8 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/http/target.h"
-#include "base/ports/concurrency.h"
+#include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
-#include "containers/service/api/responses.h"
 
 namespace drivers {
 
@@ -40,12 +39,15 @@ ApiJson volume_entry_json(const std::string& node, const VolumeEntry& volume) {
 }
 
 /// Rejects other parameters, because a mistyped `node` would select another node's volume.
-Result<std::string> selected_node(std::string_view query) {
-  const auto parsed = http::Query::parse(std::string(query));
+Result<std::string> selected_node(const ApiCall& call) {
+  const std::string& query = call.query;
+  const auto parsed = http::Query::parse(query);
   const bool is_valid = query.empty() || (parsed && query.starts_with("node=") &&
                                           query.find('&') == std::string_view::npos);
   if (!is_valid) return core::fail(Errc::invalid, "the only valid query parameter is node=NAME");
-  return query.empty() ? std::string() : std::string(parsed->first("node"));
+  const auto body = body_object(call.exchange.request().body);
+  if (!body || !body->empty()) return core::fail(Errc::invalid, "this request takes no body");
+  return parsed->first("node");
 }
 
 }  // namespace
@@ -58,31 +60,19 @@ VolumesModule::VolumesModule(ModuleContext context, ports::VolumeStore& store,
   });
 }
 
-Task<bool> VolumesModule::handle(ports::HttpExchange& exchange, ApiPath path) {
-  if (path.size() < 2 || path[0] != "v1" || path[1] != "volumes") co_return false;
-  const core::HttpRequest& request = exchange.request();
-  const bool lists = path.size() == 2 && request.method == core::HttpMethod::get;
-  const bool removes = path.size() == 3 && request.method == core::HttpMethod::remove;
-  if (!lists && !removes) co_return false;
-  const auto node = selected_node(http::split_target(request.target).query);
-  const auto body = body_object(request.body);
-  if (!node) {
-    exchange.respond(refused(node.error()));
-  } else if (!body || !body->empty()) {
-    exchange.respond(refused({Errc::invalid, "this request takes no body"}));
-  } else {
-    auto working = lists ? list(*node) : remove(path[2], *node);
-    auto done = co_await ports::run_on(context_.logic, std::move(working));
-    exchange.respond(answered(std::move(done)));
-  }
-  co_return true;
+Result<ApiTask> list_volumes(ApiCall& call) {
+  TRY(std::string node, selected_node(call));
+  return call.options.modules.volumes->list(std::move(node));
+}
+
+Result<ApiTask> remove_volume(ApiCall& call) {
+  TRY(std::string node, selected_node(call));
+  return call.options.modules.volumes->remove(call.name, std::move(node));
 }
 
 Task<Result<VolumesModule::Survey>> VolumesModule::survey(std::string node, std::string name) {
   const container::StatePtr view = context_.service.view();
-  if (!node.empty() && !find_node_id(*view, node)) {
-    co_return core::fail(Errc::not_found, fmt::format("node '{}' does not exist", node));
-  }
+  if (!node.empty() && !find_node_id(*view, node)) co_return no_such("node", node);
   const std::string message = core::encoded(VolumesRequest{view->applied, std::move(name), false});
   Survey found;
   for (const auto& [id, row] : view->nodes) {
@@ -168,9 +158,7 @@ Task<Result<std::string>> VolumesModule::serve(std::string message) {
                          "the volume's node has no quorum or an outdated view, so it cannot verify "
                          "that the volume is unused; retry later");
   }
-  if (request.name.empty() || entries.empty()) {
-    co_return core::fail(Errc::not_found, fmt::format("volume '{}' does not exist", request.name));
-  }
+  if (request.name.empty() || entries.empty()) co_return no_such("volume", request.name);
   CO_TRY_VOID(co_await remove_here(entries.front()));
   co_return core::encoded(entries);
 }

@@ -6,7 +6,7 @@
 
 #include "containers/model/volumes/volume_inventory.h"
 #include "containers/ports/volume_store.h"
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/api_call.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -17,7 +17,9 @@ class VolumesModule final : public Module {
   /// `on_removed` is called on the logic thread after this node has removed a volume.
   VolumesModule(ModuleContext context, ports::VolumeStore& store, std::function<void()> on_removed);
 
-  ports::Task<bool> handle(ports::HttpExchange& exchange, ApiPath path) override;
+  // On the node that received the API request. An empty `node` selects all nodes.
+  ports::Task<core::Result<ApiJson>> list(std::string node);
+  ports::Task<core::Result<ApiJson>> remove(std::string name, std::string node);
 
  private:
   using Entries = std::vector<container::VolumeEntry>;
@@ -28,9 +30,6 @@ class VolumesModule final : public Module {
     std::vector<std::string> errors;
   };
 
-  // On the node that received the API request. An empty `node` selects all nodes.
-  ports::Task<core::Result<ApiJson>> list(std::string node);
-  ports::Task<core::Result<ApiJson>> remove(std::string name, std::string node);
   ports::Task<core::Result<Survey>> survey(std::string node, std::string name);
 
   // On the node that has the volumes.
@@ -41,5 +40,8 @@ class VolumesModule final : public Module {
   ports::VolumeStore& store_;
   std::function<void()> on_removed_;
 };
+
+core::Result<ApiTask> list_volumes(ApiCall& call);
+core::Result<ApiTask> remove_volume(ApiCall& call);
 
 }  // namespace drivers

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "containers/adapters/docker/docker_engine.h"
+#include "containers/cli/daemon/node_config.h"
+#include "containers/service/modules/drives/drives_module.h"
+#include "containers/service/modules/exec/exec_module.h"
+#include "containers/service/modules/images/images_module.h"
+#include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/run/run_module.h"
+#include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volumes/volumes_module.h"
+#include "containers/service/node.h"
+
+namespace app {
+
+/// Owns a daemon's modules, and connects them to their adapters. The arguments must outlive it.
+class DaemonModules {
+ public:
+  DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker,
+                drivers::ContainerNode& node);
+
+  drivers::ModuleSet set() {
+    return {&exec_, &logs_, &stats_, &images_, &volumes_, &drives_, &run_};
+  }
+
+ private:
+  const drivers::ModuleContext context_;
+  drivers::ExecModule exec_;
+  drivers::LogsModule logs_;
+  drivers::StatsModule stats_;
+  drivers::ImagesModule images_;
+  drivers::VolumesModule volumes_;
+  drivers::DrivesModule drives_;
+  drivers::RunModule run_;
+};
+
+}  // namespace app

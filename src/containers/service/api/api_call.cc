@@ -1,0 +1,40 @@
+#include "containers/service/api/api_call.h"
+
+#include <utility>
+
+#include "base/ports/concurrency.h"
+#include "containers/service/api/asked.h"
+
+namespace drivers {
+namespace {
+
+ports::Task<ApiMoment> capture_moment(const ContainerService& service,
+                                      const ports::Timers& timers) {
+  ApiMoment moment{.view = service.view(),
+                   .status = service.status(),
+                   .now = timers.now(),
+                   .wall_ms = timers.wall_now()};
+  co_return moment;
+}
+
+}  // namespace
+
+core::Result<bool> ApiCall::parse_change() {
+  TRY(body, body_object(exchange.request().body));
+  TRY(const bool is_dry, flag_in(body, "dry_run", false));
+  body.erase("dry_run");
+  return is_dry;
+}
+
+ports::Task<ApiMoment> ApiCall::moment() const {
+  return ports::run_on(logic, capture_moment(service, timers));
+}
+
+ports::Task<core::Result<std::uint64_t>> ApiCall::propose(container::Command command,
+                                                          std::string subject) const {
+  CO_TRY(const cmdlog::Outcome outcome, co_await service.propose(std::move(command)));
+  if (outcome.holds()) co_return outcome.value;
+  co_return tl::unexpected(refusal(outcome.verdict, subject));
+}
+
+}  // namespace drivers

@@ -1,0 +1,445 @@
+#include "containers/service/api/api_routes.h"
+
+#include <type_traits>
+
+#include "base/drivers/access/token_routes.h"
+#include "base/http/openapi.h"
+#include "containers/service/api/api_handler.h"
+#include "containers/service/api/api_schemas.h"
+#include "containers/service/api/backup_changes.h"
+#include "containers/service/api/changes.h"
+#include "containers/service/api/file_request.h"
+#include "containers/service/api/network/network_json.h"
+#include "containers/service/api/network/network_routes.h"
+#include "containers/service/api/network/network_settings_json.h"
+#include "containers/service/api/reads.h"
+#include "containers/service/api/releases/rebalancing.h"
+#include "containers/service/api/releases/stack_changes.h"
+#include "containers/service/modules/drives/drives_module.h"
+#include "containers/service/modules/exec/exec_module.h"
+#include "containers/service/modules/images/images_module.h"
+#include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/run/run_module.h"
+#include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volumes/volumes_module.h"
+
+namespace drivers {
+namespace route_rows {
+namespace {
+
+using http::kAdmin, http::kOperator, http::kPublic, http::kViewer;
+using http::kAnyMethod, http::kDelete, http::kPost, http::kPut, http::kRead;
+using http::kListenerLimit, http::kNoBody;
+using Section = RouteSection<ContainerApi>;
+
+constexpr http::Methods kSet = kPut | kPost;
+constexpr std::size_t kMaxRunBody = std::size_t{128} << 10;  // Linux's limit for one argument.
+
+/// Serves a row with a handler of one of the kinds that ContainerApi lists.
+template <auto Handler, auto... Arguments>
+ports::Task<void> with(ContainerApi& api, RouteCall route) {
+  if constexpr (sizeof...(Arguments) == 0) {
+    return api.serve(route, Handler);
+  } else {
+    return api.serve(
+        route, +[](ApiCall& call) { return Handler(call, Arguments...); });
+  }
+}
+
+/// Serves a row with a function of an ApiMoment or of its view.
+template <auto Render, auto... Arguments>
+ports::Task<void> from_view(ContainerApi& api, RouteCall route) {
+  const ContainerApi::Read render = [](const ApiMoment& now, const ApiCall&) -> JsonResult {
+    if constexpr (std::is_invocable_v<decltype(Render), const container::State&>) {
+      return Render(*now.view);
+    } else {
+      return Render(now, Arguments...);
+    }
+  };
+  return api.serve(route, render);
+}
+
+ports::Task<void> serve_container_openapi(ContainerApi&, RouteCall route) {
+  const std::vector<const http::RouteTable*> tables(1, &route.table);
+  co_return route.respond(http::openapi_document(tables));
+}
+
+// clang-format off
+Section cluster_section() {
+  return {"Health and cluster", {
+    {kRead, "/health", kPublic, kNoBody, with<serve_health>,
+     "Returns 200 while the process runs.", {.response = "{status:'up'}"}},
+    {kAnyMethod, "/health", kPublic, kNoBody, with<serve_health>},
+    {kRead, "/ready", kPublic, kNoBody, with<serve_readiness>,
+     "Reports whether the node has registered, has a quorum and is not fenced. If not, the "
+     "status is 503, with a `reason`. `quorum_age` is the time since the last confirmed quorum, "
+     "and `guard_stops_in` the time until containers stop if no quorum is confirmed again.",
+     {.response = "Readiness|{error:str, message:str}", .statuses = "200 503"}},
+    {kRead, "/metrics", kViewer, kNoBody, with<serve_metrics>,
+     "Returns metrics in the Prometheus text format.", {.response = "@text/plain"}},
+    {kRead, "/v1/openapi.json", kViewer, kNoBody, serve_container_openapi,
+     "Returns the OpenAPI 3.1 document of this API.", {.response = "{}"}},
+    {kRead, "/v1/cluster", kViewer, kNoBody, from_view<cluster_json>,
+     "Returns the cluster's identity and format level. `newest_format` is that of the "
+     "responding node. During a key rotation, `key_rotation` has the step and the nodes that it "
+     "waits for.", {.response = "Cluster"}},
+    {kPost, "/v1/cluster/rotate-keys", kAdmin, kListenerLimit, with<rotate_cluster_keys>,
+     "Starts a key rotation. Returns 409 on a learner, or while an earlier rotation is past "
+     "step 1.", {.request = "{}", .response = "Cluster"}},
+    {kPost, "/v1/cluster/finalize-upgrade", kAdmin, kListenerLimit,
+     with<finalize_container_upgrade>,
+     "Raises the format level. Returns 409 with the names of nodes that run an older release.",
+     {.request = "{}", .response = "Cluster"}},
+    {kRead, "/v1/events", kViewer, kNoBody, with<list_events>,
+     "Lists the events after an index, oldest first. Without `after`, returns the newest "
+     "events. The default `limit` is 100, and the cluster keeps 1,000.",
+     {.query = "{after?:uint, limit?:0..10000}",
+      .response = "{events:[{index:uint, at:str|null, what:str, text:str, fields:{*:str}}]}"}},
+    {kRead, "/v1/failovers", kViewer, kNoBody, from_view<failovers_json>,
+     "Lists the failovers. `silent_before` is how long the node had been unresponsive, and "
+     "`placed` counts those of its `instances` that were placed elsewhere.",
+     {.response = "{failovers:[Failover]}"}},
+  }};
+}
+
+Section node_section() {
+  return {"Nodes", {
+    {kRead, "/v1/nodes", kViewer, kNoBody, from_view<nodes_json>,
+     "Lists the nodes. Warns about an even number of voters and about the cluster network.",
+     {.response = "{nodes:[Node], warnings:[str]}"}},
+    {kRead, "/v1/nodes/{name}", kViewer, kNoBody, with<show_node>,
+     "Returns one node with its host's details and its instances.", {.response = "Node"}},
+    {kRead, "/v1/nodes/{name}/rehearsal", kViewer, kNoBody, with<show_rehearsal>,
+     "Simulates the node's failure without changing anything. `quorum` is false if too few "
+     "voters would remain. Each instance has either the target node `to` with the maximum delay "
+     "`in`, or `why` it cannot move.",
+     {.response = "{node:str, quorum:bool, noticed_in:str, instances:[{id:str, to:str|null, "
+                  "in:str|null, why:str|null}]}"}},
+    {kSet, "/v1/nodes/{name}", kOperator, kListenerLimit, with<change_node>,
+     "Sets the node's availability or role. A drain returns the instances that are `moving`, "
+     "and those `stranded` because no other node can run them.",
+     {.request = "{availability?:'active'|'paused'|'drained', role?:Role}",
+      .response = "{name:str, warnings:[str], moving?:[str], stranded?:[str]}"}},
+    {kDelete, "/v1/nodes/{name}", kAdmin, kListenerLimit, with<remove_node>,
+     "Removes the node permanently. Warns if it must keep running until another node leads.",
+     {.response = "{removed:str, warnings:[str], moving:[str], stranded:[str]}"}},
+    {kPost, "/v1/nodes/{name}/confirm-down", kAdmin, kListenerLimit, with<confirm_node_down>,
+     "Declares that an unreachable node's machine is off. `confirm` repeats the node's name.",
+     {.request = "{confirm:str}", .response = "{name:str}"}},
+    {kRead, "/v1/tokens", kViewer, kNoBody, from_view<tokens_json>,
+     "Lists the join tokens without their secrets.",
+     {.response = "{tokens:[{id:str, role:Role, expires_at:str, expired:bool}]}"}},
+    {kPost, "/v1/tokens", kAdmin, kListenerLimit, with<create_join_token>,
+     "Creates a join token and returns it once. The defaults are `voter` and `1h`, and the "
+     "maximum `ttl` is 30 days.",
+     {.request = "{role?:Role, ttl?:str}",
+      .response = "{token:str, id:str, role:Role, expires_at:str}"}},
+    {kDelete, "/v1/tokens/{id}", kAdmin, kListenerLimit, with<revoke_join_token>,
+     "Revokes a join token.", {.response = "{revoked:str}"}},
+  }};
+}
+
+Section stack_section() {
+  return {"Stacks", {
+    {kRead, "/v1/stacks", kViewer, kNoBody, from_view<stacks_json>,
+     "Lists the stacks. `up` counts the instances that are up.", {.response = "{stacks:[Stack]}"}},
+    {kRead, "/v1/stacks/{name}", kViewer, kNoBody, with<show_stack>,
+     "Returns one stack with its services, instances and compose text. `variables` and `files` "
+     "have only names, and `files` is `null` if the files were not stored.", {.response = "Stack"}},
+    {kSet, "/v1/stacks/{name}", kOperator, kListenerLimit, with<deploy_stack>,
+     "Deploys the stack.", {.request = "Deploy", .response = "DeployResult"}},
+    {kSet, "/v1/stacks", kOperator, kListenerLimit, with<deploy_stack>,
+     "Deploys the stack that the body's `name` field names.",
+     {.request = "Deploy", .response = "DeployResult"}},
+    {kDelete, "/v1/stacks/{name}", kOperator, kListenerLimit, with<remove_stack>,
+     "Removes the stack. Returns the number of containers that are still `stopping`, and warns "
+     "about those on unreachable nodes.",
+     {.response = "{removed:str, stopping:uint, warnings:[str]}"}},
+    {kRead, "/v1/stacks/{name}/history", kViewer, kNoBody, with<show_stack_history>,
+     "Lists the stack's versions, newest first. The oldest has no `changes`.",
+     {.response = "{name:str, versions:[StackVersion]}"}},
+    {kPost, "/v1/stacks/{name}/rollback", kOperator, kListenerLimit, with<roll_back_stack>,
+     "Deploys an earlier version. `pull_wait` and `pulling` are as for a deploy.",
+     {.request = "{version?:uint, pull_wait?:str}",
+      .response = "{name:str, version?:uint, pulling?:[Pull], restores:uint, warnings:[str]}"}},
+  }};
+}
+
+Section service_section() {
+  return {"Services", {
+    {kRead, "/v1/services", kViewer, kNoBody, from_view<services_json>,
+     "Lists the services of all stacks, including those outside the cluster network.",
+     {.response = "{services:[Service]}"}},
+    {kRead, "/v1/services/{id}", kViewer, kNoBody, with<show_service>,
+     "Returns one service. Its ID is `STACK.SERVICE`.", {.response = "Service"}},
+    {kPost, "/v1/services/{id}/restart", kOperator, kListenerLimit, with<restart_service>,
+     "Starts a rolling restart. `since` is as in the stack's `updates`.",
+     {.request = "{}", .response = "{id:str, version:uint, since:uint, warnings:[str]}"}},
+    {kPost, "/v1/services/{id}/scale", kOperator, kListenerLimit, with<scale_service>,
+     "Sets the number of replicas. A dry run only checks the request.",
+     {.request = "{replicas:0..10000, dry_run?:bool}",
+      .response = "{id:str, version:uint, replicas:uint, warnings:[str]}"}},
+    {kPost, "/v1/services/{id}/run", kOperator, kMaxRunBody, with<start_one_off_run>,
+     "Starts a one-off run, and returns its instance and its temporary stack. A repeated "
+     "request with the same `key` (up to 16 digits and lowercase letters) starts no second run.",
+     {.request = "{command?:[str], entrypoint?:[str], environment?:{*:str}, user?:str, "
+                 "workdir?:str, key?:str}",
+      .response = "{id:str, stack:str}"}},
+    {kRead, "/v1/discovery/traefik", kViewer, kNoBody, with<show_traefik_config>,
+     "Returns the configuration for Traefik's HTTP provider. A fenced node returns 503.",
+     {.query = "{network?:str}", .response = "{}"}},
+    {kRead, "/v1/discovery/prometheus", kViewer, kNoBody, with<show_prometheus_targets>,
+     "Returns the targets for Prometheus's HTTP service discovery. A fenced node returns 503.",
+     {.query = "{network?:str}", .response = "[{targets:[str], labels:{*:str}}]"}},
+  }};
+}
+
+Section instance_section() {
+  return {"Instances", {
+    {kRead, "/v1/instances", kViewer, kNoBody, with<list_instances>,
+     "Lists the instances of one stack or of all stacks.",
+     {.query = "{stack?:str}",
+      .response = "{instances:[Instance], leaving:[LeavingRun], volumes:[InstanceVolume]}"}},
+    {kRead, "/v1/instances/{id}", kViewer, kNoBody, with<show_instance>,
+     "Returns one instance. `moves_with` lists the instances that must run on the same node.",
+     {.response = "Instance"}},
+    {kPost, "/v1/instances/{id}/move", kOperator, kListenerLimit, with<move_instance>,
+     "Moves the instance to a node. Returns 409 if the instance needs the cluster network and "
+     "the network is down on that node.",
+     {.request = "{to:str, leave_volumes?:bool}", .response = "{id:str, to:str}"}},
+    {kPost, "/v1/instances/{id}/exec", kOperator, kListenerLimit, with<serve_exec>,
+     "Runs a command in the instance's container. The request must upgrade the connection to "
+     "the exec protocol.",
+     {.request = "{command:[str], env?:[str], user?:str, workdir?:str, stdin?:bool, tty?:bool, "
+                 "rows?:0..65535, columns?:0..65535}",
+      .statuses = "101"}},
+    {kAnyMethod, "/v1/instances/{id}/exec", kOperator, kNoBody, with<serve_exec>},
+    {kRead, "/v1/rebalance", kViewer, kNoBody, from_view<rebalance_json>,
+     "Plans the moves that would balance the nodes.",
+     {.response = "{moves:[Move], truncated:bool, nodes:[{name:str, before:uint, after:uint}], "
+                  "pinned:[{instance:str, why:str}]}"}},
+    {kPost, "/v1/rebalance", kOperator, kListenerLimit, with<start_rebalance_move>,
+     "Starts the first of a plan's remaining moves. Returns 409 if any of them is stale.",
+     {.request = "{moves:[Move]}", .response = "{started:Move, applied_index:uint}"}},
+  }};
+}
+
+Section monitoring_section() {
+  constexpr std::string_view kLogQuery =
+      "{tail?:0..100000|'all', since?:str, follow?:0..1, until_done?:0..1}";
+  return {"Logs, health checks and resource use", {
+    {kRead, "/v1/stacks/{name}/logs", kViewer, kNoBody, with<serve_logs, LogScope::stack>,
+     "Streams the logs of the stack's containers, merged by time. Each line is a `LogRecord` or "
+     "is empty.", {.query = kLogQuery, .response = "@application/x-ndjson"}},
+    {kRead, "/v1/services/{id}/logs", kViewer, kNoBody, with<serve_logs, LogScope::service>,
+     "Streams the logs of the service's containers.",
+     {.query = kLogQuery, .response = "@application/x-ndjson"}},
+    {kRead, "/v1/instances/{id}/logs", kViewer, kNoBody, with<serve_logs, LogScope::instance>,
+     "Returns the last `lines` (100) of the log as text. `exited=1` selects the last exited "
+     "container, of which the node keeps 1,000 lines (at most 256 KiB). `previous=1` selects "
+     "the container that ended last on any node. `format`, `follow` and `since` select a "
+     "stream.",
+     {.query = "{lines?:0..100000, exited?:0..1, previous?:0..1, format?:'ndjson', "
+               "tail?:0..100000|'all', since?:str, follow?:0..1, until_done?:0..1}",
+      .response = "@text/plain application/x-ndjson"}},
+    {kRead, "/v1/instances/{id}/health", kViewer, kNoBody, with<show_instance_health>,
+     "Returns the results of the latest health checks, oldest first.",
+     {.response = "{status:'none'|'starting'|'healthy'|'unhealthy', failing_streak:int, "
+                  "checks:[{started_at:str|null, exit_code:int, output:str}]}"}},
+    {kRead, "/v1/stacks/{name}/stats", kViewer, kNoBody, with<show_stack_stats>,
+     "Returns the resource use of the stack's instances.",
+     {.response = "{instances:[InstanceStats], warnings:[str]}"}},
+    {kRead, "/v1/stats", kViewer, kNoBody, with<show_node_stats>,
+     "Returns the resource use of each node's containers.",
+     {.response = "{nodes:[NodeStats], warnings:[str]}"}},
+  }};
+}
+
+Section network_section() {
+  return {"Cluster network", {
+    {kRead, "/v1/network", kViewer, kNoBody, from_view<network_status_json>,
+     "Returns the state of the tunnel and of the floating IP.", {.response = "NetworkStatus"}},
+    {kRead, "/v1/networks", kViewer, kNoBody, from_view<networks_json>,
+     "Lists the networks that span the cluster. Single-node Docker networks are not listed.",
+     {.response = "{networks:[Network]}"}},
+    {kRead, "/v1/networks/{name}", kViewer, kNoBody, with<show_network>,
+     "Returns one network.", {.response = "Network"}},
+    {kSet, "/v1/networks/{name}", kOperator, kListenerLimit, with<create_cluster_network>,
+     "Creates a standalone network. Repeating the request changes nothing. Returns 409 if the "
+     "cluster network is off, or if a different network has the name.",
+     {.request = "{internal?:bool}", .response = "Network"}},
+    {kDelete, "/v1/networks/{name}", kOperator, kListenerLimit, with<remove_cluster_network>,
+     "Removes a standalone network. Returns 409 while a stack uses it.",
+     {.response = "{removed:str}"}},
+  }};
+}
+
+Section file_section() {
+  constexpr bool kConfig = false;
+  constexpr bool kSecret = true;
+  return {"Configs and secrets", {
+    {kRead, "/v1/configs", kViewer, kNoBody, from_view<kept_files_json, kConfig>,
+     "Lists the configs.", {.response = "{configs:[File]}"}},
+    {kRead, "/v1/configs/{name}", kViewer, kNoBody, with<show_config>,
+     "Returns one config with its content.", {.response = "File"}},
+    {kSet, "/v1/configs/{name}", kOperator, kListenerLimit, with<put_kept_file, kConfig>,
+     "Creates (POST) or replaces (PUT) a config. The instances that use it restart.",
+     {.request = "{base64:str, dry_run?:bool}", .response = "FileResult"}},
+    {kDelete, "/v1/configs/{name}", kOperator, kListenerLimit, with<remove_kept_file, kConfig>,
+     "Removes the config. Returns 409 while a stack uses it.", {.response = "{removed:str}"}},
+    {kRead, "/v1/secrets", kViewer, kNoBody, from_view<kept_files_json, kSecret>,
+     "Lists the secrets.", {.response = "{secrets:[File]}"}},
+    {kRead, "/v1/secrets/{name}", kViewer, kNoBody, with<show_secret>,
+     "Returns one secret without its value.", {.response = "File"}},
+    {kSet, "/v1/secrets/{name}", kOperator, kListenerLimit, with<put_kept_file, kSecret>,
+     "Creates (POST) or replaces (PUT) a secret. The instances that use it restart.",
+     {.request = "{base64:str, dry_run?:bool}", .response = "FileResult"}},
+    {kDelete, "/v1/secrets/{name}", kOperator, kListenerLimit, with<remove_kept_file, kSecret>,
+     "Removes the secret. Returns 409 while a stack uses it.", {.response = "{removed:str}"}},
+  }};
+}
+
+Section storage_section() {
+  return {"Volumes and drives", {
+    {kRead, "/v1/volumes", kViewer, kNoBody, with<list_volumes>,
+     "Lists the volumes of one node or of all nodes. Warns about nodes that did not respond.",
+     {.query = "{node?:str}", .response = "{volumes:[Volume], warnings:[str]}"}},
+    {kDelete, "/v1/volumes/{name}", kOperator, kListenerLimit, with<remove_volume>,
+     "Removes a volume. Returns 409 if the volume is in use or the name is ambiguous.",
+     {.query = "{node?:str}", .response = "{removed:str, node:str}"}},
+    {kRead, "/v1/drives", kViewer, kNoBody, with<list_drives>,
+     "Lists the drives with their state on each node.", {.response = "{drives:[Drive]}"}},
+  }};
+}
+
+Section image_section() {
+  return {"Images and registries", {
+    {kRead, "/v1/images/{id}", kViewer, kNoBody, with<show_image>,
+     "Lists the reachable nodes that have a sent image.", {.response = "{id:str, nodes:[str]}"}},
+    {kPost, "/v1/images/{id}/uploads", kOperator, kListenerLimit, with<begin_image_upload>,
+     "Starts the upload of an image archive of `size` bytes.",
+     {.request = "{size:uint}", .response = "{upload:str, max_chunk_bytes:uint}"}},
+    {kPut, "/v1/images/uploads/{upload}", kOperator, kListenerLimit, with<write_image_chunk>,
+     "Stores a chunk of up to 2 MiB, and returns the number of bytes so far. A chunk may be "
+     "repeated, but may not leave a gap.",
+     {.request = "{offset:uint, base64:str}", .response = "{received:uint}"}},
+    {kPost, "/v1/images/{id}/distribute", kOperator, kListenerLimit, with<distribute_image>,
+     "Loads an upload, and copies the image to a second node. Omit `upload` if a node has the "
+     "image. Repeat the request until `ready` is true.",
+     {.request = "{upload?:str}", .response = "{id:str, nodes:[str], ready:bool}"}},
+    {kRead, "/v1/registries", kViewer, kNoBody, with<list_registry_logins>,
+     "Lists the registry logins without their passwords.",
+     {.response = "{registries:[RegistryLogin]}"}},
+    {kPut, "/v1/registries/{host}", kOperator, kListenerLimit, with<log_in_to_registry>,
+     "Stores a login. Returns 409 unless the registry accepts it.",
+     {.request = "{username:str, password:str}", .response = "RegistryLogin"}},
+    {kDelete, "/v1/registries/{host}", kOperator, kListenerLimit, with<log_out_of_registry>,
+     "Removes a login.", {.response = "{registry:str}"}},
+  }};
+}
+
+Section settings_section() {
+  return {"Settings", {
+    {kRead, "/v1/settings", kViewer, kNoBody, from_view<settings_json>,
+     "Returns the failover settings, with the others under `volumes` and `network`.",
+     {.response = "Settings"}},
+    {kRead, "/v1/settings/failover", kViewer, kNoBody, from_view<failover_settings_json>,
+     "Returns the failover settings. `graces` lists the services with their own grace period, "
+     "and `unfenced_drives` the replicated drives without a fence.", {.response = "Settings"}},
+    {kSet, "/v1/settings/failover", kOperator, kListenerLimit, with<set_failover_settings>,
+     "Changes any of the failover settings atomically.",
+     {.request = "{node_timeout?:str, fence_timeout?:str, probe_interval?:str, stop_grace?:str, "
+                 "handover?:'safe'|'prompt', drive_timeout?:str}",
+      .response = "Settings"}},
+    {kRead, "/v1/settings/volumes", kViewer, kNoBody, from_view<volume_settings_json>,
+     "Returns the default drive. An empty string means none.", {.response = "{default_drive:str}"}},
+    {kSet, "/v1/settings/volumes", kOperator, kListenerLimit, with<set_volume_settings>,
+     "Sets the default drive. Warns if no node has the drive.",
+     {.request = "{default_drive:str}", .response = "{default_drive:str, warnings?:[str]}"}},
+    {kRead, "/v1/settings/network", kViewer, kNoBody, from_view<network_settings_json>,
+     "Returns the network settings. Warns if the range overlaps a node's route. `floating_ip` "
+     "is an empty string if there is none.", {.response = "NetworkSettings"}},
+    {kSet, "/v1/settings/network", kOperator, kListenerLimit, with<set_network_settings>,
+     "Changes any of the network settings atomically. `notes` explain when the change takes "
+     "effect. Returns 409 until an upgrade from a release without the cluster network is "
+     "finalized.",
+     {.request = "{enabled?:bool|str, port_mode?:PortMode, range?:str, subnet_prefix?:uint|str, "
+                 "tunnel_port?:uint|str, mtu?:uint|str, floating_ip?:str}",
+      .response = "NetworkSettings"}},
+  }};
+}
+
+Section backup_section() {
+  return {"Backup", {
+    {kRead, "/v1/backup", kViewer, kNoBody, from_view<backup_json>,
+     "Returns the status of the git backup.", {.response = "Backup"}},
+    {kPut, "/v1/backup", kAdmin, kListenerLimit, with<configure_git_backup>,
+     "Sets the repository. Omitted credentials, `host_key` and `after` keep their values if the "
+     "URL is unchanged. Returns 409 without a recovery key.",
+     {.request = "{url:str, branch?:str, ssh_key?:str, password?:str, host_key?:str, "
+                 "after?:str}",
+      .response = "Backup"}},
+    {kPost, "/v1/backup/now", kOperator, kListenerLimit, with<run_git_backup>,
+     "Backs up now. Returns when the attempt ends, or after 20 seconds with `checked` false.",
+     {.request = "{}", .response = "Backup"}},
+    {kDelete, "/v1/backup", kAdmin, kListenerLimit, with<turn_off_git_backup>,
+     "Turns the backup off.", {.response = "Backup"}},
+    {kPut, "/v1/recovery-key", kAdmin, kListenerLimit, with<set_recovery_key>,
+     "Sets the recovery key's public key (64 hexadecimal digits). Only a voter accepts this "
+     "request.", {.request = "{public_key:str}", .response = "RecoveryKey"}},
+  }};
+}
+
+// clang-format on
+
+/// The grants and statuses of requests that match no route. These rows reach no handler.
+Section fallback_section() {
+  constexpr http::Methods kChange = kSet | kDelete;
+  constexpr NoRoute k404{.is_always_404 = true};
+  constexpr NoRoute k405{.assumed = kRead | kChange};
+  std::vector<Route<ContainerApi>> rows{
+      {kRead, "{rest...}", kViewer, kNoBody, k404},
+      {kAnyMethod, "/ready", kPublic, kNoBody, k405},
+      {kAnyMethod, "/metrics", kOperator, kNoBody, k405},
+      {kAnyMethod, "/v1/images/{rest...}", kOperator, kNoBody, k404},
+      {kAnyMethod, "/v1/registries/{rest...}", kOperator, kNoBody, k404},
+      {kDelete, "/v1/nodes/{rest...}", kAdmin, kNoBody, k404}};
+  const auto add = [&](std::string_view pattern, http::RouteGrant grant) {
+    rows.push_back({kChange, pattern, grant, kNoBody, k404});
+    rows.push_back({kAnyMethod, pattern, grant, kNoBody, k405});
+  };
+  for (const char* pattern :
+       {"/v1/tokens/{rest...}", "/v1/cluster/{rest...}", "/v1/recovery-key/{rest...}", "/v1/backup",
+        "/v1/nodes/{name}/confirm-down"}) {
+    add(pattern, kAdmin);
+  }
+  add("{rest...}", kOperator);
+  return {"", std::move(rows)};
+}
+
+}  // namespace
+}  // namespace route_rows
+
+const Router<ContainerApi>& container_router() {
+  using namespace route_rows;
+  static const Router<ContainerApi> router(
+      {.title = "Clouduler container API",
+       .syntax = http::PathSyntax::lenient,
+       .allows_empty_body = true,
+       .schemas = container_schemas()},
+      {cluster_section(), node_section(), stack_section(), service_section(), instance_section(),
+       monitoring_section(), network_section(), file_section(), storage_section(), image_section(),
+       settings_section(), backup_section(),
+       token_routes<ContainerApi>("/v1/access", "/v1/access/{name...}"), fallback_section()});
+  return router;
+}
+
+const http::RouteTable& container_routes() {
+  return container_router().table();
+}
+
+std::vector<permit::Need> api_needs(const core::HttpRequest& request) {
+  return container_routes().needs(request);
+}
+
+}  // namespace drivers

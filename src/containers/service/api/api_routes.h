@@ -1,0 +1,15 @@
+#pragma once
+
+#include <vector>
+
+#include "base/http/route_table.h"
+
+namespace drivers {
+
+/// All routes of a container node's API.
+const http::RouteTable& container_routes();
+
+/// The grant that the request's row requires; empty for a public route.
+std::vector<permit::Need> api_needs(const core::HttpRequest& request);
+
+}  // namespace drivers

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "containers/service/api/api_call.h"
+
+namespace drivers {
+
+// Handlers that report the node's view and status. api_routes.cc describes each.
+
+ports::Task<void> serve_health(ApiCall& call);
+ports::Task<void> serve_readiness(ApiCall& call);
+ports::Task<void> serve_metrics(ApiCall& call);
+
+core::Result<ApiJson> show_node(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_rehearsal(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_stack(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_stack_history(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_config(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_secret(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> show_instance(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> list_instances(const ApiMoment& now, const ApiCall& call);
+core::Result<ApiJson> list_events(const ApiMoment& now, const ApiCall& call);
+
+}  // namespace drivers

@@ -1,0 +1,31 @@
+#include "containers/service/cluster_warnings.h"
+
+#include <set>
+#include <utility>
+
+#include "containers/model/network/node_health.h"
+#include "containers/model/state/timing_warnings.h"
+#include "containers/model/state/voters.h"
+
+namespace drivers {
+
+ports::Task<void> log_cluster_warnings(ContainerService& node,
+                                       std::function<void(const std::string&)> log) {
+  std::set<std::string> logged;
+  for (;;) {
+    const container::StatePtr view = node.view();
+    std::set<std::string> now;
+    if (view->cluster.identity.is_known()) {
+      for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
+      for (auto& warning : voter_warnings(*view)) now.insert(warning);
+      for (auto& warning : network_warnings(*view)) now.insert(warning);
+    }
+    for (const std::string& warning : now) {
+      if (!logged.contains(warning)) log(warning);
+    }
+    logged = std::move(now);
+    co_await node.changed(view->applied);
+  }
+}
+
+}  // namespace drivers

@@ -1,0 +1,108 @@
+#include "containers/service/modules/logs/log_texts.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "containers/service/api/names.h"
+#include "containers/service/modules/node_poll.h"
+
+namespace drivers {
+namespace {
+
+constexpr core::Time kLogTextTimeout = std::chrono::seconds(10);
+
+/// Returns a copy, because the list may change while the log is read.
+std::optional<container::Found> newest_container(const ModuleContext& context,
+                                                 const container::InstanceKey& instance,
+                                                 bool must_have_ended) {
+  std::optional<container::Found> newest;
+  for (const container::Found& found : context.containers()) {
+    if (found.run.instance != instance) continue;
+    if (must_have_ended && found.state != container::Found::State::ended) continue;
+    if (!newest || found.run.epoch > newest->run.epoch) newest = found;
+  }
+  return newest;
+}
+
+}  // namespace
+
+LogTexts::LogTexts(ModuleContext context, ExitLogs& exit_logs)
+    : context_(std::move(context)), exit_logs_(exit_logs) {
+  context_.requests.handle(NodeRequest::log_text, [this](core::NodeId, std::string message) {
+    return local_current(std::move(message));
+  });
+}
+
+LogTexts::Text LogTexts::current(container::InstanceKey instance, std::uint32_t lines,
+                                 bool exited) {
+  const core::NodeId node = context_.service.view()->instances.at(instance).node;
+  if (node == core::NodeId{}) {
+    co_return core::fail(core::Errc::not_found,
+                         text_of(instance) + " has not been placed on a node yet");
+  }
+  std::string message = core::encoded(LogTextRequest{std::move(instance), lines, exited});
+  co_return co_await context_.requests.send(node, NodeRequest::log_text, std::move(message),
+                                            kLogTextTimeout);
+}
+
+LogTexts::Text LogTexts::local_current(std::string message) {
+  CO_TRY(const auto request, core::decoded<LogTextRequest>(message));
+  const std::string id = text_of(request.instance);
+  const auto newest = newest_container(context_, request.instance, false);
+  if (newest && (!request.exited || newest->state == container::Found::State::ended)) {
+    // Unlike ContainerLogs, the engine leaves line endings unchanged.
+    auto text = co_await context_.engine.logs(newest->id, request.lines);
+    // A restart may have removed the container in the meantime.
+    if (text || !request.exited) co_return text;
+  }
+  if (!request.exited) co_return core::fail(core::Errc::not_found, id + " has no container yet");
+  const container::StatePtr view = context_.service.view();
+  if (const auto row = view->instances.find(request.instance); row != view->instances.end()) {
+    const container::Run run{.instance = request.instance, .epoch = row->second.epoch};
+    if (auto saved = exit_logs_.find(run, request.lines)) co_return std::move(*saved);
+  }
+  co_return core::fail(core::Errc::not_found,
+                       "no log of an exited container is available for " + id);
+}
+
+/// Requests the log from every node, because the instance may have moved since.
+LogTexts::Text LogTexts::previous(container::InstanceKey instance, std::uint32_t lines) {
+  const container::StatePtr view = context_.service.view();
+  const PreviousLogRequest request{.instance = std::move(instance), .lines = lines};
+  auto polling = poll_nodes(context_, member_ids(*view), NodeRequest::logs,
+                            core::encoded(LogMessage(request)), kLogTextTimeout);
+  const NodeResponses responses = co_await std::move(polling);
+  std::optional<PreviousLog> newest;
+  std::string problems;
+  for (const auto& [node, response] : responses) {
+    auto log = response.and_then([](const auto& body) { return core::decoded<PreviousLog>(body); });
+    if (log && (!newest || log->epoch > newest->epoch)) newest = std::move(*log);
+    if (log || log.error().code == core::Errc::not_found) continue;
+    problems += fmt::format("; node {}: {}", node_name(*view, node), log.error().context);
+  }
+  if (newest) co_return std::move(newest->text);
+  co_return core::fail(core::Errc::not_found,
+                       fmt::format("no log of a previous container is available for {}{}",
+                                   text_of(request.instance), problems));
+}
+
+ports::Task<core::Result<PreviousLog>> LogTexts::local_previous(PreviousLogRequest request) {
+  const auto ended = newest_container(context_, request.instance, true);
+  if (ended) {
+    const auto log = co_await exit_logs_.read(ended->run, ended->id);
+    if (log) co_return PreviousLog{.epoch = log->run.epoch, .text = log->text(request.lines)};
+    if (log.error().code != core::Errc::not_found) co_return tl::unexpected(log.error());
+  }
+  const SavedLog* last = nullptr;
+  for (const SavedLog& log : exit_logs_.saved()) {
+    if (log.run.instance == request.instance) last = &log;
+  }
+  if (last == nullptr) co_return core::fail(core::Errc::not_found, "no container has ended here");
+  co_return PreviousLog{.epoch = last->run.epoch, .text = last->text(request.lines)};
+}
+
+}  // namespace drivers

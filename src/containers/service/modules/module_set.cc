@@ -1,0 +1,19 @@
+#include "containers/service/modules/module_set.h"
+
+#include "containers/service/modules/drives/drives_module.h"
+#include "containers/service/modules/exec/exec_module.h"
+#include "containers/service/modules/images/images_module.h"
+#include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/run/run_module.h"
+#include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volumes/volumes_module.h"
+
+namespace drivers {
+
+std::vector<Module*> ModuleSet::all() const {
+  std::vector<Module*> modules{exec, logs, stats, images, volumes, drives, run};
+  std::erase(modules, nullptr);
+  return modules;
+}
+
+}  // namespace drivers
