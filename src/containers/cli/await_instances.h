@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 
 namespace app {
 

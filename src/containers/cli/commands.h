@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/cli/command.h"
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 
 namespace app {
 

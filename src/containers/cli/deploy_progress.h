@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/core/time.h"
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 
 namespace app {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 
 namespace app {
 

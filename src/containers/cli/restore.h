@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 #include "containers/model/backup/backup.h"
 
 namespace app {

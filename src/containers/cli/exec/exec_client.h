@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 #include "containers/model/exec/exec_options.h"
 
 namespace app {

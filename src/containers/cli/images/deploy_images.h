@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 #include "containers/model/compose/build_spec.h"
 #include "containers/model/spec/service_spec.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/core/json/json_reader.h"
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 
 namespace app {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "containers/cli/api_client.h"
+#include "base/cli/client/admin_call.h"
 #include "containers/cli/logs/log_reader.h"
 
 namespace app {

@@ -6,53 +6,46 @@
 #include <chrono>
 #include <utility>
 
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
-#include "streams/http/loss/abandon_handler.h"
 
 namespace app {
 namespace {
-
-using LossJson = nlohmann::ordered_json;
 
 constexpr const char* kAbandonObjects = "admin abandon-objects";
 // The node reports its own timeout, which tells that it has changed nothing.
 constexpr std::chrono::seconds kLastPageGrace(5);
 
 struct AbandonObjectsOptions {
-  Endpoints endpoints;
   bool accepts_loss = false;
-  bool is_json = false;
   core::Time timeout{};
 };
 
 /// The sum of the pages that the node has returned.
 struct ObjectLossReport {
   std::uint64_t checked = 0;
-  LossJson objects = LossJson::array();
-  LossJson ranges = LossJson::array();
+  ApiJson objects = ApiJson::array();
+  ApiJson ranges = ApiJson::array();
 };
 
 core::Result<AbandonObjectsOptions> abandon_objects_options(const Flags& flags) {
   AbandonObjectsOptions options;
-  TRY(options.endpoints, endpoints_of(flags, "admin-endpoint"));
   TRY(options.accepts_loss, flags.on("i-accept-loss"));
   if (options.accepts_loss && !flags.is_typed("i-accept-loss")) {
     return flags.refuse("i-accept-loss", "cannot be undone, so it must be given as a flag");
   }
-  TRY(options.is_json, flags.on("json"));
   TRY(options.timeout, flags.seconds("timeout", std::chrono::milliseconds(1)));
   return options;
 }
 
-ports::Task<core::Result<void>> collect_object_losses(ports::asio::any_io_executor executor,
+ports::Task<core::Result<void>> collect_object_losses(const AdminCall& call,
                                                       const AbandonObjectsOptions& options,
                                                       ObjectLossReport& report) {
   using Clock = std::chrono::steady_clock;
   const auto deadline = Clock::now() + options.timeout;
-  for (LossJson from = 0; !from.is_null();) {
+  for (ApiJson from = 0; !from.is_null();) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
     if (left.count() <= 0) {
       co_return core::fail(core::Errc::unavailable,
@@ -60,43 +53,32 @@ ports::Task<core::Result<void>> collect_object_losses(ports::asio::any_io_execut
     }
     adapters::HttpClientOptions limits;
     limits.silence_timeout = std::min<core::Time>(limits.silence_timeout, left + kLastPageGrace);
-    StreamClient client(executor, options.endpoints, limits);
-    AdminQuestion request{.target = std::string(drivers::AbandonHandler::kPath)};
-    request.body["from"] = from;
-    request.body["accept_loss"] = options.accepts_loss;
-    request.body["timeout_ms"] = left.count();
-    auto response = co_await ask_admin(client, std::move(request));
+    AdminClient client(http_channel(call.executor, call.nodes, limits), call.api.name);
+    ApiJson request;
+    request["from"] = from;
+    request["accept_loss"] = options.accepts_loss;
+    request["timeout_ms"] = left.count();
+    auto response = co_await client.post("/admin/abandon-objects", std::move(request));
     if (!response && Clock::now() >= deadline) {
       response.error().context +=
           "; --timeout has ended, so check the node and its object store, and run the command "
           "again";
     }
-    CO_TRY(LossJson page, std::move(response));
-    if (!page.is_object() || !page["checked_objects"].is_number_unsigned()) {
-      co_return core::fail(core::Errc::invalid,
-                           "unexpected response; check that --admin-endpoint is the admin listener "
-                           "of a stream node");
-    }
+    CO_TRY(ApiJson page, std::move(response));
+    if (!page["checked_objects"].is_number_unsigned()) co_return client.unsupported("unexpected response");
     report.checked += page["checked_objects"].get<std::uint64_t>();
-    for (const LossJson& object : page["objects"]) report.objects.push_back(object);
-    for (const LossJson& range : page["ranges"]) report.ranges.push_back(range);
+    for (const ApiJson& object : page["objects"]) report.objects.push_back(object);
+    for (const ApiJson& range : page["ranges"]) report.ranges.push_back(range);
     from = page["next"];
   }
   co_return core::Result<void>{};
-}
-
-ports::Task<int> run_abandon_objects(ports::asio::any_io_executor executor,
-                                     const AbandonObjectsOptions& options,
-                                     ObjectLossReport& report) {
-  const core::Result<void> done = co_await collect_object_losses(executor, options, report);
-  co_return done ? kDone : complain(kAbandonObjects, done.error().context, kFailed);
 }
 
 std::string object_loss_text(const ObjectLossReport& report, bool is_abandoned) {
   std::string text = fmt::format("data objects: {} checked, {} missing or corrupt\n",
                                  report.checked, report.objects.size());
   if (report.objects.empty()) return text;
-  for (const LossJson& object : report.objects) {
+  for (const ApiJson& object : report.objects) {
     if (object.contains("reason")) text += "  " + admin_table(object["reason"]);
   }
   if (report.ranges.empty()) return text + "Only trimmed or deleted records are affected.\n";
@@ -106,26 +88,24 @@ std::string object_loss_text(const ObjectLossReport& report, bool is_abandoned) 
          "there.\nTransactions that are in progress in these streams are aborted entirely.\n";
 }
 
-int admin_abandon_objects(const Invocation& invocation) {
-  const auto options = abandon_objects_options(invocation.flags);
-  if (!options) return complain(kAbandonObjects, options.error());
+AdminTask admin_abandon_objects(AdminCall& call) {
+  CO_TRY(const AbandonObjectsOptions options, abandon_objects_options(call.flags));
   ObjectLossReport report;
-  const int status = run_client([&](const ports::asio::any_io_executor& executor) {
-    return run_abandon_objects(executor, *options, report);
-  });
+  const core::Result<void> done = co_await collect_object_losses(call, options, report);
+  const int status = done ? kDone : complain(kAbandonObjects, done.error().context, kFailed);
   // The pages before a failure have taken effect, so they are printed.
   const bool has_damage = !report.objects.empty();
-  if (status != kDone && !has_damage) return status;
-  const LossJson json{{"complete", status == kDone},
-                      {"abandoned", has_damage && options->accepts_loss},
+  if (status != kDone && !has_damage) co_return status;
+  const ApiJson json{{"complete", status == kDone},
+                      {"abandoned", has_damage && options.accepts_loss},
                       {"checked_objects", report.checked},
                       {"objects", report.objects},
                       {"ranges", report.ranges}};
-  const auto printed = print(options->is_json ? json.dump(2) + "\n"
-                                              : object_loss_text(report, options->accepts_loss));
-  if (!printed) return finish(kAbandonObjects, printed);
-  if (status != kDone || !has_damage || options->accepts_loss) return status;
-  return complain(kAbandonObjects,
+  const auto printed = print(call.json ? json.dump(2) + "\n"
+                                              : object_loss_text(report, options.accepts_loss));
+  if (!printed) co_return finish(kAbandonObjects, printed);
+  if (status != kDone || !has_damage || options.accepts_loss) co_return status;
+  co_return complain(kAbandonObjects,
                   "nothing was changed; restore the objects with `clouduler admin repair`, or "
                   "accept this loss with --i-accept-loss",
                   kUsage);
@@ -147,7 +127,7 @@ CommandSpec abandon_objects_command() {
               "  clouduler admin abandon-objects\n"
               "  # Abandon them, because no backup has them\n"
               "  clouduler admin abandon-objects --i-accept-loss\n",
-          .run = admin_abandon_objects,
+          .run = calls(kStreamAdmin, admin_abandon_objects),
           .details =
               "Try admin repair first. A running node reads every data object, and abandons only "
               "the blocks that the store confirms to be missing or corrupt. The command deletes no "

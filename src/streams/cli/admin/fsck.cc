@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/adapters/files/directory_lock.h"
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
@@ -60,13 +60,11 @@ ports::Task<int> check_directory(ports::asio::any_io_executor executor, ServeOpt
 
 /// The node looks; this shows what it found.
 ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpoint) {
-  StreamClient client(executor, std::move(endpoint));
-  AdminQuestion question{.target = "/admin/fsck", .body = Json::object()};
-  auto told = co_await ask_admin(client, std::move(question));
+  AdminClient client(http_channel(executor, std::move(endpoint)), kStreamAdmin.name);
+  auto told = co_await client.post("/admin/fsck", nullptr);
   while (told && told->value("running", false)) {
     co_await pause_for(kFsckPollPause);
-    AdminQuestion again{.target = "/admin/fsck"};
-    told = co_await ask_admin(client, std::move(again));
+    told = co_await client.get("/admin/fsck");
   }
   if (!told) co_return complain(kFsckCommand, told.error().context, kUsage);
   const std::string failure = told->value("failure", std::string());

@@ -4,7 +4,7 @@
 #include <csignal>
 #include <utility>
 
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "base/ports/concurrency.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"
 #include "streams/model/object/data_object.h"

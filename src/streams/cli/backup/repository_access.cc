@@ -182,7 +182,9 @@ drivers::ObjectTransferOptions RepositoryCall::watched(
 
 int RepositoryCall::print(const nlohmann::ordered_json& json, const std::string& text) const {
   watchdog.stop();
-  return print_backup_result(command, is_json, json, text);
+  if (!is_json) return finish(command, app::print(text));
+  const auto replace_invalid_utf8 = nlohmann::ordered_json::error_handler_t::replace;
+  return finish(command, app::print(json.dump(2, ' ', false, replace_invalid_utf8) + "\n"));
 }
 
 int run_on_repository(const std::string& command, const Flags& flags, RepositoryAccess access,
@@ -240,13 +242,6 @@ nlohmann::ordered_json backup_json(const stream::BackupSummary& backup) {
           {"streams", backup.streams},
           {"bytes", backup.bytes},
           {"partial", backup.is_partial}};
-}
-
-int print_backup_result(const std::string& command, bool is_json,
-                        const nlohmann::ordered_json& json, const std::string& text) {
-  if (!is_json) return finish(command, print(text));
-  const auto replace_invalid_utf8 = nlohmann::ordered_json::error_handler_t::replace;
-  return finish(command, print(json.dump(2, ' ', false, replace_invalid_utf8) + "\n"));
 }
 
 }  // namespace app

@@ -72,8 +72,5 @@ std::uint64_t system_random_number();
 
 nlohmann::ordered_json backup_json(const stream::BackupSummary& backup);
 
-/// Prints `json` or `text` to stdout, and returns the command's exit status.
-int print_backup_result(const std::string& command, bool is_json,
-                        const nlohmann::ordered_json& json, const std::string& text);
 
 }  // namespace app

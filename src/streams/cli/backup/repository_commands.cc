@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_loop.h"
 #include "base/core/encoding/duration.h"
@@ -71,14 +71,13 @@ std::string recorded_backups_text(Json body) {
   return text;
 }
 
-ports::Task<int> list_recorded_backups(ports::asio::any_io_executor executor, Endpoints nodes,
-                                       bool is_json) {
-  StreamClient client(executor, std::move(nodes));
-  AdminQuestion question{.target = "/admin/backups"};
-  const auto body = co_await ask_admin(client, std::move(question));
-  if (!body) co_return complain(kListBackupsCommand, body.error());
-  const std::string text = body->is_object() ? recorded_backups_text(*body) : admin_table(*body);
-  co_return print_backup_result(kListBackupsCommand, is_json, *body, text);
+AdminTask list_recorded_backups(AdminCall& call) {
+  CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(0)));
+  const Watchdog watchdog(call.command, timeout);
+  const auto body = co_await call.client.get("/admin/backups");
+  if (body) co_return call.show(*body, recorded_backups_text(*body));
+  if (body.error().status == 0) co_return complain(call.command, body.error());
+  co_return tl::unexpected(body.error());
 }
 
 int run_list_backups(const Invocation& invocation) {
@@ -86,15 +85,7 @@ int run_list_backups(const Invocation& invocation) {
   if (flags.is_set("from")) {
     return run_on_repository(kListBackupsCommand, flags, RepositoryAccess::read, list_repository);
   }
-  const auto is_json = flags.on("json");
-  if (!is_json) return complain(kListBackupsCommand, is_json.error());
-  const auto nodes = endpoints_of(flags, "admin-endpoint");
-  if (!nodes) return complain(kListBackupsCommand, nodes.error());
-  const auto timeout = flags.seconds("timeout", core::Time(0));
-  if (!timeout) return complain(kListBackupsCommand, timeout.error());
-  Watchdog watchdog(kListBackupsCommand, *timeout);
-  return run_client(
-      [&](auto executor) { return list_recorded_backups(executor, *nodes, *is_json); });
+  return run_admin(invocation, admin_options(invocation, kStreamAdmin), list_recorded_backups);
 }
 
 int print_verification(const drivers::BackupVerification& result, const RepositoryCall& call) {

@@ -9,12 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "base/cli/client/admin_client.h"
+#include "base/cli/client/admin_call.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/cleaner/compaction_client.h"
+#include "base/cli/wait_flags.h"
 
 namespace app {
 namespace {
@@ -29,17 +30,19 @@ constexpr std::chrono::milliseconds kLongestCompactPoll(500);
 constexpr std::chrono::seconds kLongestAdminOutage(60);
 
 struct CompactOptions {
-  Endpoints endpoints;
   std::vector<std::string> topics;  // Empty: all whose cleanup.policy includes compact.
   bool enables = false;
   bool shows_status = false;
   bool waits = true;
-  bool is_json = false;
   core::Time timeout{};
 };
 
 tl::unexpected<core::Error> about_topic(const std::string& topic, const core::Error& error) {
   return core::fail(error.code, fmt::format("{}: {}", topic, error.context));
+}
+
+bool is_admin_outage(const core::Error& error) {
+  return error.status == 0 ? error.code != core::Errc::conflict : error.status >= 500;
 }
 
 template <class Item>
@@ -52,9 +55,9 @@ std::string json_list_text(const std::vector<Item>& items) {
 /// One invocation of the command.
 class CompactSession {
  public:
-  CompactSession(const ports::asio::any_io_executor& executor, CompactOptions options)
-      : options_(std::move(options)),
-        client_(executor, options_.endpoints),
+  CompactSession(AdminCall& call, CompactOptions options)
+      : call_(call), options_(std::move(options)),
+        client_(call.client),
         deadline_(CompactClock::now() + options_.timeout) {}
 
   /// Returns the exit status.
@@ -62,7 +65,7 @@ class CompactSession {
     CO_TRY(const std::vector<TopicCompaction> topics, co_await statuses());
     if (topics.empty()) tell("no topic has compact in its cleanup.policy\n");
     if (options_.shows_status) {
-      const std::string text = options_.is_json ? json_list_text(topics) : compaction_text(topics);
+      const std::string text = call_.json ? json_list_text(topics) : compaction_text(topics);
       co_return finish(kCompactCommand, print(text));
     }
     CO_TRY(std::vector<CompactionRun> runs, plan_runs(topics));
@@ -132,9 +135,9 @@ class CompactSession {
       if (one.result == "failed") {
         status = complain(kCompactCommand, one.before.topic + ": " + one.error, kFailed);
       }
-      if (printed && !options_.is_json) printed = print(compaction_text(one));
+      if (printed && !call_.json) printed = print(compaction_text(one));
     }
-    if (options_.is_json) printed = print(json_list_text(runs));
+    if (call_.json) printed = print(json_list_text(runs));
     co_return std::max(status, finish(kCompactCommand, printed));
   }
 
@@ -158,7 +161,8 @@ class CompactSession {
           fmt::format("{} of {} partitions remain", unfinished, now.partitions.size());
       if (CompactClock::now() >= deadline_) co_return timed_out(state);
       if (pause == kLongestCompactPoll) {
-        progress(topic, now.warnings.empty() ? state : state + "; " + now.warnings.front());
+        const std::string warning = now.warnings.empty() ? "" : "; " + now.warnings.front();
+ call_.progress(fmt::format("{}: {}{}", topic, state, warning));
       }
       co_await pause_for(pause);
     }
@@ -168,14 +172,14 @@ class CompactSession {
     for (;;) {
       auto status = co_await client_.status(topic);
       if (status) reached_at_ = CompactClock::now();
-      if (status || status.error().code != core::Errc::unavailable) co_return status;
+      if (status || !is_admin_outage(status.error())) co_return status;
       const std::string& why = status.error().context;
       if (CompactClock::now() >= deadline_) co_return timed_out(why);
       if (!reached_at_) reached_at_ = CompactClock::now();
       if (CompactClock::now() - *reached_at_ >= kLongestAdminOutage) {
         co_return core::fail(core::Errc::unavailable, why + "; the request stays in effect");
       }
-      progress(topic, why + "; retrying");
+      call_.progress(fmt::format("{}: {}; retrying", topic, why));
       co_await pause_for(kLongestCompactPoll);
     }
   }
@@ -187,25 +191,12 @@ class CompactSession {
                                   state));
   }
 
-  /// Writes a line to stderr, unless it repeats the previous line.
-  void progress(const std::string& topic, const std::string& state) {
-    std::string line = fmt::format("{}: {}\n", topic, state);
-    if (line != last_progress_) tell("{}", line);
-    last_progress_ = std::move(line);
-  }
-
+  AdminCall& call_;
   CompactOptions options_;
   CompactionClient client_;
   CompactClock::time_point deadline_;
   std::optional<CompactClock::time_point> reached_at_;  // The last response while waiting.
-  std::string last_progress_;
 };
-
-ports::Task<int> run_compact(ports::asio::any_io_executor executor, CompactOptions options) {
-  CompactSession session(executor, std::move(options));
-  const core::Result<int> status = co_await session.run();
-  co_return status ? *status : complain(kCompactCommand, status.error().context, kFailed);
-}
 
 core::Result<void> check_compact_flags(const Flags& flags, const CompactOptions& options) {
   // The other topic commands would go to that cluster, and this one to the local node.
@@ -230,31 +221,26 @@ core::Result<void> check_compact_flags(const Flags& flags, const CompactOptions&
   return {};
 }
 
-core::Result<CompactOptions> compact_options(const Invocation& invocation) {
-  const Flags& flags = invocation.flags;
+core::Result<CompactOptions> compact_options(const AdminCall& call) {
+  const Flags& flags = call.flags;
   CompactOptions options;
-  TRY(options.endpoints, endpoints_of(flags, "admin-endpoint"));
-  for (const std::string& topic : invocation.arguments) {
+  for (const std::string& topic : call.arguments) {
     if (topic.empty()) return core::fail(core::Errc::invalid, "a topic name must not be empty");
     if (std::ranges::count(options.topics, topic) == 0) options.topics.push_back(topic);
   }
   TRY(options.enables, flags.on("enable"));
   TRY(options.shows_status, flags.on("status"));
-  TRY(const bool returns_at_once, flags.on("no-wait"));
-  options.waits = !returns_at_once;
-  TRY(options.is_json, flags.on("json"));
+  TRY(options.waits, should_wait(flags));
   TRY(options.timeout, flags.seconds("timeout", core::Time(0)));
   TRY_VOID(check_compact_flags(flags, options));
   return options;
 }
 
-int topic_compact(const Invocation& invocation) {
-  const auto options = compact_options(invocation);
-  if (!options) return complain(kCompactCommand, options.error());
-  const auto watchdog = Watchdog::for_whole_run(kCompactCommand, options->timeout);
-  return run_client([&options](const ports::asio::any_io_executor& executor) {
-    return run_compact(executor, *options);
-  });
+AdminTask topic_compact(AdminCall& call) {
+  CO_TRY(CompactOptions options, compact_options(call));
+  const auto watchdog = Watchdog::for_whole_run(kCompactCommand, options.timeout);
+  CompactSession session(call, std::move(options));
+  co_return co_await session.run();
 }
 
 }  // namespace
@@ -264,16 +250,15 @@ CommandSpec topic_compact_command() {
       .path = kCompactCommand,
       .summary = "Compact topics by key now, or show their compaction state",
       .arguments = {"TOPIC...?"},
-      .flags = admin_flags({
+      .flags = admin_flags(with_waiting({true, "CLOUDULER_NO_WAIT"}, "the compaction has finished", {
           {"all", "", "", "Select all topics whose cleanup.policy includes compact"},
           {"status", "", "", "Show the state of each partition, and change nothing"},
           {"enable", "", "",
            "Allow the compaction of topics from before format level 9; this removes their "
            "superseded records permanently and cannot be undone"},
-          {"no-wait", "", "", "Request the compaction and exit without waiting for it"},
           {"timeout", "SECONDS", "3600", "Maximum time to wait until the compaction has finished"},
           hidden({"kafka-endpoint", "HOST:PORT", "", "Not used; set --admin-endpoint instead"}),
-      }),
+      })),
       .examples =
           "  # Keep only the newest record of each key in users, and show the bytes saved\n"
           "  clouduler topic compact users\n"
@@ -281,7 +266,7 @@ CommandSpec topic_compact_command() {
           "  clouduler topic compact --status\n"
           "  # After an upgrade, start compacting the topics that existed before it\n"
           "  clouduler topic compact --enable --all\n",
-      .run = topic_compact,
+      .run = calls({drivers::kStreamAdminName, kFailed}, topic_compact),
       .details =
           "Nodes compact topics automatically. This command starts a run regardless of segment.ms "
           "and min.cleanable.dirty.ratio, but it leaves the records that min.compaction.lag.ms, an "

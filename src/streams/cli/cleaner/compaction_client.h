@@ -1,22 +1,19 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "base/cli/client/stream_client.h"
+#include "base/cli/client/admin_call.h"
 #include "streams/cli/cleaner/compaction_report.h"
 
 namespace app {
 
-/// Calls the compaction routes of a node's admin listener. `unavailable` means that the call may
-/// succeed later; the other errors are refusals.
+/// Calls the compaction routes of a node's admin listener.
 class CompactionClient {
  public:
-  CompactionClient(const ports::asio::any_io_executor& executor, const Endpoints& endpoints)
-      : client_(executor, endpoints) {}
+  explicit CompactionClient(AdminClient& client) : client_(client) {}
 
   /// The names of all topics whose cleanup.policy includes compact.
   ports::Task<core::Result<std::vector<std::string>>> topics();
@@ -31,10 +28,7 @@ class CompactionClient {
   ports::Task<core::Result<std::uint64_t>> request(std::string topic);
 
  private:
-  /// Sends a GET if `body` is empty, and otherwise a POST.
-  ports::Task<core::Result<nlohmann::ordered_json>> call(std::string target, std::string body);
-
-  StreamClient client_;
+  AdminClient& client_;
 };
 
 }  // namespace app

@@ -3,11 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/core/encoding/crc32c.h"
-#include "base/core/json/json_reader.h"
 #include "streams/model/backup/backup_rules.h"
 
 namespace drivers {
@@ -18,29 +15,19 @@ namespace {
 
 /// Far below the 30 s after which a node ends a backup without requests.
 constexpr core::Time kMaxBackupPollPause = std::chrono::seconds(5);
-constexpr std::size_t kMaxShownResponseBytes = 300;
 
-core::Error backup_route_error(const ports::AdminResponse& response) {
-  const auto body = core::json_or_null<nlohmann::ordered_json>(response.body);
-  const bool has_message = body.contains("message") && body["message"].is_string();
-  std::string text = has_message ? body["message"].get<std::string>()
-                                 : fmt::format("status {} {}", response.status,
-                                               response.body.substr(0, kMaxShownResponseBytes));
+core::Error backup_route_error(const AdminClient& client, core::Error error) {
   // Nodes of earlier releases return 410 for this reason too.
-  if (text.ends_with(stream::kBackupSuperseded)) {
+  if (error.context.ends_with(stream::kBackupSuperseded)) {
     return {
         Errc::conflict,
         fmt::format("this backup has stopped because {}; the newer one reuses the copied objects",
                     stream::kBackupSuperseded)};
   }
-  if (response.status == 410) return {Errc::fenced, text};
-  if (response.status == 503 || response.status == 429) return {Errc::unavailable, text};
-  if (body.contains("error") && body["error"] == "corrupt") return {Errc::corrupt, text};
-  if (response.status == 404 || response.status == 405) {
-    text +=
-        "; check that --admin-endpoint is the admin listener of a node that supports this command";
-  }
-  return {Errc::conflict, fmt::format("the node returned {}: {}", response.status, text)};
+  if (error.status == 404) return client.unsupported(error.problem()).value();
+  const bool is_refusal = error.status != 503 && error.status != 429 && error.code != Errc::fenced && error.code != Errc::corrupt;
+  if (!is_refusal) return error;
+  return {Errc::conflict, fmt::format("the node returned {}: {}", error.status, error.context)};
 }
 
 }  // namespace
@@ -57,19 +44,11 @@ core::Time backup_poll_pause(core::Time waited, core::Time least) {
 ports::Task<core::Result<std::string>> BackupRoutes::post(std::string route, std::string body,
                                                           bool is_binary) {
   ports::AdminRequest request{"/admin/backups/" + route, std::move(body), is_binary};
-  auto response = co_await node_->post(std::move(request));
-  if (!response) {
-    // A malformed response is no evidence of lost data.
-    if (response.error().code == Errc::corrupt) response.error().code = Errc::unknown;
-    co_return tl::unexpected(response.error());
-  }
-  last_status_ = response->status;
-  if (response->status != 200) co_return tl::unexpected(backup_route_error(*response));
-  if (!response->checksum.empty() &&
-      response->checksum != std::to_string(core::crc32c(response->body))) {
-    co_return core::fail(Errc::unavailable, "a response was corrupted in transit");
-  }
-  co_return std::move(response->body);
+  auto response = co_await client_.send(std::move(request));
+  if (response || response.error().status == 0) co_return response;
+  core::Error error = backup_route_error(client_, response.error());
+  error.status = response.error().status;
+  co_return tl::unexpected(std::move(error));
 }
 
 }  // namespace drivers

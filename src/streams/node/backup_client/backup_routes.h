@@ -8,7 +8,7 @@
 #include "base/core/random.h"
 #include "streams/node/repository/repository.h"
 #include "streams/node/repository/transfer.h"
-#include "streams/ports/admin_channel.h"
+#include "base/drivers/admin/admin_client.h"
 
 namespace drivers {
 
@@ -37,18 +37,16 @@ core::Time backup_poll_pause(core::Time waited, core::Time least);
 /// refuses the request, and a retry will not help.
 class BackupRoutes {
  public:
-  explicit BackupRoutes(std::shared_ptr<ports::AdminChannel> node) : node_(std::move(node)) {}
+  explicit BackupRoutes(std::shared_ptr<ports::AdminChannel> node) : client_(std::move(node), kStreamAdminName) {}
 
   /// Returns the body of a successful response. `route` is the path after /admin/backups/.
   ports::Task<core::Result<std::string>> post(std::string route, std::string body,
                                               bool is_binary = false);
 
-  /// The status of the last response; 0 if the node has never responded.
-  unsigned last_status() const { return last_status_; }
+  const AdminClient& client() const { return client_; }
 
  private:
-  std::shared_ptr<ports::AdminChannel> node_;
-  unsigned last_status_ = 0;
+  AdminClient client_;
 };
 
 }  // namespace drivers

@@ -23,11 +23,6 @@ constexpr core::Time kBackupRenewInterval = std::chrono::seconds(2);
 constexpr core::Time kBackupRequestPause = std::chrono::milliseconds(250);
 constexpr int kBackupRequestTries = 8;
 
-std::uint64_t status_number(const nlohmann::ordered_json& status, const char* name) {
-  const auto found = status.find(name);
-  return found != status.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
 }  // namespace
 
 Task<core::Result<std::string>> BackupSession::post(std::string action, Json body) {
@@ -38,7 +33,7 @@ Task<core::Result<std::string>> BackupSession::post(std::string action, Json bod
     auto response = co_await routes_.post(route, text);
     if (response) co_return response;
     const Errc code = response.error().code;
-    if (routes_.last_status() == 409 && code == Errc::conflict) refusal_ = response.error();
+    if (response.error().status == 409 && code == Errc::conflict) refusal_ = response.error();
     const bool may_pass = code == Errc::unavailable || code == Errc::unknown;
     if (!may_pass || tries == kBackupRequestTries) co_return response;
     co_await setup_.timers.sleep_until(setup_.timers.now() + kBackupRequestPause);
@@ -58,8 +53,8 @@ Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut(core::Time d
     if (!status.is_object()) co_return core::fail(Errc::conflict, "the response is not JSON");
     if (status["state"] == "ready") co_return status;
     const core::Time now = timers.now();
-    if (status_number(status, "uploads") > uploads) {
-      uploads = status_number(status, "uploads");
+    if (json_field::number(status, "uploads") > uploads) {
+      uploads = json_field::number(status, "uploads");
       deadline = std::max(deadline, now + setup_.timeout);
       setup_.on_progress();
     }
@@ -89,12 +84,8 @@ Task<core::Result<BackupInput>> BackupSession::begin(std::string location, std::
   const std::string route = "begin";
   const std::string text = request.dump(-1, ' ', false, Json::error_handler_t::replace);
   CO_TRY(const std::string response, co_await routes_.post(route, text));
-  backup_ = status_number(core::json_or_null<Json>(response), "backup");
-  if (backup_ == 0) {
-    co_return core::fail(Errc::conflict,
-                         "the response is not a backup's status; check that --admin-endpoint is "
-                         "the node's admin listener");
-  }
+  backup_ = json_field::number(core::json_or_null<Json>(response), "backup");
+  if (backup_ == 0) co_return routes_.client().unsupported("the response is not a backup's status");
   CO_TRY(Json status, co_await wait_for_cut(deadline));
   const auto executor = co_await ports::asio::this_coro::executor;
   ports::spawn(executor, keep_renewing(shared_from_this()));
@@ -104,9 +95,9 @@ Task<core::Result<BackupInput>> BackupSession::begin(std::string location, std::
       co_return core::fail(Errc::conflict, "the backup's status is malformed");
     input.truncated.push_back(id.get<core::StreamId>());
   }
-  input.began_ms = static_cast<core::WallMs>(status_number(status, "began_at_ms"));
+  input.began_ms = static_cast<core::WallMs>(json_field::number(status, "began_at_ms"));
   const std::string action = "snapshot";
-  for (std::uint64_t part = 0; part < status_number(status, "snapshot_parts"); ++part) {
+  for (std::uint64_t part = 0; part < json_field::number(status, "snapshot_parts"); ++part) {
     const Json which = {{"part", part}};
     CO_TRY(std::string bytes, co_await post(action, which));
     input.snapshot.push_back(std::move(bytes));

@@ -32,7 +32,7 @@ class BackupSession : public std::enable_shared_from_this<BackupSession> {
   ports::Task<core::Result<void>> end(std::optional<stream::BackupSummary> completed);
 
   /// Whether the node has responded to any request.
-  bool has_reached_node() const { return routes_.last_status() != 0; }
+  bool has_reached_node() const { return routes_.client().has_reached_node(); }
 
  private:
   using Json = nlohmann::ordered_json;

@@ -68,7 +68,7 @@ class RepairClient {
     std::string reported;
     for (;;) {
       auto response = co_await step();
-      has_reached_node_ = has_reached_node_ || routes_.last_status() != 0;
+      has_reached_node_ = has_reached_node_ || routes_.client().has_reached_node();
       if (response) setup_.on_progress();
       if (response || !is_worth_retrying(response.error())) co_return response;
       const core::Time waited = setup_.timers.now() - began;
@@ -150,7 +150,7 @@ class RepairClient {
     if (bytes.empty()) co_return core::Result<void>();
     const Step step = [&] { return send(order, bytes); };
     auto response = co_await retry(step);
-    if (!response && routes_.last_status() == 400) response.error().code = Errc::corrupt;
+    if (!response && response.error().status == 400) response.error().code = Errc::corrupt;
     CO_TRY_VOID(response);
     const stream::RepairTarget before = *damage;
     CO_TRY(damage, core::decoded<Damage>(*response));

@@ -165,7 +165,7 @@ class BackupClient::Channel final : public ports::AdminChannel {
  public:
   Channel(BackupClient& client, StreamNode& node) : client_(client), node_(node) {}
 
-  ports::Task<core::Result<ports::AdminResponse>> post(ports::AdminRequest request) override {
+  ports::Task<core::Result<ports::AdminResponse>> send(ports::AdminRequest request) override {
     return client_.call<ports::AdminResponse>(node_, [request](Coordinator& coordinator) {
       return serve_backup_route(coordinator, request);
     });

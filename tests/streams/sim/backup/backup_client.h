@@ -8,7 +8,7 @@
 
 #include "sim/streams/stream_node.h"
 #include "streams/node/backup/backup_coordinator.h"
-#include "streams/ports/admin_channel.h"
+#include "base/ports/admin_channel.h"
 
 namespace sim {
 

@@ -4,6 +4,7 @@
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
+#include "base/http/http_message.h"
 
 namespace ports {
 
@@ -11,6 +12,7 @@ struct AdminRequest {
   std::string target;
   std::string body;
   bool is_binary = false;  // False: the body is JSON.
+  core::HttpMethod method = core::HttpMethod::post;
 };
 
 struct AdminResponse {
@@ -19,7 +21,7 @@ struct AdminResponse {
   std::string checksum{};  // The header Clouduler-Crc32c, if any.
 };
 
-/// Sends POST requests to the admin listener of one node. Calls may overlap.
+/// Sends requests to the admin API of either service. Calls may overlap.
 class AdminChannel {
  public:
   AdminChannel() = default;
@@ -28,7 +30,7 @@ class AdminChannel {
   virtual ~AdminChannel() = default;
 
   /// unavailable: the request was not sent. unknown: the node may have received it.
-  virtual Task<core::Result<AdminResponse>> post(AdminRequest request) = 0;
+  virtual Task<core::Result<AdminResponse>> send(AdminRequest request) = 0;
 };
 
 }  // namespace ports

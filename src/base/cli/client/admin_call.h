@@ -1,0 +1,92 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/cli/client/stream_client.h"
+#include "base/cli/command.h"
+#include "base/drivers/admin/admin_client.h"
+
+namespace app {
+
+using drivers::AdminClient;
+using drivers::ApiJson;
+namespace json_field = drivers::json_field;
+
+/// The conventions of the commands that use one admin API.
+struct AdminApi {
+  drivers::AdminApiName name;
+  int rejected_status;  // The exit status after the node has rejected a request as invalid.
+};
+constexpr AdminApi kStreamAdmin{{drivers::kStreamAdminName.flag, drivers::kStreamAdminName.listener, true}, kFailed};
+constexpr AdminApi kContainerApi{drivers::kContainerApiName, kUsage};
+
+/// A command's own flags, with --json, those of with_connection(), and the URL flag: admin_flags()
+/// adds that of kStreamAdmin, and api_flags() that of kContainerApi.
+std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own = {});
+std::vector<FlagSpec> api_flags(std::vector<FlagSpec> own = {});
+
+/// Uses the nodes in turn, as StreamClient does. Each concurrent request has its own connection.
+std::shared_ptr<ports::AdminChannel> http_channel(ports::asio::any_io_executor executor, Endpoints nodes, adapters::HttpClientOptions options = {});
+
+struct AdminOptions {
+  std::string command;
+  AdminApi api{};
+  Endpoints nodes;
+  bool json = false;
+};
+
+/// Call it only once, because it may read the access token from stdin.
+core::Result<AdminOptions> admin_options(const Invocation& invocation, const AdminApi& api);
+
+using ResponseText = std::function<std::string(const ApiJson&)>;
+
+/// One run of a command that uses an admin API.
+class AdminCall : public AdminOptions {
+ public:
+  AdminCall(const Invocation& invocation, AdminOptions options, ports::asio::any_io_executor loop);
+
+  /// Prints the response with --json, and otherwise the text. Returns the exit status.
+  int show(const ApiJson& response, const std::string& text) const;
+  int show(const ApiJson& response, const ResponseText& text) const;
+
+  /// Writes a line to stderr, unless it repeats the previous line.
+  void progress(std::string line);
+
+  const std::vector<std::string>& arguments;
+  const Flags& flags;
+  const ports::asio::any_io_executor executor;
+  AdminClient client;
+
+ private:
+  std::string last_progress_;
+};
+
+/// The body of a command. It returns the exit status, or an error for run_admin() to print.
+using AdminTask = ports::Task<core::Result<int>>;
+using AdminWork = std::function<AdminTask(AdminCall&)>;
+
+int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& options, const AdminWork& work);
+
+/// The CommandSpec::run of a command with this body.
+std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work);
+
+struct ApiRequest {
+  core::HttpMethod method = core::HttpMethod::get;
+  std::string target;
+  ApiJson body{};
+};
+
+/// Runs a command that sends one request and prints the response.
+int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request, const ResponseText& text);
+
+/// The CommandSpec::run of a command that always sends the same request.
+std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request, ResponseText text);
+
+/// A line for each of a response's `warnings`.
+std::string warnings_text(const ApiJson& response);
+
+}  // namespace app
