@@ -54,7 +54,7 @@ const std::vector<GroupSpec>& groups() {
       {"registry", "Manage the registry logins of a container cluster",
        "  # List the logins\n"
        "  clouduler registry ls\n"},
-      {"cluster", "Rebalance the instances of a container cluster",
+      {"cluster", "Show the status of a container cluster, and rebalance its instances",
        "  # Show which instances would move, then ask for confirmation\n"
        "  clouduler cluster rebalance\n"},
       {"config", "Manage configuration files for stacks",
@@ -97,10 +97,11 @@ std::vector<CommandSpec> all_commands() {
     commands.push_back(command);
   }
   for (const auto& group :
-       {node_commands(), stack_commands(), service_commands(), instance_commands(),
-        stack_config_commands(), release_commands(), run_commands(), exec_commands(),
-        log_commands(), stats_commands(), volume_commands(), drive_commands(), registry_commands(),
-        network_commands(), file_commands(), backup_commands(), settings_commands()}) {
+       {node_commands(), stack_commands(), service_commands(), status_commands(),
+        instance_commands(), stack_config_commands(), release_commands(), run_commands(),
+        exec_commands(), log_commands(), stats_commands(), volume_commands(), drive_commands(),
+        registry_commands(), network_commands(), file_commands(), backup_commands(),
+        settings_commands()}) {
     commands.insert(commands.end(), group.begin(), group.end());
   }
   commands.push_back(doctor_command());

@@ -23,7 +23,7 @@ std::string without_password(std::string text) {
 }  // namespace
 
 FlagSpec timeout_flag(std::string fallback, std::string help) {
-  FlagSpec flag{"timeout", "SECONDS", std::move(fallback), std::move(help)};
+  FlagSpec flag{"timeout", "DURATION", std::move(fallback), std::move(help)};
   flag.old_name = "patience";
   return flag;
 }

@@ -42,7 +42,7 @@ FlagSpec yes_flag(std::string help);
 /// typed, including its commas. The flag's variable holds a single value.
 FlagSpec repeatable(FlagSpec flag);
 
-/// `--timeout SECONDS`, for the commands that first had it as `--patience`.
+/// `--timeout DURATION`, for the commands that first had it as `--patience`.
 FlagSpec timeout_flag(std::string fallback, std::string help);
 
 /// The same flag, omitted from help and completion.

@@ -23,7 +23,7 @@ constexpr int kLogLines = 20;
 // Replicas usually fail alike, so more logs would only repeat these.
 constexpr std::size_t kMaxLogs = 3;
 
-Task<void> print_log(ApiClient& client, Failure failure) {
+Task<void> print_log(AdminClient& client, Failure failure) {
   const std::string target =
       fmt::format("/v1/instances/{}/logs?lines={}", escaped(failure.id), kLogLines);
   const bool exited = failure.logs == Failure::Logs::exited;
@@ -40,7 +40,7 @@ Task<void> print_log(ApiClient& client, Failure failure) {
   }
 }
 
-Task<void> print_failures(ApiClient& client, std::vector<Failure> failures) {
+Task<void> print_failures(AdminClient& client, std::vector<Failure> failures) {
   std::size_t logs = 0;
   for (const Failure& failure : failures) {
     tell("{} {}\n", failure.id, failure.reason);
@@ -51,13 +51,7 @@ Task<void> print_failures(ApiClient& client, std::vector<Failure> failures) {
 
 }  // namespace
 
-Result<std::optional<core::Time>> wait_timeout(const Flags& flags) {
-  TRY(const bool waits, flags.on("wait"));
-  TRY(const core::Time timeout, flags.seconds("timeout", core::Time(0)));
-  return waits ? std::optional(timeout) : std::nullopt;
-}
-
-Task<Result<ApiJson>> await_up(ApiClient& client, InstanceWait wait) {
+Task<Result<ApiJson>> await_up(AdminClient& client, InstanceWait wait) {
   DeployProgress progress(wait.version);
   for (;;) {
     auto response = co_await client.get(wait.target);
@@ -81,7 +75,7 @@ Task<Result<ApiJson>> await_up(ApiClient& client, InstanceWait wait) {
   }
 }
 
-Task<Result<void>> await_stopped(ApiClient& client, InstanceWait wait) {
+Task<Result<void>> await_stopped(AdminClient& client, InstanceWait wait) {
   for (;;) {
     const auto response = co_await client.get(wait.target);
     const Result<ApiJson> selected = response.and_then(wait.select);

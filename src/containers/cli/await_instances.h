@@ -2,10 +2,10 @@
 
 #include <chrono>
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "base/cli/client/admin_call.h"
+#include "base/cli/wait_flags.h"
 
 namespace app {
 
@@ -20,14 +20,11 @@ struct InstanceWait {
   std::uint64_t version = 0;    // Of the awaited change: a later automatic rollback fails the wait.
 };
 
-/// The value of `--timeout` if `--wait` is given, otherwise none.
-core::Result<std::optional<core::Time>> wait_timeout(const Flags& flags);
-
 /// Waits until the instances are up, and prints their progress on stderr. If one cannot come up,
 /// prints the reason and its last log lines, and fails. Returns the last response.
-ports::Task<core::Result<ApiJson>> await_up(ApiClient& client, InstanceWait wait);
+ports::Task<core::Result<ApiJson>> await_up(AdminClient& client, InstanceWait wait);
 
 /// Waits until `leaving` is empty, which means that those containers have stopped.
-ports::Task<core::Result<void>> await_stopped(ApiClient& client, InstanceWait wait);
+ports::Task<core::Result<void>> await_stopped(AdminClient& client, InstanceWait wait);
 
 }  // namespace app

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/cli/client/admin_table.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "containers/adapters/git/git_worker.h"
 #include "containers/adapters/identity/recovery_key.h"
@@ -22,32 +21,22 @@ constexpr const char* kTarget = "/v1/backup";
 // -------------------------------------------------------------------------
 
 /// The word is printed once the cluster has its other half, and is nowhere else.
-ports::Task<int> run_create(ports::asio::any_io_executor executor, ApiWish wish,
-                            std::string secret) {
-  ApiClient client(std::move(executor), wish.nodes);
-  ApiJson body{{"public_key", adapters::recovery_public_key(secret)}};
-  auto answer = co_await client.change(HttpMethod::put, "/v1/recovery-key", std::move(body));
-  if (!answer) co_return complain(wish.command, answer.error());
+AdminTask create_key(AdminCall& call) {
+  std::string secret = adapters::make_recovery_secret();
+  if (call.flags.is_set("recovery-key-file")) {
+    CO_TRY(secret, read_recovery_secret(call.flags.text("recovery-key-file")));
+  }
+  const ApiJson body{{"public_key", adapters::recovery_public_key(secret)}};
+  CO_TRY(ApiJson answer, co_await call.client.change(HttpMethod::put, "/v1/recovery-key", body));
   const std::string word = adapters::recovery_word(secret);
-  (*answer)["recovery_key"] = word;
-  const int status = show(wish, *answer, [&](const ApiJson&) { return word + "\n"; });
+  answer["recovery_key"] = word;
+  const int status = call.show(answer, word + "\n");
   if (status == kDone) {
     tell(
         "Store this recovery key outside the cluster. It decrypts every secret in the backup and "
         "will not be shown again.\n");
   }
   co_return status;
-}
-
-int create_key(const Invocation& invocation) {
-  const std::string command = "recovery-key create";
-  const auto wish = api_wish(command, invocation.flags);
-  if (!wish) return complain(command, wish.error());
-  const bool is_known = invocation.flags.is_set("recovery-key-file");
-  const auto secret = is_known ? read_recovery_secret(invocation.flags.text("recovery-key-file"))
-                               : adapters::make_recovery_secret();
-  if (!secret) return complain(command, secret.error());
-  return run_client([&](auto executor) { return run_create(executor, *wish, *secret); });
 }
 
 CommandSpec create_key_command() {
@@ -59,7 +48,7 @@ CommandSpec create_key_command() {
           .examples =
               "  # Create a recovery key and save it to a file\n"
               "  clouduler recovery-key create > recovery-key\n",
-          .run = create_key,
+          .run = calls(kContainerApi, create_key),
           .details =
               "Run this command against a voter. The key is printed only once, so store it outside "
               "the cluster. If you create another key, the new key decrypts later backups and the "
@@ -68,10 +57,6 @@ CommandSpec create_key_command() {
 
 // ---- backup
 // --------------------------------------------------------------------------------------
-
-std::string status_text(const ApiJson& answer) {
-  return admin_table(answer);
-}
 
 core::Result<ApiJson> backup_body(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
@@ -105,9 +90,9 @@ CommandSpec backup_set_command() {
           [command](const Invocation& invocation) {
             const auto body = backup_body(invocation);
             if (!body) return complain(command, body.error());
-            return ask_api(invocation, command,
-                           {.method = HttpMethod::put, .target = kTarget, .body = *body},
-                           status_text);
+            return show_response(invocation, kContainerApi,
+                                 {.method = HttpMethod::put, .target = kTarget, .body = *body},
+                                 admin_table);
           },
       .details =
           "The cluster needs a recovery key first. The leader writes the backup, so a local path "
@@ -116,31 +101,27 @@ CommandSpec backup_set_command() {
 }
 
 CommandSpec simple_command(const std::string& name, const std::string& summary,
-                           const std::string& examples, const ApiQuestion& question) {
+                           const std::string& examples, const ApiRequest& question) {
   const std::string command = "backup " + name;
   return {.path = command,
           .summary = summary,
           .arguments = {},
           .flags = api_flags(),
           .examples = examples,
-          .run = [command, question](const Invocation& invocation) {
-            return ask_api(invocation, command, question, status_text);
-          }};
+          .run = shows(kContainerApi, question, admin_table)};
 }
 
 /// Succeeds only if the repository has the cluster's current state.
-ports::Task<int> run_now(ports::asio::any_io_executor executor, ApiWish wish) {
-  ApiClient client(std::move(executor), wish.nodes);
-  const auto answer = co_await client.change(HttpMethod::post, "/v1/backup/now", nullptr);
-  if (!answer) co_return complain(wish.command, answer.error());
-  const int status = show(wish, *answer, status_text);
-  const bool is_checked = answer->value("checked", true);
-  if (status != kDone || (is_checked && (*answer)["state"] == "saved")) co_return status;
-  const ApiJson& problem = (*answer)["problem"];
+AdminTask run_now(AdminCall& call) {
+  CO_TRY(ApiJson answer, co_await call.client.post("/v1/backup/now", nullptr));
+  const int status = call.show(answer, admin_table);
+  const bool is_checked = answer.value("checked", true);
+  if (status != kDone || (is_checked && answer["state"] == "saved")) co_return status;
+  const ApiJson& problem = answer["problem"];
   const std::string why = problem.is_string()
                               ? "the backup failed: " + problem.get<std::string>()
                               : "the backup has not finished; see `clouduler backup status`";
-  co_return complain(wish.command, why, kFailed);
+  co_return complain(call.command, why, kFailed);
 }
 
 CommandSpec now_command() {
@@ -152,11 +133,7 @@ CommandSpec now_command() {
           .examples =
               "  # Back up before maintenance; the exit status is 1 if the backup fails\n"
               "  clouduler backup now\n",
-          .run = [command](const Invocation& invocation) {
-            const auto wish = api_wish(command, invocation.flags);
-            if (!wish) return complain(command, wish.error());
-            return run_client([&](auto executor) { return run_now(executor, *wish); });
-          }};
+          .run = calls(kContainerApi, run_now)};
 }
 
 int run_worker(const Invocation&) {

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "base/cli/command.h"
 #include "base/cli/client/admin_call.h"
+#include "base/cli/command.h"
 
 namespace app {
 
@@ -16,6 +16,7 @@ CommandSpec mark_drive_command();
 CommandSpec emergency_command();
 CommandSpec rotate_keys_command();
 std::vector<CommandSpec> node_commands();
+std::vector<CommandSpec> status_commands();  // cluster status, events and service ps
 std::vector<CommandSpec> stack_commands();
 std::vector<CommandSpec> instance_commands();
 std::vector<CommandSpec> service_commands();
@@ -40,6 +41,10 @@ CommandSpec stack_check_command();
 
 /// What the daemon starts as a process of its own: git_worker_command().
 constexpr const char* kGitWorker = "git-worker";
+
+/// The responses of /v1/nodes and /v1/stacks as tables.
+std::string stack_table(const ApiJson& answer);
+std::string node_table(const ApiJson& answer);
 
 /// The answer of /v1/instances for people.
 std::string instance_table(const ApiJson& answer);

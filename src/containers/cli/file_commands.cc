@@ -41,14 +41,14 @@ CommandSpec put_command(const std::string& kind, bool is_new) {
             if (!text) return complain(command, text.error());
             std::string coded;
             core::append_base64(*text, coded);
-            return ask_api(invocation, command,
-                           {.method = is_new ? HttpMethod::post : HttpMethod::put,
-                            .target = file_target(kind, name),
-                            .body = {{"base64", std::move(coded)}}},
-                           [&](const ApiJson& answer) {
-                             return fmt::format("{} {} is at version {}\n", kind, name,
-                                                answer["version"].get<std::uint64_t>());
-                           });
+            return show_response(invocation, kContainerApi,
+                                 {.method = is_new ? HttpMethod::post : HttpMethod::put,
+                                  .target = file_target(kind, name),
+                                  .body = {{"base64", std::move(coded)}}},
+                                 [&](const ApiJson& answer) {
+                                   return fmt::format("{} {} is at version {}\n", kind, name,
+                                                      answer["version"].get<std::uint64_t>());
+                                 });
           }};
 }
 
@@ -61,8 +61,8 @@ CommandSpec ls_command(const std::string& kind) {
                                   "  clouduler {0} ls\n",
                                   kind),
           .run = [kind](const Invocation& invocation) {
-            return ask_api(
-                invocation, kind + " ls", {.target = fmt::format("/v1/{}s", kind)},
+            return show_response(
+                invocation, kContainerApi, {.target = fmt::format("/v1/{}s", kind)},
                 [&](const ApiJson& answer) {
                   return table_of(answer[kind + "s"], {"name", "version", "changed_at", "used_by"});
                 });
@@ -80,8 +80,8 @@ CommandSpec inspect_command(const std::string& kind) {
                                   "  clouduler {0} inspect site\n",
                                   kind),
           .run = [kind, is_secret](const Invocation& invocation) {
-            return ask_api(
-                invocation, kind + " inspect",
+            return show_response(
+                invocation, kContainerApi,
                 {.target = file_target(kind, invocation.arguments.at(0))},
                 [&](const ApiJson& answer) {
                   if (is_secret) return admin_table(answer);
@@ -100,8 +100,8 @@ CommandSpec rm_command(const std::string& kind) {
                                   kind),
           .run = [kind](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
-            return ask_api(
-                invocation, kind + " rm",
+            return show_response(
+                invocation, kContainerApi,
                 {.method = HttpMethod::remove, .target = file_target(kind, name)},
                 [&](const ApiJson&) { return fmt::format("{} {} is removed\n", kind, name); });
           }};

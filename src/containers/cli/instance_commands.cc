@@ -7,7 +7,6 @@
 
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/core/encoding/duration.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
@@ -59,84 +58,58 @@ ApiJson with_short_cells(ApiJson instances) {
   return instances;
 }
 
-struct MoveWish {
-  ApiWish wish;
-  std::string id;
-  ApiJson body;
-  bool waits = false;
-  core::Time patience{};
-};
-
 /// Until it is up where it was sent.
-ports::Task<core::Result<ApiJson>> await_move(ApiClient& client, MoveWish moving) {
+ports::Task<core::Result<ApiJson>> await_move(AdminClient& client, const std::string& id,
+                                              const std::string& to, const WaitOptions& options) {
   InstanceWait wait;
-  wait.target = instance_target(moving.id);
-  wait.select = [to = moving.body["to"]](const ApiJson& instance) -> core::Result<ApiJson> {
+  wait.target = instance_target(id);
+  wait.select = [to](const ApiJson& instance) -> core::Result<ApiJson> {
     const ApiJson& node = instance["node"];
     if (node.is_null() || node == to) return ApiJson{{"instances", ApiJson::array({instance})}};
     return core::fail(core::Errc::conflict,
                       fmt::format("the instance was placed on node {}, because node {} does not "
                                   "meet its constraints, ports or reservations",
-                                  node.get<std::string>(), to.get<std::string>()));
+                                  node.get<std::string>(), to));
   };
-  wait.deadline = std::chrono::steady_clock::now() + moving.patience;
+  wait.deadline = options.deadline();
   wait.timeout_message =
       "--timeout expired before the instance was up; the move continues in the background";
   return await_up(client, std::move(wait));
 }
 
-ports::Task<int> run_move(ports::asio::any_io_executor executor, MoveWish moving) {
-  ApiClient client(std::move(executor), moving.wish.nodes);
-  auto answer = co_await client.change(core::HttpMethod::post, instance_target(moving.id) + "/move",
-                                       moving.body);
-  if (answer && moving.waits) answer = co_await await_move(client, moving);
-  if (!answer) co_return complain(moving.wish.command, answer.error());
-  const std::string done =
-      fmt::format("{} {} {}\n", moving.id, moving.waits ? "runs on" : "is moving to",
-                  moving.body["to"].get<std::string>());
-  co_return show(moving.wish, *answer, [&](const ApiJson&) { return done; });
-}
-
-int move(const Invocation& invocation) {
-  const std::string command = "instance move";
-  const Flags& flags = invocation.flags;
-  const auto wish = api_wish(command, flags);
-  const auto leaves = flags.on("leave-volumes");
-  const auto waits = flags.on("wait");
-  const auto patience = flags.seconds("timeout", core::Time(0));
-  for (const core::Error* error :
-       {wish ? nullptr : &wish.error(), leaves ? nullptr : &leaves.error(),
-        waits ? nullptr : &waits.error(), patience ? nullptr : &patience.error()}) {
-    if (error != nullptr) return complain(command, *error);
+AdminTask move_instance(AdminCall& call) {
+  CO_TRY(const bool leaves, call.flags.on("leave-volumes"));
+  CO_TRY(const WaitOptions wait, wait_options(call.flags));
+  if (!call.flags.is_set("to")) {
+    co_return core::fail(core::Errc::invalid,
+                         "--to is required: specify the node to move the instance to");
   }
-  if (!flags.is_set("to")) {
-    return complain(command, "--to is required: specify the node to move the instance to", kUsage);
-  }
-  const MoveWish moving{.wish = *wish,
-                        .id = invocation.arguments.at(0),
-                        .body = {{"to", flags.text("to")}, {"leave_volumes", *leaves}},
-                        .waits = *waits,
-                        .patience = *patience};
-  return run_client([&](auto executor) { return run_move(executor, moving); });
+  const std::string& id = call.arguments.at(0);
+  const std::string& to = call.flags.text("to");
+  const ApiJson body{{"to", to}, {"leave_volumes", leaves}};
+  CO_TRY(const ApiJson moving, co_await call.client.post(instance_target(id) + "/move", body));
+  if (!wait.waits) co_return call.show(moving, fmt::format("{} is moving to {}\n", id, to));
+  CO_TRY(const ApiJson moved, co_await await_move(call.client, id, to, wait));
+  co_return call.show(moved, fmt::format("{} runs on {}\n", id, to));
 }
 
 CommandSpec move_command() {
-  return {
-      .path = "instance move",
-      .summary = "Move an instance to another node",
-      .arguments = {"ID"},
-      .flags = api_flags({{"to", "NODE", "", "Name of the destination node (required)"},
-                          {"leave-volumes", "", "",
-                           "Start with empty volumes and leave the existing data on the old node"},
-                          {"wait", "", "", "Wait until the instance is up on the destination node"},
-                          timeout_flag("300", "Maximum time in seconds that --wait waits")}),
-      .examples =
-          "  # Move an instance to node b and wait until it is up\n"
-          "  clouduler instance move shop.db.1 --to b --wait\n",
-      .run = move,
-      .details =
-          "Instances do not move back automatically when a failed node returns. Use this "
-          "command to move them back."};
+  return {.path = "instance move",
+          .summary = "Move an instance to another node",
+          .arguments = {"ID"},
+          .flags = api_flags(with_waiting(
+              kWaitsOnRequest, "the instance is up on the destination node",
+              {{"to", "NODE", "", "Name of the destination node (required)"},
+               {"leave-volumes", "", "",
+                "Start with empty volumes and leave the existing data on the old node"},
+               timeout_flag("5m", "Maximum time that --wait waits")})),
+          .examples =
+              "  # Move an instance to node b and wait until it is up\n"
+              "  clouduler instance move shop.db.1 --to b --wait\n",
+          .run = calls(kContainerApi, move_instance),
+          .details =
+              "Instances do not move back automatically when a failed node returns. Use this "
+              "command to move them back."};
 }
 
 CommandSpec instance_ls_command() {
@@ -152,8 +125,8 @@ CommandSpec instance_ls_command() {
           .run = [](const Invocation& invocation) {
             const std::string& stack = invocation.flags.text("stack");
             const std::string query = stack.empty() ? "" : "?stack=" + escaped(stack);
-            return ask_api(invocation, "instance ls", {.target = "/v1/instances" + query},
-                           instance_table);
+            return show_response(invocation, kContainerApi, {.target = "/v1/instances" + query},
+                                 instance_table);
           }};
 }
 

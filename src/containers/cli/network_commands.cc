@@ -12,12 +12,11 @@ namespace app {
 namespace {
 
 /// Sends a request about the member of the collection `request.target` that the argument names.
-int request_named(const Invocation& invocation, const std::string& command, ApiQuestion request,
-                  std::function<std::string(const ApiJson&)> to_text) {
+int request_named(const Invocation& invocation, ApiRequest request, const ResponseText& to_text) {
   const std::string& name = invocation.arguments.at(0);
-  if (name.empty()) return complain(command, "the name must not be empty", kUsage);
+  if (name.empty()) return complain(invocation.command, "the name must not be empty", kUsage);
   request.target += "/" + escaped(name);
-  return ask_api(invocation, command, std::move(request), std::move(to_text));
+  return show_response(invocation, kContainerApi, request, to_text);
 }
 
 CommandSpec network_status_command() {
@@ -28,10 +27,7 @@ CommandSpec network_status_command() {
           .examples =
               "  # Find out why a node gets no instances that use the cluster network\n"
               "  clouduler network status\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "network status", {.target = "/v1/network"},
-                           network_status_text);
-          }};
+          .run = shows(kContainerApi, {.target = "/v1/network"}, network_status_text)};
 }
 
 CommandSpec network_ls_command() {
@@ -42,9 +38,7 @@ CommandSpec network_ls_command() {
           .examples =
               "  # List the networks with their subnets and stacks\n"
               "  clouduler network ls\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "network ls", {.target = "/v1/networks"}, networks_text);
-          }};
+          .run = shows(kContainerApi, {.target = "/v1/networks"}, networks_text)};
 }
 
 CommandSpec network_inspect_command() {
@@ -56,15 +50,14 @@ CommandSpec network_inspect_command() {
               "  # Show the default network of stack shop\n"
               "  clouduler network inspect shop_default\n",
           .run = [](const Invocation& invocation) {
-            return request_named(invocation, "network inspect", {.target = "/v1/networks"},
-                                 network_text);
+            return request_named(invocation, {.target = "/v1/networks"}, network_text);
           }};
 }
 
 int create_network(const Invocation& invocation) {
   const auto is_internal = invocation.flags.on("internal");
   if (!is_internal) return complain("network create", is_internal.error());
-  return request_named(invocation, "network create",
+  return request_named(invocation,
                        {.method = core::HttpMethod::put,
                         .target = "/v1/networks",
                         .body = {{"internal", *is_internal}}},
@@ -98,12 +91,11 @@ CommandSpec network_rm_command() {
               "  # Remove the network named edge\n"
               "  clouduler network rm edge\n",
           .run = [](const Invocation& invocation) {
-            return request_named(invocation, "network rm",
-                                 {.method = core::HttpMethod::remove, .target = "/v1/networks"},
-                                 [](const ApiJson& response) {
-                                   return fmt::format("network {} was removed\n",
-                                                      response.value("removed", ""));
-                                 });
+            return request_named(
+                invocation, {.method = core::HttpMethod::remove, .target = "/v1/networks"},
+                [](const ApiJson& response) {
+                  return fmt::format("network {} was removed\n", response.value("removed", ""));
+                });
           }};
 }
 
@@ -158,11 +150,7 @@ std::vector<CommandSpec> service_commands() {
            .flags = api_flags(),
            .examples = "  # List the services of all stacks\n"
                        "  clouduler service ls\n",
-           .run =
-               [](const Invocation& invocation) {
-                 return ask_api(invocation, "service ls", {.target = "/v1/services"},
-                                services_text);
-               }},
+           .run = shows(kContainerApi, {.target = "/v1/services"}, services_text)},
           {.path = "service inspect",
            .summary = "Show a service's names, addresses, ports and backends",
            .arguments = {"ID"},
@@ -171,8 +159,7 @@ std::vector<CommandSpec> service_commands() {
                        "  clouduler service inspect shop.web\n",
            .run =
                [](const Invocation& invocation) {
-                 return request_named(invocation, "service inspect", {.target = "/v1/services"},
-                                      service_text);
+                 return request_named(invocation, {.target = "/v1/services"}, service_text);
                },
            .details = "ID has the form STACK.SERVICE."}};
 }

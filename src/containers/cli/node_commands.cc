@@ -5,7 +5,6 @@
 
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
@@ -19,12 +18,6 @@ std::string node_target(const std::string& name) {
   return "/v1/nodes/" + escaped(name);
 }
 
-std::string node_table(const ApiJson& answer) {
-  return table_of(answer["nodes"], {"name", "role", "reachable", "availability", "fenced", "leader",
-                                    "instance_count", "last_probe", "problem"}) +
-         warnings_text(answer);
-}
-
 CommandSpec node_ls_command() {
   return {.path = "node ls",
           .summary = "List the cluster's nodes with their status and any problem",
@@ -35,9 +28,7 @@ CommandSpec node_ls_command() {
               "  clouduler node ls\n"
               "  # Print only the node names\n"
               "  clouduler node ls --json | jq -r '.nodes[].name'\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "node ls", {.target = "/v1/nodes"}, node_table);
-          }};
+          .run = shows(kContainerApi, {.target = "/v1/nodes"}, node_table)};
 }
 
 CommandSpec node_inspect_command() {
@@ -49,8 +40,8 @@ CommandSpec node_inspect_command() {
               "  # Show the details of node a\n"
               "  clouduler node inspect a\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "node inspect",
-                           {.target = node_target(invocation.arguments.at(0))}, admin_table);
+            return show_response(invocation, kContainerApi,
+                                 {.target = node_target(invocation.arguments.at(0))}, admin_table);
           }};
 }
 
@@ -63,13 +54,14 @@ CommandSpec change_command(const std::string& verb, std::string summary, ApiJson
           .arguments = {"NAME"},
           .flags = api_flags(),
           .examples = std::move(examples),
-          .run = [command, body, done](const Invocation& invocation) {
+          .run = [body, done](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
-            return ask_api(invocation, command,
-                           {.method = HttpMethod::put, .target = node_target(name), .body = body},
-                           [&](const ApiJson& answer) {
-                             return fmt::format("{} {}\n{}", name, done, warnings_text(answer));
-                           });
+            return show_response(
+                invocation, kContainerApi,
+                {.method = HttpMethod::put, .target = node_target(name), .body = body},
+                [&](const ApiJson& answer) {
+                  return fmt::format("{} {}\n{}", name, done, warnings_text(answer));
+                });
           }};
 }
 
@@ -90,42 +82,25 @@ ApiJson select_drained(const ApiJson& all, const std::string& node, const ApiJso
   return selected;
 }
 
-/// `timeout`: how long to wait for the node to be empty; none: do not wait.
-ports::Task<int> run_drain(ports::asio::any_io_executor executor, ApiWish wish, std::string name,
-                           std::optional<core::Time> timeout) {
-  ApiClient client(std::move(executor), wish.nodes);
+AdminTask drain(AdminCall& call) {
+  CO_TRY(const WaitOptions options, wait_options(call.flags));
+  const std::string& name = call.arguments.at(0);
   const ApiJson body{{"availability", "drained"}};
-  const auto answer = co_await client.change(HttpMethod::put, node_target(name), body);
-  if (!answer) co_return complain(wish.command, answer.error());
-  std::string done = name + " is draining\n" + warnings_text(*answer);
-  if (timeout) {
-    tell("{}", warnings_text(*answer));
-    InstanceWait wait;
-    wait.target = "/v1/instances";
-    wait.select = [name, moving = answer->value("moving", ApiJson::array())](const ApiJson& all) {
-      return core::Result<ApiJson>(select_drained(all, name, moving));
-    };
-    wait.deadline = std::chrono::steady_clock::now() + *timeout;
-    wait.timeout_message =
-        "--timeout expired before the node was empty; the drain continues in the background";
-    const auto moved = co_await await_up(client, wait);
-    if (!moved) co_return complain(wish.command, moved.error());
-    const auto stopped = co_await await_stopped(client, wait);
-    if (!stopped) co_return complain(wish.command, stopped.error());
-    done = name + " is drained\n";
-  }
-  co_return show(wish, *answer, [&](const ApiJson&) { return done; });
-}
-
-int drain(const Invocation& invocation) {
-  const std::string command = "node drain";
-  const auto wish = api_wish(command, invocation.flags);
-  if (!wish) return complain(command, wish.error());
-  const auto timeout = wait_timeout(invocation.flags);
-  if (!timeout) return complain(command, timeout.error());
-  return run_client([&](auto executor) {
-    return run_drain(executor, *wish, invocation.arguments.at(0), *timeout);
-  });
+  CO_TRY(const ApiJson answer,
+         co_await call.client.change(HttpMethod::put, node_target(name), body));
+  if (!options.waits) co_return call.show(answer, name + " is draining\n" + warnings_text(answer));
+  tell("{}", warnings_text(answer));
+  InstanceWait wait;
+  wait.target = "/v1/instances";
+  wait.select = [name, moving = answer.value("moving", ApiJson::array())](const ApiJson& all) {
+    return core::Result<ApiJson>(select_drained(all, name, moving));
+  };
+  wait.deadline = options.deadline();
+  wait.timeout_message =
+      "--timeout expired before the node was empty; the drain continues in the background";
+  CO_TRY_VOID(co_await await_up(call.client, wait));
+  CO_TRY_VOID(co_await await_stopped(call.client, wait));
+  co_return call.show(answer, name + " is drained\n");
 }
 
 CommandSpec drain_command() {
@@ -133,12 +108,12 @@ CommandSpec drain_command() {
           .summary = "Move a node's instances to other nodes, one replica at a time",
           .arguments = {"NAME"},
           .flags = api_flags(
-              {{"wait", "", "", "Wait until the node is empty and the moved instances are up"},
-               {"timeout", "SECONDS", "600", "Maximum time in seconds that --wait waits"}}),
+              with_waiting(kWaitsOnRequest, "the node is empty and the moved instances are up",
+                           {{"timeout", "DURATION", "10m", "Maximum time that --wait waits"}})),
           .examples =
               "  # Drain node b before maintenance\n"
               "  clouduler node drain b --wait\n",
-          .run = drain,
+          .run = calls(kContainerApi, drain),
           .details =
               "The command prints a warning for each instance that no other node can run. To use "
               "the node again, run `clouduler node activate`."};
@@ -156,14 +131,14 @@ CommandSpec node_rm_command() {
               "  clouduler node rm d\n",
           .run = [](const Invocation& invocation) {
             const std::string name = invocation.arguments.at(0);
-            return ask_api(invocation, "node rm",
-                           {.method = HttpMethod::remove, .target = node_target(name)},
-                           [&](const ApiJson& answer) {
-                             return fmt::format(
-                                 "{} was removed from the cluster\n"
-                                 "{}",
-                                 name, warnings_text(answer));
-                           });
+            return show_response(invocation, kContainerApi,
+                                 {.method = HttpMethod::remove, .target = node_target(name)},
+                                 [&](const ApiJson& answer) {
+                                   return fmt::format(
+                                       "{} was removed from the cluster\n"
+                                       "{}",
+                                       name, warnings_text(answer));
+                                 });
           }};
 }
 
@@ -180,8 +155,8 @@ CommandSpec confirm_down_command() {
               [](const Invocation& invocation) {
                 const std::string name = invocation.arguments.at(0);
                 const ApiJson body{{"confirm", invocation.flags.text("confirm")}};
-                return ask_api(
-                    invocation, "node confirm-down",
+                return show_response(
+                    invocation, kContainerApi,
                     {.method = HttpMethod::post,
                      .target = node_target(name) + "/confirm-down",
                      .body = body},
@@ -213,8 +188,8 @@ CommandSpec token_command() {
           .run = [](const Invocation& invocation) {
             const ApiJson body{{"role", invocation.flags.text("role")},
                                {"ttl", invocation.flags.text("ttl")}};
-            return ask_api(
-                invocation, "node token",
+            return show_response(
+                invocation, kContainerApi,
                 {.method = HttpMethod::post, .target = "/v1/tokens", .body = body},
                 [](const ApiJson& answer) { return answer["token"].get<std::string>() + "\n"; });
           }};
@@ -229,8 +204,8 @@ CommandSpec tokens_command() {
               "  # Show the ID, role and expiry time of each join token\n"
               "  clouduler node tokens\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(
-                invocation, "node tokens", {.target = "/v1/tokens"}, [](const ApiJson& answer) {
+            return show_response(
+                invocation, kContainerApi, {.target = "/v1/tokens"}, [](const ApiJson& answer) {
                   return table_of(answer["tokens"], {"id", "role", "expires_at", "expired"});
                 });
           }};
@@ -246,8 +221,8 @@ CommandSpec revoke_command() {
               "  clouduler node revoke-token ID\n",
           .run = [](const Invocation& invocation) {
             const std::string target = "/v1/tokens/" + escaped(invocation.arguments.at(0));
-            return ask_api(
-                invocation, "node revoke-token", {.method = HttpMethod::remove, .target = target},
+            return show_response(
+                invocation, kContainerApi, {.method = HttpMethod::remove, .target = target},
                 [](const ApiJson&) { return std::string("the join token is revoked\n"); });
           }};
 }
@@ -262,14 +237,15 @@ CommandSpec finalize_upgrade_command() {
               "  clouduler node finalize-upgrade\n",
           .run =
               [](const Invocation& invocation) {
-                return ask_api(invocation, "node finalize-upgrade",
-                               {.method = HttpMethod::post,
-                                .target = "/v1/cluster/finalize-upgrade",
-                                .body = ApiJson::object()},
-                               [](const ApiJson& answer) {
-                                 return fmt::format("the command log now uses format {}\n",
-                                                    answer["format_level"].get<std::uint32_t>());
-                               });
+                return show_response(invocation, kContainerApi,
+                                     {.method = HttpMethod::post,
+                                      .target = "/v1/cluster/finalize-upgrade",
+                                      .body = ApiJson::object()},
+                                     [](const ApiJson& answer) {
+                                       return fmt::format(
+                                           "the command log now uses format {}\n",
+                                           answer["format_level"].get<std::uint32_t>());
+                                     });
               },
           .details =
               "Earlier releases cannot read the new format, so you cannot downgrade a node "
@@ -277,6 +253,12 @@ CommandSpec finalize_upgrade_command() {
 }
 
 }  // namespace
+
+std::string node_table(const ApiJson& answer) {
+  return table_of(answer["nodes"], {"name", "role", "reachable", "availability", "fenced", "leader",
+                                    "instance_count", "last_probe", "problem"}) +
+         warnings_text(answer);
+}
 
 std::vector<CommandSpec> node_commands() {
   return {

@@ -8,14 +8,16 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/printable.h"
+#include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "containers/adapters/git/git_branch.h"
+#include "containers/adapters/git/text_patch.h"
 #include "containers/adapters/identity/recovery_key.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/git_flags.h"
 #include "containers/cli/recovery.h"
-#include "containers/cli/restore.h"
 #include "containers/model/backup/backup_url.h"
+#include "containers/service/restore/cluster_restorer.h"
 
 namespace app {
 namespace {
@@ -24,16 +26,6 @@ namespace fs = std::filesystem;
 using core::Errc;
 
 constexpr const char* kRestoreCommand = "restore";
-
-struct RestoreWish {
-  ApiWish wish;
-  std::vector<RestoreStep> steps;
-  bool is_dry = false;
-  bool is_agreed = false;
-};
-
-// ---- what the backup has
-// -------------------------------------------------------------------------
 
 /// A folder of our own, gone with its owner.
 class TemporaryFolder {
@@ -55,13 +47,13 @@ class TemporaryFolder {
   std::string path_;
 };
 
-core::Result<ports::GitBranch> branch_of(const Invocation& invocation) {
-  TRY(GitAccess access, git_access(invocation.flags));
-  std::string url = invocation.arguments.at(0);
+core::Result<ports::GitBranch> branch_of(const AdminCall& call) {
+  TRY(GitAccess access, git_access(call.flags));
+  std::string url = call.arguments.at(0);
   std::error_code error;
   if (fs::is_directory(url, error)) url = fs::absolute(url).lexically_normal().string();
   TRY(const container::RemoteKind kind, container::check_backup_url(url));
-  const std::string& name = invocation.flags.text("branch");
+  const std::string& name = call.flags.text("branch");
   TRY_VOID(container::check_branch_name(name));
   if (kind == container::RemoteKind::ssh && access.host_key.empty()) {
     return core::fail(Errc::invalid,
@@ -75,14 +67,14 @@ core::Result<ports::GitBranch> branch_of(const Invocation& invocation) {
                           .host_key = std::move(access.host_key)};
 }
 
-core::Result<container::Backup> fetch_backup(const Invocation& invocation) {
-  TRY(const ports::GitBranch branch, branch_of(invocation));
+core::Result<container::Backup> fetch_backup(const AdminCall& call) {
+  TRY(const ports::GitBranch branch, branch_of(call));
   const TemporaryFolder folder;
   if (folder.path().empty()) {
     return core::fail(Errc::unavailable, "cannot create a temporary directory in " +
                                              fs::temp_directory_path().string());
   }
-  const adapters::GitQuery query{.path = {}, .commit = invocation.flags.text("commit")};
+  const adapters::GitQuery query{.path = {}, .commit = call.flags.text("commit")};
   TRY(const auto commit, adapters::read_branch(folder.path(), branch, query));
   if (!commit) {
     return core::fail(Errc::not_found, fmt::format("{} has no branch {}", branch.url, branch.name));
@@ -91,9 +83,9 @@ core::Result<container::Backup> fetch_backup(const Invocation& invocation) {
 }
 
 /// With all its secrets open, or an error: nothing is restored of a backup that does not open.
-core::Result<container::Backup> read_source(const Invocation& invocation) {
-  TRY(container::Backup backup, fetch_backup(invocation));
-  TRY(const std::string secret, read_recovery_secret(invocation.flags.text("recovery-key-file")));
+core::Result<container::Backup> read_source(const AdminCall& call) {
+  TRY(container::Backup backup, fetch_backup(call));
+  TRY(const std::string secret, read_recovery_secret(call.flags.text("recovery-key-file")));
   const auto key = adapters::open_with_recovery_key(secret, backup.sealing_key);
   if (!key) {
     return core::fail(
@@ -104,58 +96,27 @@ core::Result<container::Backup> read_source(const Invocation& invocation) {
   return open_backup(std::move(backup), container::SecretBox(*key));
 }
 
-// ---- what becomes of it
-// --------------------------------------------------------------------------
-
-ports::Task<core::Result<void>> check_quorum(ApiClient& client) {
-  CO_TRY(const ApiJson answer, co_await client.get("/v1/nodes"));
-  for (const ApiJson& node : answer["nodes"]) {
-    if (node.value("leader", false)) co_return core::Result<void>();
-  }
-  co_return core::fail(Errc::unavailable,
-                       "cannot restore because the cluster has no quorum. If a majority of the "
-                       "voters is permanently lost, run `clouduler emergency` first");
-}
-
-ports::Task<core::Result<void>> restore(ApiClient& client, RestoreWish& wish) {
-  if (!wish.is_dry) CO_TRY_VOID(co_await check_quorum(client));
-  CO_TRY_VOID(co_await compare(client, wish.steps));
-  const std::string found =
-      wish.wish.json ? steps_json(wish.steps).dump(2) + "\n" : describe(wish.steps);
+AdminTask restore(AdminCall& call) {
+  CO_TRY(const bool is_dry, call.flags.on("dry-run"));
+  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const container::Backup backup, read_source(call));
+  const std::vector<std::string> stacks = call.flags.list("stack");
+  CO_TRY(auto steps, drivers::restore_steps(backup, {stacks.begin(), stacks.end()}));
+  drivers::ClusterRestorer restorer(call.client, adapters::text_patch,
+                                    [](const std::string& line) { tell("{}\n", line); });
+  if (!is_dry) CO_TRY_VOID(co_await restorer.check_quorum());
+  CO_TRY_VOID(co_await restorer.compare(steps));
+  const std::string found = call.json ? steps_json(steps).dump(2) + "\n" : describe(steps);
   CO_TRY_VOID(print(printable(found)));
-  if (wish.is_dry || !changes_anything(wish.steps)) co_return core::Result<void>();
-  if (!wish.is_agreed) {
+  if (is_dry || !changes_anything(steps)) co_return kDone;
+  if (!is_confirmed) {
     CO_TRY(const bool agrees, ask_consent("Apply these changes to the cluster?"));
     if (!agrees) {
       co_return core::fail(Errc::conflict, "the restore was cancelled; nothing was changed");
     }
   }
-  CO_TRY_VOID(co_await take(client, wish.steps));
-  co_return core::Result<void>();
-}
-
-ports::Task<int> run_restore(ports::asio::any_io_executor executor, RestoreWish wish) {
-  ApiClient client(std::move(executor), wish.wish.nodes);
-  const auto done = co_await restore(client, wish);
-  co_return done ? kDone : complain(kRestoreCommand, done.error());
-}
-
-core::Result<RestoreWish> restore_wish(const Invocation& invocation) {
-  const Flags& flags = invocation.flags;
-  RestoreWish wish;
-  TRY(wish.wish, api_wish(kRestoreCommand, flags));
-  TRY(wish.is_dry, flags.on("dry-run"));
-  TRY(wish.is_agreed, flags.on("yes"));
-  TRY(const container::Backup backup, read_source(invocation));
-  const std::vector<std::string> stacks = flags.list("stack");
-  TRY(wish.steps, restore_steps(backup, {stacks.begin(), stacks.end()}));
-  return wish;
-}
-
-int run(const Invocation& invocation) {
-  const auto wish = restore_wish(invocation);
-  if (!wish) return complain(kRestoreCommand, wish.error());
-  return run_client([&](auto executor) { return run_restore(executor, *wish); });
+  CO_TRY_VOID(co_await restorer.apply(steps));
+  co_return kDone;
 }
 
 }  // namespace
@@ -175,13 +136,13 @@ CommandSpec restore_command() {
                 .help = "Restore only this stack and the configs and secrets that it uses",
                 .repeats = true},
                {"dry-run", "", "", "Show the changes without applying them"},
-               {"yes", "", "", "Apply the changes without asking for confirmation"}})),
+               yes_flag("Apply the changes without asking for confirmation")})),
           .examples =
               "  # Compare the backup with the cluster without changing anything\n"
               "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
               "  # Restore one stack\n"
               "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n",
-          .run = run,
+          .run = calls(kContainerApi, restore),
           .details =
               "Items that are not in the backup are left unchanged. The backup does not include "
               "cluster membership. You can safely repeat an interrupted restore. See "

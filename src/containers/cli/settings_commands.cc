@@ -86,9 +86,7 @@ CommandSpec get_command() {
           .examples =
               "  # Show all settings\n"
               "  clouduler settings get\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "settings get", {.target = "/v1/settings"}, settings_text);
-          }};
+          .run = shows(kContainerApi, {.target = "/v1/settings"}, settings_text)};
 }
 
 CommandSpec set_command() {
@@ -107,14 +105,14 @@ CommandSpec set_command() {
               [](const Invocation& invocation) {
                 const auto change = change_of(invocation.arguments);
                 if (!change) return complain("settings set", change.error());
-                return ask_api(invocation, "settings set",
-                               {.method = core::HttpMethod::put,
-                                .target = "/v1/settings/" + change->group,
-                                .body = change->body},
-                               [&](const ApiJson& answer) {
-                                 return group_text(change->group, answer) + notes_text(answer) +
-                                        warnings_text(answer);
-                               });
+                return show_response(invocation, kContainerApi,
+                                     {.method = core::HttpMethod::put,
+                                      .target = "/v1/settings/" + change->group,
+                                      .body = change->body},
+                                     [&](const ApiJson& answer) {
+                                       return group_text(change->group, answer) +
+                                              notes_text(answer) + warnings_text(answer);
+                                     });
               },
           .details =
               "Each SETTING is NAME=VALUE; a single one may also be given as NAME VALUE. "

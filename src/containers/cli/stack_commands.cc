@@ -10,11 +10,11 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
-#include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/compose_folder.h"
 #include "containers/cli/images/deploy_images.h"
 #include "containers/cli/releases/dry_run_text.h"
+#include "containers/cli/releases/release_wait.h"
 #include "containers/service/api/deploy_request.h"
 
 namespace app {
@@ -38,18 +38,17 @@ void say(const std::string& text) {
 }
 
 struct DeployWish {
-  ApiWish wish;
+  AdminOptions wish;
   std::string name;
   ApiJson body;
   std::set<std::string> told;  // What was said against the file before it was sent.
-  bool is_detached = false;
-  core::Time patience{};
+  WaitOptions wait;
   std::optional<DeployImages> images;
   bool is_dry_run = false;
 };
 
 /// Sends the stack, and repeats the request while nodes are pulling its images.
-ports::Task<core::Result<ApiJson>> submit(ApiClient& client, DeployWish deploying,
+ports::Task<core::Result<ApiJson>> submit(AdminClient& client, DeployWish deploying,
                                           Clock::time_point deadline) {
   const auto say_once = [&deploying](const std::string& line) {
     if (deploying.told.insert(line).second) say(line + "\n");
@@ -88,7 +87,7 @@ InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
 }
 
 /// Builds nothing: the node reports that a service with `build` restarts if its image changes.
-ports::Task<int> run_dry_deploy(ApiClient& client, DeployWish deploying) {
+AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
   deploying.body["dry_run"] = true;
   deploying.body["unbuilt"] = ApiJson::array();
   const bool builds_all = deploying.images->flags.on("build").value_or(false);
@@ -97,38 +96,26 @@ ports::Task<int> run_dry_deploy(ApiClient& client, DeployWish deploying) {
     deploying.body["unbuilt"].push_back(service);
   }
   const std::string target = stack_target(deploying.name);
-  const auto answer = co_await client.change(HttpMethod::put, target, deploying.body);
-  if (!answer) co_return complain(deploying.wish.command, answer.error());
-  for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
+  CO_TRY(const ApiJson answer,
+         co_await call.client.change(HttpMethod::put, target, deploying.body));
+  for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
     if (!deploying.told.contains(warning)) say(warning + "\n");
   }
-  const int status = show(deploying.wish, *answer, dry_run_text);
-  co_return answer->value("refusal", ApiJson()).is_string() ? kUsage : status;
+  const int status = call.show(answer, dry_run_text);
+  co_return answer.value("refusal", ApiJson()).is_string() ? kUsage : status;
 }
 
-ports::Task<int> run_deploy(ports::asio::any_io_executor executor, DeployWish deploying) {
-  const std::string& command = deploying.wish.command;
-  ApiClient client(std::move(executor), deploying.wish.nodes);
-  if (deploying.is_dry_run) co_return co_await run_dry_deploy(client, deploying);
-  const auto image_ids = co_await provide_images(client, *deploying.images);
-  if (!image_ids) co_return complain(command, image_ids.error());
-  deploying.body["image_ids"] = *image_ids;
-  const Clock::time_point deadline = Clock::now() + deploying.patience;
-  auto answer = co_await submit(client, deploying, deadline);
-  if (answer && !deploying.is_detached) {
-    InstanceWait wait =
-        wait_for_stack(deploying.name, answer->value("version", std::uint64_t{0}), deadline);
-    answer = co_await await_up(client, std::move(wait));
-  }
-  if (!answer) co_return complain(command, answer.error());
-  if (!deploying.is_detached) {
-    for (const std::string& warning : answer->value("warnings", std::vector<std::string>())) {
-      say(warning + "\n");
-    }
-  }
-  const std::string done =
-      fmt::format("{} is {}\n", deploying.name, deploying.is_detached ? "deployed" : "up");
-  co_return show(deploying.wish, *answer, [&](const ApiJson&) { return done; });
+AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
+  if (deploying.is_dry_run) co_return co_await run_dry_deploy(call, deploying);
+  CO_TRY(deploying.body["image_ids"], co_await provide_images(call.client, *deploying.images));
+  const Clock::time_point deadline = deploying.wait.deadline();
+  CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));
+  if (!deploying.wait.waits) co_return call.show(accepted, deploying.name + " is deployed\n");
+  InstanceWait wait =
+      wait_for_stack(deploying.name, json_field::number(accepted, "version"), deadline);
+  CO_TRY(const ApiJson stack, co_await await_up(call.client, std::move(wait)));
+  print_release_warnings(stack);
+  co_return call.show(stack, deploying.name + " is up\n");
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
@@ -153,7 +140,7 @@ core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::st
 
 ports::Task<int> fetch_stack(ports::asio::any_io_executor executor, Endpoints nodes,
                              std::string name, core::Result<ApiJson>& response) {
-  ApiClient client(std::move(executor), std::move(nodes));
+  AdminClient client(http_channel(std::move(executor), std::move(nodes)), kContainerApi.name);
   response = co_await client.get(stack_target(name));
   co_return kDone;
 }
@@ -173,12 +160,11 @@ core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const st
   return stack;
 }
 
-core::Result<DeployWish> deploy_wish(const std::string& command, const Invocation& invocation) {
+core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   DeployWish deploying;
-  TRY(deploying.wish, api_wish(command, flags));
-  TRY(deploying.is_detached, flags.on("detach"));
-  TRY(deploying.patience, flags.seconds("timeout", core::Time(0)));
+  TRY(deploying.wish, admin_options(invocation, kContainerApi));
+  TRY(deploying.wait, wait_options(flags));
   deploying.name = invocation.arguments.at(0);
   TRY(deploying.is_dry_run, flags.on("dry-run"));
   TRY(ComposeOptions options, compose_options(flags));
@@ -206,10 +192,10 @@ core::Result<DeployWish> deploy_wish(const std::string& command, const Invocatio
 }
 
 int deploy(const Invocation& invocation) {
-  const std::string command = "stack deploy";
-  const auto deploying = deploy_wish(command, invocation);
-  if (!deploying) return complain(command, deploying.error());
-  return run_client([&](auto executor) { return run_deploy(executor, *deploying); });
+  const auto deploying = deploy_wish(invocation);
+  if (!deploying) return complain(invocation.command, deploying.error());
+  return run_admin(invocation, deploying->wish,
+                   [&](AdminCall& call) { return run_deploy(call, *deploying); });
 }
 
 std::vector<FlagSpec> deploy_flags() {
@@ -217,12 +203,8 @@ std::vector<FlagSpec> deploy_flags() {
   flags.push_back(allow_outside_flag());
   for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
   flags.push_back({"dry-run", "", "", "Show which services would restart, and change nothing"});
-  flags.push_back(
-      {"detach", "", "",
-       "Return once the cluster accepts the stack, without waiting for its containers"});
-  flags.push_back(
-      timeout_flag("600", "Maximum time in seconds to wait until all instances are up"));
-  return api_flags(std::move(flags));
+  flags.push_back(timeout_flag("10m", "Maximum time to wait until all instances are up"));
+  return api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags)));
 }
 
 CommandSpec deploy_command() {
@@ -250,13 +232,7 @@ CommandSpec stack_ls_command() {
           .examples =
               "  # List all stacks\n"
               "  clouduler stack ls\n",
-          .run = [](const Invocation& invocation) {
-            return ask_api(
-                invocation, "stack ls", {.target = "/v1/stacks"}, [](const ApiJson& answer) {
-                  return table_of(answer["stacks"],
-                                  {"name", "service_count", "instance_count", "up", "deployed_at"});
-                });
-          }};
+          .run = shows(kContainerApi, {.target = "/v1/stacks"}, stack_table)};
 }
 
 CommandSpec ps_command() {
@@ -268,45 +244,33 @@ CommandSpec ps_command() {
               "  # Show where the instances of the stack named shop run\n"
               "  clouduler stack ps shop\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "stack ps",
-                           {.target = stack_target(invocation.arguments.at(0))}, instance_table);
+            return show_response(invocation, kContainerApi,
+                                 {.target = stack_target(invocation.arguments.at(0))},
+                                 instance_table);
           }};
 }
 
-/// `timeout`: how long to wait for the containers to stop; none: do not wait.
-ports::Task<int> run_rm(ports::asio::any_io_executor executor, ApiWish wish, std::string name,
-                        std::optional<core::Time> timeout) {
-  ApiClient client(std::move(executor), wish.nodes);
-  const auto answer = co_await client.change(HttpMethod::remove, stack_target(name), nullptr);
-  if (!answer) co_return complain(wish.command, answer.error());
-  say(warnings_text(*answer));
-  if (timeout) {
+AdminTask remove_stack(AdminCall& call) {
+  CO_TRY(const WaitOptions options, wait_options(call.flags));
+  const std::string& name = call.arguments.at(0);
+  CO_TRY(const ApiJson answer,
+         co_await call.client.change(HttpMethod::remove, stack_target(name), nullptr));
+  say(warnings_text(answer));
+  if (options.waits) {
     InstanceWait wait;
     wait.target = "/v1/instances?stack=" + escaped(name);
     wait.select = [](const ApiJson& all) -> core::Result<ApiJson> {
       if (all["instances"].empty()) return all;
       return core::fail(core::Errc::unavailable, "the node still lists instances of the stack");
     };
-    wait.deadline = Clock::now() + *timeout;
+    wait.deadline = options.deadline();
     wait.timeout_message =
         "the stack is removed, but --timeout expired before its containers stopped";
-    const auto stopped = co_await await_stopped(client, std::move(wait));
-    if (!stopped) co_return complain(wish.command, stopped.error());
-  } else if (const int stopping = answer->value("stopping", 0); stopping > 0) {
+    CO_TRY_VOID(co_await await_stopped(call.client, std::move(wait)));
+  } else if (const int stopping = answer.value("stopping", 0); stopping > 0) {
     tell("containers still stopping: {} (--wait returns when they have stopped)\n", stopping);
   }
-  const std::string done = name + " is removed\n";
-  co_return show(wish, *answer, [&](const ApiJson&) { return done; });
-}
-
-int remove_stack(const Invocation& invocation) {
-  const std::string command = "stack rm";
-  const auto wish = api_wish(command, invocation.flags);
-  if (!wish) return complain(command, wish.error());
-  const auto timeout = wait_timeout(invocation.flags);
-  if (!timeout) return complain(command, timeout.error());
-  return run_client(
-      [&](auto executor) { return run_rm(executor, *wish, invocation.arguments.at(0), *timeout); });
+  co_return call.show(answer, name + " is removed\n");
 }
 
 CommandSpec stack_rm_command() {
@@ -314,15 +278,20 @@ CommandSpec stack_rm_command() {
           .summary = "Stop and remove a stack, but keep its data",
           .arguments = {"NAME"},
           .flags = api_flags(
-              {{"wait", "", "", "Wait until the stack's containers have stopped"},
-               {"timeout", "SECONDS", "300", "Maximum time in seconds that --wait waits"}}),
+              with_waiting(kWaitsOnRequest, "the stack's containers have stopped",
+                           {{"timeout", "DURATION", "5m", "Maximum time that --wait waits"}})),
           .examples =
               "  # Remove the stack named shop and wait for its containers to stop\n"
               "  clouduler stack rm shop --wait\n",
-          .run = remove_stack};
+          .run = calls(kContainerApi, remove_stack)};
 }
 
 }  // namespace
+
+std::string stack_table(const ApiJson& answer) {
+  return table_of(answer["stacks"],
+                  {"name", "service_count", "instance_count", "up", "deployed_at"});
+}
 
 std::vector<CommandSpec> stack_commands() {
   return {deploy_command(), stack_ls_command(), ps_command(), stack_rm_command()};

@@ -234,7 +234,7 @@ CommandSpec stream_append_command() {
           {"producer-epoch", "N", "0",
            "Producer epoch; increase it to append new data with the same --producer"},
           {"close", "", "", "Close the stream after the last append"},
-          timeout_flag("30", "Maximum time to retry one append while the node is unavailable"),
+          timeout_flag("30s", "Maximum time to retry one append while the node is unavailable"),
       }),
       .examples =
           "  # Append one line\n"

@@ -155,7 +155,7 @@ CommandSpec stream_create_command() {
       .flags = with_endpoint({
           {"content-type", "TYPE", "text/plain",
            "Content type of the stream; application/json preserves message boundaries"},
-          {"ttl", "SECONDS", "",
+          {"ttl", "DURATION", "",
            "Delete the stream after it has been unused for this long, such as 90m or 7d"},
           {"expires-at", "TIME", "",
            "Delete the stream at this RFC 3339 time, such as 2030-01-31T12:00:00Z"},

@@ -8,7 +8,6 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
 #include "base/permit/token.h"
 
@@ -71,7 +70,8 @@ AdminTask list_tokens(AdminCall& call, std::string path) {
 
 AdminTask revoke_token(AdminCall& call, std::string path) {
   CO_TRY(const std::string name, token_name(call));
-  const auto done = co_await call.client.change(core::HttpMethod::remove, path + "/" + name, nullptr);
+  const auto done =
+      co_await call.client.change(core::HttpMethod::remove, path + "/" + name, nullptr);
   co_return done ? kDone : complain_about(call.command, name, done.error());
 }
 

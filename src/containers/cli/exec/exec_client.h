@@ -11,7 +11,7 @@ namespace app {
 constexpr int kExecStatusUnknown = 125;
 
 struct ExecJob {
-  ApiWish api;
+  AdminOptions api;
   std::string instance;
   container::ExecOptions options;
 };

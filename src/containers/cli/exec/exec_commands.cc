@@ -31,7 +31,7 @@ core::Result<ExecJob> exec_job(const Invocation& invocation) {
   TRY(options.has_stdin, flags.on("interactive"));
   TRY(options.has_terminal, flags.on("tty"));
   if (options.has_stdin) TRY_VOID(keep_stdin(flags));
-  TRY(job.api, api_wish(kExecCommand, flags));
+  TRY(job.api, admin_options(invocation, kContainerApi));
   if (options.has_terminal && job.api.json) {
     return flags.refuse("tty", "cannot be combined with --json");
   }

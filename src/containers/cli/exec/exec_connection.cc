@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/cli/client/stream_client.h"
-#include "base/core/json/json_reader.h"
+#include "base/drivers/admin/admin_client.h"
 
 namespace app {
 namespace {
@@ -14,13 +14,12 @@ namespace {
 constexpr std::size_t kMaxExecRefusalBytes = std::size_t{1} << 20;
 
 core::Error exec_refusal(const adapters::HttpAnswer& answer) {
-  nlohmann::json body = core::json_or_null<nlohmann::json>(answer.body);
-  const bool has_message = body.is_object() && body["message"].is_string();
-  core::Error error{core::Errc::conflict,
-                    has_message ? body["message"].get<std::string>() : describe(answer)};
-  if (answer.status == 400) error.code = core::Errc::invalid;
+  core::Error error = drivers::admin_error(drivers::kContainerApiName, answer.status, answer.body);
+  // `unavailable` lets the next node run the command, so it must be certain that this one did not.
   if (answer.status >= 500) {
     error.code = is_undone(answer) ? core::Errc::unavailable : core::Errc::unknown;
+  } else if (answer.status != 400) {
+    error.code = core::Errc::conflict;
   }
   return error;
 }

@@ -85,7 +85,7 @@ Result<container::Texts> prepare_local_images(const DeployImages& images) {
   return ids;
 }
 
-Task<Result<bool>> cluster_has_image(ApiClient& client, std::string id) {
+Task<Result<bool>> cluster_has_image(AdminClient& client, std::string id) {
   const auto image = co_await client.get("/v1/images/" + escaped(id));
   if (image) co_return !image->value("nodes", ApiJson::array()).empty();
   if (image.error().code != Errc::not_found) co_return tl::unexpected(image.error());
@@ -105,12 +105,12 @@ Result<ApiJson> chunk_body(const SavedImage& saved, std::uint64_t offset) {
 }
 
 /// Returns the name of the complete upload.
-Task<Result<std::string>> upload_image(ApiClient& client, SavedImage saved, std::string service) {
+Task<Result<std::string>> upload_image(AdminClient& client, SavedImage saved, std::string service) {
   tell("uploading the image of service {} ({} MiB)\n", service, ((saved.size - 1) >> 20) + 1);
   ApiJson request = ApiJson::object();
   request["size"] = saved.size;
   const std::string target = "/v1/images/" + escaped(saved.id) + "/uploads";
-  CO_TRY(const ApiJson begun, co_await client.change(HttpMethod::post, target, request));
+  CO_TRY(const ApiJson begun, co_await client.post(target, request));
   const std::string upload = begun.value("upload", "");
   const std::string chunks = "/v1/images/uploads/" + escaped(upload);
   for (std::uint64_t offset = 0; offset < saved.size; offset += container::kMaxImageChunkBytes) {
@@ -121,13 +121,13 @@ Task<Result<std::string>> upload_image(ApiClient& client, SavedImage saved, std:
   co_return upload;
 }
 
-Task<Result<void>> distribute_image(ApiClient& client, std::string id, std::string upload,
+Task<Result<void>> distribute_image(AdminClient& client, std::string id, std::string upload,
                                     std::string service) {
   const std::string target = "/v1/images/" + escaped(id) + "/distribute";
   ApiJson request = ApiJson::object();
   if (!upload.empty()) request["upload"] = upload;
   for (bool is_first = true;; is_first = false) {
-    CO_TRY(const ApiJson image, co_await client.change(HttpMethod::post, target, request));
+    CO_TRY(const ApiJson image, co_await client.post(target, request));
     if (image.value("ready", false)) {
       const auto nodes = image.value("nodes", std::vector<std::string>());
       tell("the image of service {} is on {}\n", service, fmt::join(nodes, ", "));
@@ -138,7 +138,7 @@ Task<Result<void>> distribute_image(ApiClient& client, std::string id, std::stri
 }
 
 /// Returns the cluster's ID for the image.
-Task<Result<std::string>> send_image(ApiClient& client, std::string docker_id,
+Task<Result<std::string>> send_image(AdminClient& client, std::string docker_id,
                                      std::string service) {
   std::string id = docker_id;
   std::string upload;
@@ -165,7 +165,7 @@ std::vector<FlagSpec> image_flags() {
            "Send the images that the local Docker has, instead of pulling them from a registry"}};
 }
 
-Task<Result<container::Texts>> provide_images(ApiClient& client, DeployImages images) {
+Task<Result<container::Texts>> provide_images(AdminClient& client, DeployImages images) {
   CO_TRY(container::Texts ids, prepare_local_images(images));
   container::Texts sent;  // The cluster's IDs by Docker's, for services that share an image.
   for (auto& entry : ids) {

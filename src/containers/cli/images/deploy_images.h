@@ -24,6 +24,7 @@ struct DeployImages {
 /// Builds the stack's images with the local Docker, uploads those that the cluster lacks, and waits
 /// until two nodes have each of them. Progress goes to stderr. Returns the values for
 /// ServiceSpec::image_id by service; services that use a registry are absent.
-ports::Task<core::Result<container::Texts>> provide_images(ApiClient& client, DeployImages images);
+ports::Task<core::Result<container::Texts>> provide_images(AdminClient& client,
+                                                           DeployImages images);
 
 }  // namespace app

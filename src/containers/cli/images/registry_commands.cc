@@ -40,7 +40,7 @@ core::Result<std::string> read_password(const Flags& flags) {
                     "cannot prompt for the password without a terminal; use --password-stdin");
 }
 
-core::Result<ApiQuestion> login_request(const Invocation& invocation) {
+core::Result<ApiRequest> login_request(const Invocation& invocation) {
   TRY(std::string target, registry_target(invocation));
   if (!invocation.flags.is_set("username")) {
     return core::fail(core::Errc::invalid, "--username is required");
@@ -52,14 +52,14 @@ core::Result<ApiQuestion> login_request(const Invocation& invocation) {
       body.dump(-1, ' ', false, ApiJson::error_handler_t::replace)) {
     return core::fail(core::Errc::invalid, "the username and the password must be valid UTF-8");
   }
-  return ApiQuestion{
+  return ApiRequest{
       .method = core::HttpMethod::put, .target = std::move(target), .body = std::move(body)};
 }
 
 int registry_login(const Invocation& invocation) {
   const auto request = login_request(invocation);
   if (!request) return complain("registry login", request.error());
-  return ask_api(invocation, "registry login", *request, [](const ApiJson& login) {
+  return show_response(invocation, kContainerApi, *request, [](const ApiJson& login) {
     return fmt::format("the cluster is logged in to {} as {}\n", login.value("registry", ""),
                        login.value("username", ""));
   });
@@ -68,17 +68,18 @@ int registry_login(const Invocation& invocation) {
 int registry_logout(const Invocation& invocation) {
   const auto target = registry_target(invocation);
   if (!target) return complain("registry logout", target.error());
-  return ask_api(invocation, "registry logout",
-                 {.method = core::HttpMethod::remove, .target = *target}, [](const ApiJson& login) {
-                   return fmt::format("the cluster is logged out of {}\n",
-                                      login.value("registry", ""));
-                 });
+  return show_response(
+      invocation, kContainerApi, {.method = core::HttpMethod::remove, .target = *target},
+      [](const ApiJson& login) {
+        return fmt::format("the cluster is logged out of {}\n", login.value("registry", ""));
+      });
 }
 
 int registry_ls(const Invocation& invocation) {
-  return ask_api(invocation, "registry ls", {.target = "/v1/registries"}, [](const ApiJson& list) {
-    return table_of(list["registries"], {"registry", "username", "changed_at"});
-  });
+  return show_response(
+      invocation, kContainerApi, {.target = "/v1/registries"}, [](const ApiJson& list) {
+        return table_of(list["registries"], {"registry", "username", "changed_at"});
+      });
 }
 
 CommandSpec registry_login_command() {

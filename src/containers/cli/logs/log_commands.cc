@@ -14,18 +14,15 @@ constexpr std::uint64_t kMaxTailLines = 100'000;
 
 /// The flags that all log commands share.
 struct LogOptions {
-  ApiWish api;
   std::string tail;  // A number, or `all`.
   std::string since;
   bool follows = false;
   bool has_timestamps = false;
 };
 
-core::Result<LogOptions> read_log_options(const std::string& command,
-                                          const Invocation& invocation) {
-  const Flags& flags = invocation.flags;
+core::Result<LogOptions> read_log_options(const AdminCall& call) {
+  const Flags& flags = call.flags;
   LogOptions options;
-  TRY(options.api, api_wish(command, flags));
   TRY(options.follows, flags.on("follow"));
   TRY(options.has_timestamps, flags.on("timestamps"));
   options.since = flags.text("since");
@@ -33,7 +30,7 @@ core::Result<LogOptions> read_log_options(const std::string& command,
   if (options.tail != "all" && !flags.count("tail", 0, kMaxTailLines)) {
     return flags.refuse("tail", fmt::format("must be all or a number from 0 to {}", kMaxTailLines));
   }
-  if (invocation.arguments.at(0).empty()) {
+  if (call.arguments.at(0).empty()) {
     return core::fail(core::Errc::invalid, "the name must not be empty");
   }
   return options;
@@ -82,68 +79,54 @@ class LogPrinter {
   bool has_notices_ = false;
 };
 
-ports::Task<int> stream_logs(ports::asio::any_io_executor executor, LogOptions options,
-                             std::string path, bool has_prefix) {
+AdminTask stream_logs(AdminCall& call, LogOptions options, std::string path, bool has_prefix) {
   std::string target = fmt::format("{}?format=ndjson&follow={:d}&tail={}&since={}", path,
                                    options.follows, options.tail, escaped(options.since));
-  LogPrinter printer(options.api.command, {.is_json = options.api.json,
-                                           .has_prefix = has_prefix,
-                                           .has_timestamps = options.has_timestamps});
-  LogReader reader(std::move(executor), options.api.nodes);
+  LogPrinter printer(
+      call.command,
+      {.is_json = call.json, .has_prefix = has_prefix, .has_timestamps = options.has_timestamps});
+  LogReader reader(call.executor, call.nodes);
   LogReader::Consumer consumer = [&printer](const auto& entries) {
     return printer.print_all(entries);
   };
   const auto read = co_await reader.read(std::move(target), std::move(consumer));
   const int status = printer.end();
-  if (!read) co_return complain(options.api.command, read.error());
+  if (!read) co_return complain(call.command, read.error());
   // Without --follow, every notice means that lines are missing.
   co_return printer.has_notices() && !options.follows ? kFailed : status;
 }
 
-ports::Task<int> print_log_text(ports::asio::any_io_executor executor, ApiWish api,
-                                std::string target) {
-  ApiClient client(std::move(executor), api.nodes);
-  const auto text = co_await client.get_text(std::move(target));
-  if (!text) co_return complain(api.command, text.error());
-  if (!api.json) co_return finish(api.command, print(*text));
-  const ApiJson answer{{"logs", *text}};
-  const std::string line = answer.dump(-1, ' ', false, ApiJson::error_handler_t::replace);
-  co_return finish(api.command, print(line + "\n"));
+AdminTask merged_logs(AdminCall& call, const char* route) {
+  CO_TRY(const LogOptions options, read_log_options(call));
+  const std::string path = route + escaped(call.arguments.at(0)) + "/logs";
+  co_return co_await stream_logs(call, options, path, true);
 }
 
-int run_merged_logs(const std::string& command, const std::string& route,
-                    const Invocation& invocation) {
-  const auto options = read_log_options(command, invocation);
-  if (!options) return complain(command, options.error());
-  const std::string path = route + escaped(invocation.arguments.at(0)) + "/logs";
-  return run_client([&](auto executor) { return stream_logs(executor, *options, path, true); });
-}
-
-int run_instance_logs(const Invocation& invocation) {
-  const std::string command = "instance logs";
-  auto options = read_log_options(command, invocation);
-  if (!options) return complain(command, options.error());
-  const auto previous = invocation.flags.on("previous");
-  if (!previous) return complain(command, previous.error());
-  const auto exited = invocation.flags.on("exited");
-  if (!exited) return complain(command, exited.error());
-  const std::string path = "/v1/instances/" + escaped(invocation.arguments.at(0)) + "/logs";
-  if (options->follows || options->has_timestamps || !options->since.empty()) {
-    if (*previous || *exited) {
-      return complain(command,
-                      "--previous and --exited cannot be combined with --follow, --since or "
-                      "--timestamps; without them, the output includes earlier containers",
-                      kUsage);
+AdminTask run_instance_logs(AdminCall& call) {
+  CO_TRY(LogOptions options, read_log_options(call));
+  CO_TRY(const bool previous, call.flags.on("previous"));
+  CO_TRY(const bool exited, call.flags.on("exited"));
+  const std::string path = "/v1/instances/" + escaped(call.arguments.at(0)) + "/logs";
+  if (options.follows || options.has_timestamps || !options.since.empty()) {
+    if (previous || exited) {
+      co_return complain(call.command,
+                         "--previous and --exited cannot be combined with --follow, --since or "
+                         "--timestamps; without them, the output includes earlier containers",
+                         kUsage);
     }
-    if (!options->since.empty() && !invocation.flags.is_set("tail")) options->tail = "all";
-    return run_client([&](auto executor) { return stream_logs(executor, *options, path, false); });
+    if (!options.since.empty() && !call.flags.is_set("tail")) options.tail = "all";
+    co_return co_await stream_logs(call, options, path, false);
   }
   // A node of an earlier release ignores `previous`, and `exited` is the closest that it has.
-  const std::string target =
-      fmt::format("{}?lines={}{}{}", path,
-                  options->tail == "all" ? std::to_string(kMaxTailLines) : options->tail,
-                  *exited || *previous ? "&exited=1" : "", *previous ? "&previous=1" : "");
-  return run_client([&](auto executor) { return print_log_text(executor, options->api, target); });
+  const std::string target = fmt::format(
+      "{}?lines={}{}{}", path, options.tail == "all" ? std::to_string(kMaxTailLines) : options.tail,
+      exited || previous ? "&exited=1" : "", previous ? "&previous=1" : "");
+  CO_TRY(std::string text, co_await call.client.get_text(target));
+  if (call.json) {
+    const ApiJson json{{"logs", text}};
+    text = json.dump(-1, ' ', false, ApiJson::error_handler_t::replace) + "\n";
+  }
+  co_return finish(call.command, print(text));
 }
 
 std::vector<FlagSpec> log_flags(std::string default_tail, std::string old_tail_name) {
@@ -182,26 +165,22 @@ CommandSpec service_logs_command() {
               "  clouduler service logs -f --tail 20 shop.web\n"
               "  # Print the last ten minutes with timestamps\n"
               "  clouduler service logs -t --since 10m shop.web\n",
-          .run =
-              [](const Invocation& invocation) {
-                return run_merged_logs("service logs", "/v1/services/", invocation);
-              },
+          .run = calls(kContainerApi,
+                       [](AdminCall& call) { return merged_logs(call, "/v1/services/"); }),
           .details = kMergedLogDetails};
 }
 
 CommandSpec stack_logs_command() {
-  return {.path = "stack logs",
-          .summary = "Print the logs of a stack's instances on all nodes",
-          .arguments = {"NAME"},
-          .flags = api_flags(log_flags("all", "")),
-          .examples =
-              "  # Follow only new lines\n"
-              "  clouduler stack logs -f --tail 0 shop\n",
-          .run =
-              [](const Invocation& invocation) {
-                return run_merged_logs("stack logs", "/v1/stacks/", invocation);
-              },
-          .details = kMergedLogDetails};
+  return {
+      .path = "stack logs",
+      .summary = "Print the logs of a stack's instances on all nodes",
+      .arguments = {"NAME"},
+      .flags = api_flags(log_flags("all", "")),
+      .examples =
+          "  # Follow only new lines\n"
+          "  clouduler stack logs -f --tail 0 shop\n",
+      .run = calls(kContainerApi, [](AdminCall& call) { return merged_logs(call, "/v1/stacks/"); }),
+      .details = kMergedLogDetails};
 }
 
 CommandSpec instance_logs_command() {
@@ -224,7 +203,7 @@ CommandSpec instance_logs_command() {
               "  clouduler instance logs shop.web.1 --tail 20 -f\n"
               "  # Find out why an instance keeps restarting\n"
               "  clouduler instance logs shop.web.1 --previous\n",
-          .run = run_instance_logs,
+          .run = calls(kContainerApi, run_instance_logs),
           .details =
               "With --follow, --since or --timestamps, the output includes the instance's earlier "
               "containers, and --json prints one object per line. With --since, --tail defaults to "

@@ -3,8 +3,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/core/json/json_reader.h"
 #include "base/cli/client/admin_call.h"
+#include "base/core/json/json_reader.h"
 
 namespace app {
 namespace {
@@ -50,7 +50,7 @@ ports::Task<core::Error> read_log_refusal(StreamClient& client, adapters::HttpAn
     if (!piece || piece->empty()) break;
     answer.body += *piece;
   }
-  co_return api_error(answer);
+  co_return drivers::admin_error(kContainerApi.name, answer.status, answer.body);
 }
 
 }  // namespace

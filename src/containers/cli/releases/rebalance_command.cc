@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/cli/client/admin_table.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "containers/cli/releases/release_commands.h"
@@ -16,13 +15,6 @@ namespace app {
 namespace {
 
 constexpr const char* kRebalanceTarget = "/v1/rebalance";
-
-struct RebalanceOptions {
-  ApiWish api;
-  bool is_confirmed = false;
-  bool is_dry = false;
-  core::Time timeout{};  // For each move.
-};
 
 std::string pinned_text(const ApiJson& pinned) {
   if (pinned.empty()) return "";
@@ -60,13 +52,12 @@ core::Result<ApiJson> check_destination(const ApiJson& move, std::uint64_t index
 
 /// Starts the first of `moves`, and waits until its new containers are up and its old ones have
 /// stopped, because the next move may need their ports or resources.
-ports::Task<core::Result<void>> carry_out_first_move(ApiClient& client, ApiJson moves,
+ports::Task<core::Result<void>> carry_out_first_move(AdminClient& client, ApiJson moves,
                                                      core::Time timeout) {
   const ApiJson move = moves.front();
   const std::string id = move.value("instance", "");
   const ApiJson body{{"moves", moves}};
-  CO_TRY(const ApiJson started,
-         co_await client.change(core::HttpMethod::post, kRebalanceTarget, body));
+  CO_TRY(const ApiJson started, co_await client.post(kRebalanceTarget, body));
   tell("moving {} from {} to {}\n", id, move.value("from", ""), move.value("to", ""));
   auto ids = move["with"].get<std::set<std::string>>();
   ids.insert(id);
@@ -97,49 +88,30 @@ core::Result<void> confirm_rebalance(std::size_t moves) {
   return {};
 }
 
-ports::Task<int> run_rebalance(ports::asio::any_io_executor executor, RebalanceOptions options) {
-  ApiClient client(executor, options.api.nodes);
-  const std::string& command = options.api.command;
-  auto plan = co_await client.get(kRebalanceTarget);
-  if (!plan) co_return complain(command, plan.error());
-  (*plan)["moved"] = 0;
-  ApiJson remaining = (*plan)["moves"];
+AdminTask rebalance_cluster(AdminCall& call) {
+  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_dry, call.flags.on("dry-run"));
+  CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(0)));
+  CO_TRY(ApiJson plan, co_await call.client.get(kRebalanceTarget));
+  plan["moved"] = 0;
+  ApiJson remaining = plan["moves"];
   const std::size_t total = remaining.size();
-  if (options.is_dry || total == 0) co_return show(options.api, *plan, rebalance_plan_text);
-  tell("{}\n", rebalance_plan_text(*plan));
-  if (!options.is_confirmed) {
-    const auto confirmed = confirm_rebalance(total);
-    if (!confirmed) co_return complain(command, confirmed.error());
-  }
+  if (is_dry || total == 0) co_return call.show(plan, rebalance_plan_text);
+  tell("{}\n", rebalance_plan_text(plan));
+  if (!is_confirmed) CO_TRY_VOID(confirm_rebalance(total));
   // The node may have closed the first connection while the prompt was waiting.
-  ApiClient mover(executor, options.api.nodes);
+  AdminClient mover(http_channel(call.executor, call.nodes), call.api.name);
   while (!remaining.empty()) {
-    const auto moved = co_await carry_out_first_move(mover, remaining, options.timeout);
+    const auto moved = co_await carry_out_first_move(mover, remaining, timeout);
     if (!moved) {
       const std::string line = fmt::format("stopped after {} of {} moves: {}",
                                            total - remaining.size(), total, moved.error().context);
-      co_return complain(command, line, kFailed);
+      co_return complain(call.command, line, kFailed);
     }
     remaining.erase(remaining.begin());
   }
-  (*plan)["moved"] = total;
-  std::string done = fmt::format("completed {} move{}\n", total, total == 1 ? "" : "s");
-  co_return show(options.api, *plan, [&](const ApiJson&) { return done; });
-}
-
-core::Result<RebalanceOptions> rebalance_options(const Flags& flags) {
-  RebalanceOptions options;
-  TRY(options.api, api_wish("cluster rebalance", flags));
-  TRY(options.is_confirmed, flags.on("yes"));
-  TRY(options.is_dry, flags.on("dry-run"));
-  TRY(options.timeout, flags.seconds("timeout", core::Time(0)));
-  return options;
-}
-
-int rebalance_cluster(const Invocation& invocation) {
-  const auto options = rebalance_options(invocation.flags);
-  if (!options) return complain("cluster rebalance", options.error());
-  return run_client([&](auto executor) { return run_rebalance(executor, *options); });
+  plan["moved"] = total;
+  co_return call.show(plan, fmt::format("completed {} move{}\n", total, total == 1 ? "" : "s"));
 }
 
 }  // namespace
@@ -148,20 +120,15 @@ CommandSpec cluster_rebalance_command() {
   return {.path = "cluster rebalance",
           .summary = "Spread instances evenly over the nodes, after showing the plan",
           .arguments = {},
-          .flags = api_flags(
-              {{.name = "yes",
-                .value = "",
-                .fallback = "",
-                .help = "Carry out the plan without asking for confirmation",
-                .letter = 'y'},
-               {"dry-run", "", "", "Show the plan and move nothing"},
-               {"timeout", "SECONDS", "300", "Maximum time in seconds to wait for each move"}}),
+          .flags = api_flags({yes_flag("Carry out the plan without asking for confirmation"),
+                              {"dry-run", "", "", "Show the plan and move nothing"},
+                              {"timeout", "DURATION", "5m", "Maximum time to wait for each move"}}),
           .examples =
               "  # Show which instances would move\n"
               "  clouduler cluster rebalance --dry-run\n"
               "  # Move them without a prompt\n"
               "  clouduler cluster rebalance --yes\n",
-          .run = rebalance_cluster,
+          .run = calls(kContainerApi, rebalance_cluster),
           .details =
               "Instances move one at a time. Instances with local data, global services, jobs and "
               "one-off runs never move. The column `interrupts` names the services that are down "

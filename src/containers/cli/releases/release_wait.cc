@@ -10,21 +10,8 @@ namespace app {
 
 std::vector<FlagSpec> release_flags() {
   return api_flags(
-      {{.name = "detach",
-        .value = "",
-        .fallback = "",
-        .help = "Return once the cluster accepts the change, without waiting for the containers",
-        .letter = 'd'},
-       {"timeout", "SECONDS", "600", "Maximum time in seconds to wait for the instances"}});
-}
-
-core::Result<ReleaseOptions> release_options(const std::string& command, const Flags& flags) {
-  ReleaseOptions options;
-  TRY(options.api, api_wish(command, flags));
-  TRY(options.is_detached, flags.on("detach"));
-  TRY(const core::Time timeout, flags.seconds("timeout", core::Time(0)));
-  options.deadline = std::chrono::steady_clock::now() + timeout;
-  return options;
+      with_waiting(kWaitsUnlessDetached, "the instances are up",
+                   {{"timeout", "DURATION", "10m", "Maximum time to wait for the instances"}}));
 }
 
 void print_release_warnings(const ApiJson& response) {

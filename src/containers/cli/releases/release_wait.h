@@ -10,16 +10,8 @@
 
 namespace app {
 
-/// The options of the commands that change a stack and wait for the result.
-struct ReleaseOptions {
-  ApiWish api;
-  bool is_detached = false;
-  std::chrono::steady_clock::time_point deadline;
-};
-
-/// The flags of all API commands, with `--detach` and `--timeout`.
+/// The flags of the commands that change a stack and wait for the result.
 std::vector<FlagSpec> release_flags();
-core::Result<ReleaseOptions> release_options(const std::string& command, const Flags& flags);
 
 /// Prints a response's `warnings`, which have their prefix, on stderr.
 void print_release_warnings(const ApiJson& response);

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/number.h"
 #include "containers/cli/releases/release_commands.h"
@@ -19,30 +18,18 @@ std::string stack_of_service(const std::string& id) {
   return id.substr(0, id.find('.'));
 }
 
-ports::Task<int> run_service_restart(ports::asio::any_io_executor executor, ReleaseOptions options,
-                                     std::string id) {
-  ApiClient client(std::move(executor), options.api.nodes);
+AdminTask restart_service(AdminCall& call) {
+  CO_TRY(const WaitOptions options, wait_options(call.flags));
+  const auto deadline = options.deadline();
+  const std::string& id = call.arguments.at(0);
   const std::string target = "/v1/services/" + escaped(id) + "/restart";
-  const auto response = co_await client.change(core::HttpMethod::post, target, nullptr);
-  if (!response) co_return complain(options.api.command, response.error());
-  print_release_warnings(*response);
-  if (!options.is_detached) {
-    InstanceWait wait =
-        wait_for_change(stack_of_service(id), response->value("since", std::uint64_t{0}),
-                        instances_of_service(id), options.deadline);
-    const auto up = co_await await_up(client, std::move(wait));
-    if (!up) co_return complain(options.api.command, up.error());
-  }
-  std::string done = id + (options.is_detached ? " is restarting\n" : " is restarted\n");
-  co_return show(options.api, *response, [&](const ApiJson&) { return done; });
-}
-
-int restart_service(const Invocation& invocation) {
-  const auto options = release_options("service restart", invocation.flags);
-  if (!options) return complain("service restart", options.error());
-  return run_client([&](auto executor) {
-    return run_service_restart(executor, *options, invocation.arguments.at(0));
-  });
+  CO_TRY(const ApiJson response, co_await call.client.post(target, nullptr));
+  print_release_warnings(response);
+  if (!options.waits) co_return call.show(response, id + " is restarting\n");
+  InstanceWait wait = wait_for_change(stack_of_service(id), json_field::number(response, "since"),
+                                      instances_of_service(id), deadline);
+  CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
+  co_return call.show(response, id + " is restarted\n");
 }
 
 struct ScaleArgument {
@@ -73,20 +60,19 @@ core::Result<std::vector<ScaleArgument>> parse_scale_arguments(
   return arguments;
 }
 
-ports::Task<core::Result<ApiJson>> request_scale(ApiClient& client, const ScaleArgument& argument,
+ports::Task<core::Result<ApiJson>> request_scale(AdminClient& client, const ScaleArgument& argument,
                                                  bool is_dry) {
-  return client.change(core::HttpMethod::post, "/v1/services/" + escaped(argument.id) + "/scale",
-                       ApiJson{{"replicas", argument.replicas}, {"dry_run", is_dry}});
+  return client.post("/v1/services/" + escaped(argument.id) + "/scale",
+                     ApiJson{{"replicas", argument.replicas}, {"dry_run", is_dry}});
 }
 
 /// Waits until the service's instances are up and its surplus containers have stopped.
-ports::Task<core::Result<void>> await_scale(ApiClient& client, ApiJson scaled,
-                                            ReleaseOptions options) {
+ports::Task<core::Result<void>> await_scale(AdminClient& client, ApiJson scaled,
+                                            std::chrono::steady_clock::time_point deadline) {
   const std::string id = scaled.value("id", "");
   const std::uint64_t version = scaled.value("version", std::uint64_t{0});
   const InstanceFilter is_of_service = instances_of_service(id);
-  InstanceWait wait =
-      wait_for_change(stack_of_service(id), version, is_of_service, options.deadline);
+  InstanceWait wait = wait_for_change(stack_of_service(id), version, is_of_service, deadline);
   const auto up = co_await await_up(client, std::move(wait));
   if (!up) co_return tl::unexpected(up.error());
   const std::uint64_t replicas = scaled.value("replicas", std::uint64_t{0});
@@ -94,46 +80,35 @@ ports::Task<core::Result<void>> await_scale(ApiClient& client, ApiJson scaled,
     const auto slot = core::parse_number<std::uint64_t>(instance.substr(instance.rfind('.') + 1));
     return is_of_service(instance) && slot && *slot > replicas;
   };
-  wait = wait_for_change(stack_of_service(id), version, is_surplus, options.deadline);
+  wait = wait_for_change(stack_of_service(id), version, is_surplus, deadline);
   co_return co_await await_stopped(client, std::move(wait));
 }
 
-ports::Task<int> run_service_scale(ports::asio::any_io_executor executor, ReleaseOptions options,
-                                   std::vector<ScaleArgument> arguments) {
-  ApiClient client(std::move(executor), options.api.nodes);
-  const std::string& command = options.api.command;
+AdminTask scale_services(AdminCall& call) {
+  CO_TRY(const WaitOptions options, wait_options(call.flags));
+  const auto deadline = options.deadline();
+  CO_TRY(const auto arguments, parse_scale_arguments(call.arguments));
   // A mistake in a later argument must not leave the earlier services scaled.
   for (std::size_t i = 1; i < arguments.size(); ++i) {
-    const auto allowed = co_await request_scale(client, arguments[i], true);
-    if (!allowed) co_return complain(command, allowed.error());
+    CO_TRY_VOID(co_await request_scale(call.client, arguments[i], true));
   }
   ApiJson services = ApiJson::array();
   std::string done;
   for (const ScaleArgument& argument : arguments) {
-    const auto scaled = co_await request_scale(client, argument, false);
+    const auto scaled = co_await request_scale(call.client, argument, false);
     if (!scaled) {
       tell("{}", done);
-      co_return complain(command, scaled.error());
+      co_return tl::unexpected(scaled.error());
     }
     print_release_warnings(*scaled);
     services.push_back(*scaled);
     done += fmt::format("{} is scaled to {}\n", argument.id, argument.replicas);
   }
-  for (std::size_t i = 0; i < services.size() && !options.is_detached; ++i) {
-    const auto finished = co_await await_scale(client, services[i], options);
-    if (!finished) co_return complain(command, finished.error());
+  for (std::size_t i = 0; i < services.size() && options.waits; ++i) {
+    CO_TRY_VOID(co_await await_scale(call.client, services[i], deadline));
   }
   const ApiJson result{{"services", services}};
-  co_return show(options.api, result, [&](const ApiJson&) { return done; });
-}
-
-int scale_services(const Invocation& invocation) {
-  const auto options = release_options("service scale", invocation.flags);
-  if (!options) return complain("service scale", options.error());
-  const auto arguments = parse_scale_arguments(invocation.arguments);
-  if (!arguments) return complain("service scale", arguments.error());
-  return run_client(
-      [&](auto executor) { return run_service_scale(executor, *options, *arguments); });
+  co_return call.show(result, done);
 }
 
 }  // namespace
@@ -146,7 +121,7 @@ CommandSpec service_restart_command() {
           .examples =
               "  # Restart the service web of the stack shop\n"
               "  clouduler service restart shop.web\n",
-          .run = restart_service,
+          .run = calls(kContainerApi, restart_service),
           .details =
               "The restart follows the service's update_config and keeps its image digest. "
               "Completed and failed instances run again."};
@@ -160,7 +135,7 @@ CommandSpec service_scale_command() {
           .examples =
               "  # Run five replicas of web and stop all replicas of worker\n"
               "  clouduler service scale shop.web=5 shop.worker=0\n",
-          .run = scale_services,
+          .run = calls(kContainerApi, scale_services),
           .details =
               "The remaining instances do not restart. The next `clouduler stack deploy` resets "
               "the number of replicas to the value in the compose file."};

@@ -6,7 +6,6 @@
 
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/number.h"
 #include "containers/cli/releases/release_commands.h"
@@ -36,20 +35,21 @@ std::string history_table(const ApiJson& history) {
 }
 
 /// Requests the rollback, and repeats the request while nodes are pulling its images.
-ports::Task<core::Result<ApiJson>> submit_rollback(ApiClient& client, ReleaseOptions options,
+ports::Task<core::Result<ApiJson>> submit_rollback(AdminClient& client,
+                                                   std::chrono::steady_clock::time_point deadline,
                                                    std::string stack, ApiJson body) {
   const std::string target = "/v1/stacks/" + escaped(stack) + "/rollback";
   std::set<std::string> printed;
   body["pull_wait"] = "1s";  // Short, so that progress is printed early.
   for (;;) {
-    CO_TRY(ApiJson response, co_await client.change(core::HttpMethod::post, target, body));
+    CO_TRY(ApiJson response, co_await client.post(target, body));
     if (!response.contains("pulling")) co_return response;
     for (const ApiJson& pull : response["pulling"]) {
       const std::string line =
           fmt::format("node {} is pulling {}\n", pull.value("node", ""), pull.value("image", ""));
       if (printed.insert(line).second) tell("{}", line);
     }
-    if (std::chrono::steady_clock::now() >= options.deadline) {
+    if (std::chrono::steady_clock::now() >= deadline) {
       co_return core::fail(core::Errc::unavailable,
                            "--timeout expired while images were still being pulled; the stack was "
                            "not changed, so repeat the rollback");
@@ -59,49 +59,39 @@ ports::Task<core::Result<ApiJson>> submit_rollback(ApiClient& client, ReleaseOpt
   }
 }
 
-ports::Task<int> run_stack_rollback(ports::asio::any_io_executor executor, ReleaseOptions options,
-                                    std::string stack, ApiJson body) {
-  ApiClient client(std::move(executor), options.api.nodes);
-  const auto response = co_await submit_rollback(client, options, stack, std::move(body));
-  if (!response) co_return complain(options.api.command, response.error());
-  print_release_warnings(*response);
-  if (!options.is_detached) {
-    const InstanceFilter all = [](const std::string&) { return true; };
-    InstanceWait wait =
-        wait_for_change(stack, response->value("version", std::uint64_t{0}), all, options.deadline);
-    const auto up = co_await await_up(client, std::move(wait));
-    if (!up) co_return complain(options.api.command, up.error());
-  }
-  std::string done = fmt::format("{} is {} back to version {}\n", stack,
-                                 options.is_detached ? "rolling" : "rolled",
-                                 response->value("restores", std::uint64_t{0}));
-  co_return show(options.api, *response, [&](const ApiJson&) { return done; });
-}
-
-int roll_back_stack(const Invocation& invocation) {
-  const std::string command = "stack rollback";
-  const auto options = release_options(command, invocation.flags);
-  if (!options) return complain(command, options.error());
-  const std::string& stack = invocation.arguments.at(0);
+AdminTask roll_back_stack(AdminCall& call) {
+  CO_TRY(const WaitOptions options, wait_options(call.flags));
+  const auto deadline = options.deadline();
+  const std::string& stack = call.arguments.at(0);
   ApiJson body = ApiJson::object();
-  if (const std::string& text = invocation.arguments.at(1); !text.empty()) {
+  if (const std::string& text = call.arguments.at(1); !text.empty()) {
     const auto version = core::parse_number<std::uint64_t>(text);
     if (!version) {
-      return complain(command,
-                      fmt::format("invalid version '{}': use a number from `clouduler stack "
-                                  "history {}`",
-                                  text, stack),
-                      kUsage);
+      co_return complain(call.command,
+                         fmt::format("invalid version '{}': use a number from `clouduler stack "
+                                     "history {}`",
+                                     text, stack),
+                         kUsage);
     }
     body["version"] = *version;
   }
-  return run_client(
-      [&](auto executor) { return run_stack_rollback(executor, *options, stack, body); });
+  CO_TRY(const ApiJson response,
+         co_await submit_rollback(call.client, deadline, stack, std::move(body)));
+  print_release_warnings(response);
+  if (options.waits) {
+    const InstanceFilter all = [](const std::string&) { return true; };
+    InstanceWait wait =
+        wait_for_change(stack, json_field::number(response, "version"), all, deadline);
+    CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
+  }
+  co_return call.show(response, fmt::format("{} is {} back to version {}\n", stack,
+                                            options.waits ? "rolled" : "rolling",
+                                            json_field::number(response, "restores")));
 }
 
 int show_stack_history(const Invocation& invocation) {
   const std::string target = "/v1/stacks/" + escaped(invocation.arguments.at(0)) + "/history";
-  return ask_api(invocation, "stack history", {.target = target}, history_table);
+  return show_response(invocation, kContainerApi, {.target = target}, history_table);
 }
 
 }  // namespace
@@ -127,7 +117,7 @@ CommandSpec stack_rollback_command() {
               "  clouduler stack rollback shop\n"
               "  # Return to version 42, as listed by stack history\n"
               "  clouduler stack rollback shop 42\n",
-          .run = roll_back_stack,
+          .run = calls(kContainerApi, roll_back_stack),
           .details =
               "A rollback restores the version's services, replicas and image digests. It does "
               "not restore data in volumes, or external configs and secrets."};

@@ -37,12 +37,12 @@ int run_exit_code(const ApiJson& instance) {
 
 }  // namespace
 
-AttachedRun::AttachedRun(const ports::asio::any_io_executor& executor, ApiWish wish, std::string id,
-                         std::string stack)
+AttachedRun::AttachedRun(const ports::asio::any_io_executor& executor, AdminOptions wish,
+                         std::string id, std::string stack)
     : wish_(std::move(wish)),
       id_(std::move(id)),
       stack_(std::move(stack)),
-      client_(executor, wish_.nodes),
+      client_(http_channel(executor, wish_.nodes), wish_.api.name),
       reader_(executor, wish_.nodes) {}
 
 void AttachedRun::interrupt(int signal) {

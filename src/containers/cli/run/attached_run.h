@@ -15,7 +15,7 @@ constexpr int kRunFailed = 125;
 /// Follows a one-off run: prints its output, waits for its end and removes its temporary stack.
 class AttachedRun {
  public:
-  AttachedRun(const ports::asio::any_io_executor& executor, ApiWish wish, std::string id,
+  AttachedRun(const ports::asio::any_io_executor& executor, AdminOptions wish, std::string id,
               std::string stack);
 
   /// Returns the exit status for the process.
@@ -34,10 +34,10 @@ class AttachedRun {
   ports::Task<void> remove_stack();
   bool print_entries(const std::vector<LogEntry>& entries);
 
-  const ApiWish wish_;
+  const AdminOptions wish_;
   const std::string id_;
   const std::string stack_;
-  ApiClient client_;
+  AdminClient client_;
   LogReader reader_;
   std::uint64_t received_ = 0;  // Records of the current log response.
   std::uint64_t printed_ = 0;   // A new response starts at the first record again.

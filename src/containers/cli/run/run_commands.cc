@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/cli/client/client_loop.h"
+#include "base/cli/wait_flags.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/run/attached_run.h"
 
@@ -16,11 +17,10 @@ namespace {
 
 constexpr const char* kRunCommand = "service run";
 
-core::Result<ApiJson> run_request_body(const Invocation& invocation) {
-  const Flags& flags = invocation.flags;
+core::Result<ApiJson> run_request_body(const AdminCall& call) {
+  const Flags& flags = call.flags;
   ApiJson body{{"key", fmt::format("{:08x}", std::random_device()())}};
-  const std::vector<std::string> command(invocation.arguments.begin() + 1,
-                                         invocation.arguments.end());
+  const std::vector<std::string> command(call.arguments.begin() + 1, call.arguments.end());
   if (!command.empty()) body["command"] = command;
   if (flags.is_set("entrypoint")) {
     body["entrypoint"] = ApiJson::array();
@@ -46,18 +46,19 @@ core::Result<ApiJson> run_request_body(const Invocation& invocation) {
   return body;
 }
 
-ports::Task<int> start_one_off(ports::asio::any_io_executor executor, ApiWish wish,
-                               std::string service, ApiJson body, bool detaches) {
+AdminTask run_one_off(AdminCall& call) {
+  CO_TRY(const bool waits, should_wait(call.flags));
+  CO_TRY(ApiJson body, run_request_body(call));
   // A signal that arrives during the request stays queued, and then stops the run.
-  const auto signals = std::make_shared<ports::asio::signal_set>(executor, SIGINT, SIGTERM);
-  ApiClient client(executor, wish.nodes);
-  const std::string target = fmt::format("/v1/services/{}/run", escaped(service));
-  const auto started = co_await client.change(core::HttpMethod::post, target, std::move(body));
-  if (!started) co_return complain(wish.command, started.error().context, kRunFailed);
+  const auto signals = std::make_shared<ports::asio::signal_set>(call.executor, SIGINT, SIGTERM);
+  const std::string target = fmt::format("/v1/services/{}/run", escaped(call.arguments.at(0)));
+  const auto started = co_await call.client.post(target, std::move(body));
+  if (!started) co_return complain(call.command, started.error().context, kRunFailed);
   const std::string id = started->value("id", "");
-  if (detaches) co_return show(wish, *started, [&id](const ApiJson&) { return id + "\n"; });
+  if (!waits) co_return call.show(*started, id + "\n");
 
-  const auto run = std::make_shared<AttachedRun>(executor, wish, id, started->value("stack", ""));
+  const auto run =
+      std::make_shared<AttachedRun>(call.executor, call, id, started->value("stack", ""));
   signals->async_wait([run, signals](const boost::system::error_code& error, int signal) {
     if (error) return;
     signals->clear();  // A second signal ends this process.
@@ -68,23 +69,10 @@ ports::Task<int> start_one_off(ports::asio::any_io_executor executor, ApiWish wi
   co_return status;
 }
 
-int run_one_off(const Invocation& invocation) {
-  const auto wish = api_wish(kRunCommand, invocation.flags);
-  if (!wish) return complain(kRunCommand, wish.error());
-  const auto detaches = invocation.flags.on("detach");
-  if (!detaches) return complain(kRunCommand, detaches.error());
-  const auto body = run_request_body(invocation);
-  if (!body) return complain(kRunCommand, body.error());
-  return run_client([&](auto executor) {
-    return start_one_off(executor, *wish, invocation.arguments.at(0), *body, *detaches);
-  });
-}
-
 }  // namespace
 
 std::vector<CommandSpec> run_commands() {
   std::vector<FlagSpec> flags{
-      {"detach", "", "", "Print the instance ID and return without waiting", false, 'd'},
       repeatable({"env", "NAME=VALUE", "",
                   "Set an environment variable; a NAME alone takes its value from this shell",
                   false, 'e'}),
@@ -94,13 +82,15 @@ std::vector<CommandSpec> run_commands() {
   return {{.path = kRunCommand,
            .summary = "Run a one-off command with a service's image, settings and storage",
            .arguments = {"STACK.SERVICE", "-- COMMAND...?"},
-           .flags = api_flags(std::move(flags)),
+           .flags = api_flags(
+               with_waiting(kWaitsUnlessDetached, "the command has ended", std::move(flags))),
            .examples = "  # Migrate the database with the image and secrets of shop.web\n"
                        "  clouduler service run shop.web -- ./manage.py migrate\n",
-           .run = run_one_off,
+           .run = calls(kContainerApi, run_one_off),
            .details = "Prints the command's output and exits with its status, or with 125 if the "
                       "command did not run or its result is unknown. The command gets no traffic "
-                      "and is never run twice. Ctrl-C stops it."}};
+                      "and is never run twice. Ctrl-C stops it. With --detach, only the instance "
+                      "ID is printed."}};
 }
 
 }  // namespace app

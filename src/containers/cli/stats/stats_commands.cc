@@ -5,13 +5,12 @@ namespace app {
 namespace {
 
 /// Requests `ROUTE/NAME/LEAF` for the command's argument.
-int show_named_stats(const Invocation& invocation, const std::string& command,
-                     const std::string& route, const std::string& leaf,
-                     std::string (*as_text)(const ApiJson&)) {
+int show_named_stats(const Invocation& invocation, const std::string& route,
+                     const std::string& leaf, std::string (*as_text)(const ApiJson&)) {
   const std::string& name = invocation.arguments.at(0);
-  if (name.empty()) return complain(command, "the name must not be empty", kUsage);
-  return ask_api(invocation, command, {.target = route + "/" + escaped(name) + "/" + leaf},
-                 as_text);
+  if (name.empty()) return complain(invocation.command, "the name must not be empty", kUsage);
+  return show_response(invocation, kContainerApi,
+                       {.target = route + "/" + escaped(name) + "/" + leaf}, as_text);
 }
 
 CommandSpec stack_stats_command() {
@@ -24,8 +23,7 @@ CommandSpec stack_stats_command() {
               "  clouduler stack stats shop\n",
           .run =
               [](const Invocation& invocation) {
-                return show_named_stats(invocation, "stack stats", "/v1/stacks", "stats",
-                                        stack_stats_table);
+                return show_named_stats(invocation, "/v1/stacks", "stats", stack_stats_table);
               },
           .details = "A CPU use of 100% is one core. The measurement takes a second or two."};
 }
@@ -38,10 +36,7 @@ CommandSpec node_stats_command() {
           .examples =
               "  # Compare the load of the nodes\n"
               "  clouduler node stats\n",
-          .run =
-              [](const Invocation& invocation) {
-                return ask_api(invocation, "node stats", {.target = "/v1/stats"}, node_stats_table);
-              },
+          .run = shows(kContainerApi, {.target = "/v1/stats"}, node_stats_table),
           .details = "A CPU use of 100% is one core. Only the cluster's containers are counted."};
 }
 
@@ -54,8 +49,7 @@ CommandSpec instance_health_command() {
               "  # Find out why an instance is unhealthy\n"
               "  clouduler instance health shop.web.1\n",
           .run = [](const Invocation& invocation) {
-            return show_named_stats(invocation, "instance health", "/v1/instances", "health",
-                                    health_text);
+            return show_named_stats(invocation, "/v1/instances", "health", health_text);
           }};
 }
 

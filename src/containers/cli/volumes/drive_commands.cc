@@ -29,9 +29,7 @@ std::vector<CommandSpec> drive_commands() {
            .flags = api_flags({}),
            .examples = "  # Find the nodes on which a drive hangs or is fenced\n"
                        "  clouduler drive ls\n",
-           .run = [](const Invocation& invocation) {
-             return ask_api(invocation, "drive ls", {.target = "/v1/drives"}, drive_table);
-           }}};
+           .run = shows(kContainerApi, {.target = "/v1/drives"}, drive_table)}};
 }
 
 }  // namespace app

@@ -29,9 +29,9 @@ CommandSpec volume_ls_command() {
               "  # Find the volumes that no stack uses any more\n"
               "  clouduler volume ls\n",
           .run = [](const Invocation& invocation) {
-            return ask_api(invocation, "volume ls",
-                           {.target = "/v1/volumes" + volume_node_query(invocation.flags)},
-                           volume_table);
+            return show_response(invocation, kContainerApi,
+                                 {.target = "/v1/volumes" + volume_node_query(invocation.flags)},
+                                 volume_table);
           }};
 }
 
@@ -39,8 +39,8 @@ int remove_volumes(const Invocation& invocation) {
   int status = kDone;
   for (const std::string& name : invocation.arguments) {
     const std::string target = "/v1/volumes/" + escaped(name) + volume_node_query(invocation.flags);
-    const int one = ask_api(
-        invocation, "volume rm", {.method = core::HttpMethod::remove, .target = target},
+    const int one = show_response(
+        invocation, kContainerApi, {.method = core::HttpMethod::remove, .target = target},
         [&name](const ApiJson& answer) {
           return fmt::format("volume {} is removed from node {}\n", name, answer.value("node", ""));
         });

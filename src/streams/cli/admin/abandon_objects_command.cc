@@ -9,7 +9,6 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 
 namespace app {
 namespace {
@@ -65,7 +64,8 @@ ports::Task<core::Result<void>> collect_object_losses(const AdminCall& call,
           "again";
     }
     CO_TRY(ApiJson page, std::move(response));
-    if (!page["checked_objects"].is_number_unsigned()) co_return client.unsupported("unexpected response");
+    if (!page["checked_objects"].is_number_unsigned())
+      co_return client.unsupported("unexpected response");
     report.checked += page["checked_objects"].get<std::uint64_t>();
     for (const ApiJson& object : page["objects"]) report.objects.push_back(object);
     for (const ApiJson& range : page["ranges"]) report.ranges.push_back(range);
@@ -97,18 +97,18 @@ AdminTask admin_abandon_objects(AdminCall& call) {
   const bool has_damage = !report.objects.empty();
   if (status != kDone && !has_damage) co_return status;
   const ApiJson json{{"complete", status == kDone},
-                      {"abandoned", has_damage && options.accepts_loss},
-                      {"checked_objects", report.checked},
-                      {"objects", report.objects},
-                      {"ranges", report.ranges}};
-  const auto printed = print(call.json ? json.dump(2) + "\n"
-                                              : object_loss_text(report, options.accepts_loss));
+                     {"abandoned", has_damage && options.accepts_loss},
+                     {"checked_objects", report.checked},
+                     {"objects", report.objects},
+                     {"ranges", report.ranges}};
+  const auto printed =
+      print(call.json ? json.dump(2) + "\n" : object_loss_text(report, options.accepts_loss));
   if (!printed) co_return finish(kAbandonObjects, printed);
   if (status != kDone || !has_damage || options.accepts_loss) co_return status;
   co_return complain(kAbandonObjects,
-                  "nothing was changed; restore the objects with `clouduler admin repair`, or "
-                  "accept this loss with --i-accept-loss",
-                  kUsage);
+                     "nothing was changed; restore the objects with `clouduler admin repair`, or "
+                     "accept this loss with --i-accept-loss",
+                     kUsage);
 }
 
 }  // namespace
@@ -120,7 +120,7 @@ CommandSpec abandon_objects_command() {
           .flags = admin_flags({
               {"i-accept-loss", "", "",
                "Abandon the unreadable records permanently; a later repair cannot restore them"},
-              {"timeout", "SECONDS", "3600", "Maximum time for checking all data objects"},
+              {"timeout", "DURATION", "1h", "Maximum time for checking all data objects"},
           }),
           .examples =
               "  # List the unreadable records, and change nothing\n"

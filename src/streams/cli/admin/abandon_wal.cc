@@ -143,9 +143,9 @@ CommandSpec abandon_wal_command() {
                     {"unreachable", "", "",
                      "Proceed although the WAL's location cannot be reached, because it is "
                      "permanently gone. Has no effect if the location refuses access"},
-                    {"timeout", "SECONDS", "600",
+                    {"timeout", "DURATION", "10m",
                      "Maximum time that the command takes, in addition to --node-timeout-sec"},
-                    {"node-timeout-sec", "SECONDS", "30",
+                    {"node-timeout-sec", "DURATION", "30s",
                      "With PostgreSQL and no running node: time without a heartbeat before this "
                      "command fences NODE"}},
           .examples =

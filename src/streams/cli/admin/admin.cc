@@ -10,10 +10,10 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
 #include "base/cli/command.h"
+#include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/balance/balance_commands.h"
 #include "streams/cli/stream_commands.h"
-#include "base/cli/wait_flags.h"
 
 namespace app {
 namespace {
@@ -28,7 +28,8 @@ std::string stream_question(std::string name) {
 }
 
 /// Until the stream is the node's; what became of it otherwise is an error.
-ports::Task<core::Result<Json>> await_transfer(AdminClient& client, std::string name, std::uint64_t to, WaitOptions wait) {
+ports::Task<core::Result<Json>> await_transfer(AdminClient& client, std::string name,
+                                               std::uint64_t to, WaitOptions wait) {
   const auto give_up_at = wait.deadline();
   for (;;) {
     CO_TRY(Json place, co_await client.get(stream_question(name)));
@@ -53,7 +54,8 @@ ports::Task<core::Result<Json>> await_transfer(AdminClient& client, std::string 
 AdminTask transfer(AdminCall& call) {
   const std::string& name = call.arguments.at(0);
   if (!call.flags.is_set("to-node")) {
-    co_return core::fail(core::Errc::invalid, "--to-node is required: specify the ID of the target node");
+    co_return core::fail(core::Errc::invalid,
+                         "--to-node is required: specify the ID of the target node");
   }
   CO_TRY(const auto to, call.flags.count("to-node", 1, std::numeric_limits<std::uint32_t>::max()));
   CO_TRY(const WaitOptions wait, wait_options(call.flags));
@@ -79,12 +81,16 @@ int set_slots(const Invocation& invocation) {
   }
   const auto slots = invocation.flags.count("slots", 1, 1'000'000);
   if (!slots) return complain(command, slots.error());
-  return show_response(invocation, kStreamAdmin, {core::HttpMethod::post, fmt::format("/admin/nodes/{}", *node), {{"slots", *slots}}}, admin_table);
+  return show_response(
+      invocation, kStreamAdmin,
+      {core::HttpMethod::post, fmt::format("/admin/nodes/{}", *node), {{"slots", *slots}}},
+      admin_table);
 }
 
 /// A command that sends one request without arguments.
 CommandSpec question_command(std::string path, std::string summary, std::string target,
-                             std::string examples, core::HttpMethod method = core::HttpMethod::get) {
+                             std::string examples,
+                             core::HttpMethod method = core::HttpMethod::get) {
   return {.path = std::move(path),
           .summary = std::move(summary),
           .arguments = {},
@@ -103,7 +109,8 @@ CommandSpec stream_command() {
               "  clouduler admin stream orders/eu\n",
           .run = [](const Invocation& invocation) {
             return show_response(invocation, kStreamAdmin,
-                          {.target = stream_question(invocation.arguments.at(0))}, admin_table);
+                                 {.target = stream_question(invocation.arguments.at(0))},
+                                 admin_table);
           }};
 }
 
@@ -111,10 +118,11 @@ CommandSpec transfer_command() {
   return {.path = "admin transfer",
           .summary = "Move a stream to another node",
           .arguments = {"NAME"},
-          .flags = admin_flags(
-              with_waiting(kWaitsOnRequest, "the target node owns the stream", {{"to-node", "N", "", "ID of the node that receives the stream (required)"},
+          .flags = admin_flags(with_waiting(
+              kWaitsOnRequest, "the target node owns the stream",
+              {{"to-node", "N", "", "ID of the node that receives the stream (required)"},
                {"no-pin", "", "", "Leave the stream unpinned, so that balancing may move it again"},
-               timeout_flag("30", "Maximum time that --wait waits for the transfer")})),
+               timeout_flag("30s", "Maximum time that --wait waits for the transfer")})),
           .examples =
               "  # Move orders/eu to node 2 and wait until the move is complete\n"
               "  clouduler admin transfer orders/eu --to-node 2 --wait\n",
@@ -158,10 +166,11 @@ std::vector<CommandSpec> admin_commands() {
   commands.push_back(slots_command());
   for (CommandSpec& command : balance_commands()) commands.push_back(std::move(command));
   commands.push_back(question_command("admin finalize-upgrade",
-                                   "Switch the cluster to the newest storage format",
-                                   "/admin/finalize-upgrade",
-                                   "  # Finalize after every node runs the new release\n"
-                                   "  clouduler admin finalize-upgrade\n", core::HttpMethod::post));
+                                      "Switch the cluster to the newest storage format",
+                                      "/admin/finalize-upgrade",
+                                      "  # Finalize after every node runs the new release\n"
+                                      "  clouduler admin finalize-upgrade\n",
+                                      core::HttpMethod::post));
   commands.back().details =
       "This step cannot be undone: afterwards, releases that cannot read the new format refuse to "
       "start.";
@@ -169,7 +178,8 @@ std::vector<CommandSpec> admin_commands() {
       "admin believe-clock", "Accept a jump of the node's wall clock and resume stream expiry",
       "/admin/believe-clock",
       "  # Resume expiry after checking that the system time is correct\n"
-      "  clouduler admin believe-clock\n", core::HttpMethod::post));
+      "  clouduler admin believe-clock\n",
+      core::HttpMethod::post));
   commands.back().details =
       "When it expires streams, a node ignores a jump of its wall clock for an hour. This command "
       "makes one node use the new time immediately.";

@@ -89,7 +89,7 @@ CommandSpec admin_backup_command() {
                 "Backup repository, created if necessary: a directory on this machine, file://DIR "
                 "or s3://BUCKET/PREFIX (required)"},
                rate_limit_flag("32MiB"),
-               progress_timeout_flag("120")}),
+               progress_timeout_flag("2m")}),
           .examples =
               "  # Back up to a directory\n"
               "  clouduler admin backup --to /mnt/backups/streams\n"

@@ -109,7 +109,7 @@ CommandSpec admin_repair_command() {
                {"i-accept-loss", "", "",
                 "If a backup has only a stream's older records in a damaged object, restore those "
                 "and abandon the newer unreadable ones"},
-               progress_timeout_flag("120")}),
+               progress_timeout_flag("2m")}),
           .examples =
               "  # Repair a running cluster\n"
               "  clouduler admin repair --from /mnt/backups/streams\n",

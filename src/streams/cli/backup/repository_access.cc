@@ -151,7 +151,7 @@ FlagSpec rate_limit_flag(std::string fallback) {
 }
 
 FlagSpec progress_timeout_flag(std::string fallback) {
-  return {"timeout", "SECONDS", std::move(fallback),
+  return {"timeout", "DURATION", std::move(fallback),
           "Time without progress after which the command fails; 0 means no limit and no retry"};
 }
 

@@ -32,7 +32,7 @@ core::Result<drivers::ObjectTransferOptions> transfer_options(const Flags& flags
 enum class RepositoryAccess : std::uint8_t { read, modify, create };
 
 /// --timeout, for the commands that use run_on_repository.
-FlagSpec progress_timeout_flag(std::string fallback = "600");
+FlagSpec progress_timeout_flag(std::string fallback = "10m");
 
 /// A running command with its open repository.
 struct RepositoryCall {
@@ -71,6 +71,5 @@ std::string repository_problems_text(const std::vector<stream::RepositoryProblem
 std::uint64_t system_random_number();
 
 nlohmann::ordered_json backup_json(const stream::BackupSummary& backup);
-
 
 }  // namespace app

@@ -4,7 +4,6 @@
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
-#include "base/cli/client/client_loop.h"
 #include "base/core/encoding/duration.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"

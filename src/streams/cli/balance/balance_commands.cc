@@ -14,8 +14,8 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
-#include "streams/cli/backup/watchdog.h"
 #include "base/cli/wait_flags.h"
+#include "streams/cli/backup/watchdog.h"
 
 namespace app {
 namespace {
@@ -43,7 +43,8 @@ std::string plan_text(const ApiJson& status) {
                      warnings_text(status));
 }
 
-AdminTask post_and_show(AdminCall& call, const char* target, const char* field, ApiJson value, std::string text) {
+AdminTask post_and_show(AdminCall& call, const char* target, const char* field, ApiJson value,
+                        std::string text) {
   ApiJson body;
   body[field] = std::move(value);
   CO_TRY(const ApiJson response, co_await call.client.post(target, std::move(body)));
@@ -137,7 +138,8 @@ AdminTask drain(AdminCall& call) {
     CO_TRY(const ApiJson list, co_await call.client.get("/admin/nodes"));
     CO_TRY(const std::uint64_t left, streams_left(list, node));
     if (left == 0) break;
-    const std::string lines = fmt::format("streams left on node {}: {}\n{}", node, left, warnings_text(list));
+    const std::string lines =
+        fmt::format("streams left on node {}: {}\n{}", node, left, warnings_text(list));
     call.progress(lines.substr(0, lines.size() - 1));
     if (BalanceClock::now() >= deadline) {
       co_return core::fail(
@@ -159,7 +161,8 @@ AdminTask remove_node(AdminCall& call) {
 
 AdminTask unpin(AdminCall& call) {
   const std::string& name = call.arguments.at(0);
-  return post_and_show(call, "/admin/balance/unpin", "stream", name, fmt::format("Stream {} is no longer pinned.", name));
+  return post_and_show(call, "/admin/balance/unpin", "stream", name,
+                       fmt::format("Stream {} is no longer pinned.", name));
 }
 
 CommandSpec rebalance_spec() {
@@ -169,7 +172,7 @@ CommandSpec rebalance_spec() {
           .flags = admin_flags(
               {{"dry-run", "", "", "Show the plan without moving any stream"},
                {"auto", "on|off", "", "Switch automatic balancing on or off, and move nothing now"},
-               {"timeout", "SECONDS", "3600", "Time after which no further step is started"}}),
+               {"timeout", "DURATION", "1h", "Time after which no further step is started"}}),
           .examples =
               "  # Show the load of each node and the planned moves\n"
               "  clouduler admin rebalance --dry-run\n"
@@ -188,9 +191,10 @@ CommandSpec drain_spec() {
   return {.path = "admin drain",
           .summary = "Move all streams off a node and give it no new ones",
           .arguments = {"NODE"},
-          .flags = admin_flags(
-              with_waiting(kWaits, "the node is empty", {{"undo", "", "", "End the drain, so that the node receives streams again"},
-               {"timeout", "SECONDS", "3600", "Maximum time to wait until the node is empty"}})),
+          .flags = admin_flags(with_waiting(
+              kWaits, "the node is empty",
+              {{"undo", "", "", "End the drain, so that the node receives streams again"},
+               {"timeout", "DURATION", "1h", "Maximum time to wait until the node is empty"}})),
           .examples =
               "  # Empty node 3 before maintenance\n"
               "  clouduler admin drain 3\n"
@@ -230,8 +234,7 @@ CommandSpec unpin_spec() {
 }  // namespace
 
 std::vector<CommandSpec> balance_commands() {
-  return {rebalance_spec(), drain_spec(),
-          remove_spec(), unpin_spec()};
+  return {rebalance_spec(), drain_spec(), remove_spec(), unpin_spec()};
 }
 
 }  // namespace app

@@ -20,7 +20,7 @@ std::vector<FlagSpec> bench_flags() {
       {"size", "BYTES", "100", "Size of each record"},
       {"batch", "N", "1", "Number of records per append; more than 1 uses JSON streams"},
       {"json-streams", "", "", "Use JSON streams even with --batch 1"},
-      {"duration", "SECONDS", "10", "Time to run the measurement"},
+      {"duration", "DURATION", "10s", "Time to run the measurement"},
       {"records", "N", "", "Stop after this many records instead of after --duration"},
       {"fill", "BYTES", "16MiB", "In read mode, amount of data to write to each stream first"},
       {"rate", "N", "",

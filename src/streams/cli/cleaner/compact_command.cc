@@ -13,9 +13,9 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
+#include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/cleaner/compaction_client.h"
-#include "base/cli/wait_flags.h"
 
 namespace app {
 namespace {
@@ -56,7 +56,8 @@ std::string json_list_text(const std::vector<Item>& items) {
 class CompactSession {
  public:
   CompactSession(AdminCall& call, CompactOptions options)
-      : call_(call), options_(std::move(options)),
+      : call_(call),
+        options_(std::move(options)),
         client_(call.client),
         deadline_(CompactClock::now() + options_.timeout) {}
 
@@ -162,7 +163,7 @@ class CompactSession {
       if (CompactClock::now() >= deadline_) co_return timed_out(state);
       if (pause == kLongestCompactPoll) {
         const std::string warning = now.warnings.empty() ? "" : "; " + now.warnings.front();
- call_.progress(fmt::format("{}: {}{}", topic, state, warning));
+        call_.progress(fmt::format("{}: {}{}", topic, state, warning));
       }
       co_await pause_for(pause);
     }
@@ -250,15 +251,18 @@ CommandSpec topic_compact_command() {
       .path = kCompactCommand,
       .summary = "Compact topics by key now, or show their compaction state",
       .arguments = {"TOPIC...?"},
-      .flags = admin_flags(with_waiting({true, "CLOUDULER_NO_WAIT"}, "the compaction has finished", {
-          {"all", "", "", "Select all topics whose cleanup.policy includes compact"},
-          {"status", "", "", "Show the state of each partition, and change nothing"},
-          {"enable", "", "",
-           "Allow the compaction of topics from before format level 9; this removes their "
-           "superseded records permanently and cannot be undone"},
-          {"timeout", "SECONDS", "3600", "Maximum time to wait until the compaction has finished"},
-          hidden({"kafka-endpoint", "HOST:PORT", "", "Not used; set --admin-endpoint instead"}),
-      })),
+      .flags = admin_flags(with_waiting(
+          {true, "CLOUDULER_NO_WAIT"}, "the compaction has finished",
+          {
+              {"all", "", "", "Select all topics whose cleanup.policy includes compact"},
+              {"status", "", "", "Show the state of each partition, and change nothing"},
+              {"enable", "", "",
+               "Allow the compaction of topics from before format level 9; this removes their "
+               "superseded records permanently and cannot be undone"},
+              {"timeout", "DURATION", "1h",
+               "Maximum time to wait until the compaction has finished"},
+              hidden({"kafka-endpoint", "HOST:PORT", "", "Not used; set --admin-endpoint instead"}),
+          })),
       .examples =
           "  # Keep only the newest record of each key in users, and show the bytes saved\n"
           "  clouduler topic compact users\n"

@@ -203,7 +203,7 @@ CommandSpec consume_command() {
            "Position to start from: earliest, latest or a numeric offset"},
           without_variable(
               {"from-beginning", "", "", "Start with the oldest record, like --offset earliest"}),
-          {"ago", "SECONDS", "",
+          {"ago", "DURATION", "",
            "Start with the records produced this long ago, such as 10m, instead of --offset"},
           {"partition", "N", "", "Read only this partition (default: all partitions)"},
           {"until-end", "", "",

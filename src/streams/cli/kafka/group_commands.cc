@@ -233,7 +233,7 @@ std::vector<CommandSpec> group_commands() {
                       {"topic", "NAME", "", "Topic whose committed offsets to reset (required)"},
                       {"to", "PLACE", "earliest",
                        "New offset for every partition: earliest, latest or a number"},
-                      {"ago", "SECONDS", "",
+                      {"ago", "DURATION", "",
                        "Reset to the records produced this long ago, such as 10m, instead of --to"},
                   }),
                   .examples = "  # Skip all existing records\n"

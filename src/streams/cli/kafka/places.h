@@ -16,7 +16,7 @@ struct Place {
   std::optional<std::int64_t> offset{};  // In every partition; wins.
 };
 
-/// `earliest`, `latest` or an offset by the flag `name`, else `--ago SECONDS`.
+/// `earliest`, `latest` or an offset by the flag `name`, else `--ago DURATION`.
 core::Result<Place> place_of(const Flags& flags, const std::string& name);
 
 /// For each partition, in order, its first offset that is not older than `timestamp`; -1: there is

@@ -197,7 +197,7 @@ std::vector<FlagSpec> recover_flags() {
   const std::vector<FlagSpec> own{
       {"cluster", "IDENTITY", "", "Cluster to recover if the object store contains several"},
       {"node-id", "N", "1", "ID of the node that wrote a file:// WAL"},
-      {"heartbeat-interval-sec", "SECONDS", "5",
+      {"heartbeat-interval-sec", "DURATION", "5s",
        "The nodes' heartbeat interval, for detecting a running node of another cluster in the "
        "database"},
       yes_flag("Recover without asking for confirmation"),

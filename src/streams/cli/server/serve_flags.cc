@@ -25,11 +25,11 @@ std::vector<FlagSpec> listener_flags() {
       {"stream-prefix", "PATH", "",
        "Extra URL path for streams besides /v1/stream/; use the same on all nodes (repeatable)",
        true},
-      {"long-poll-timeout-sec", "SECONDS", "25",
+      {"long-poll-timeout-sec", "DURATION", "25s",
        "Time that a long poll waits for data; keep it below your proxy's idle timeout"},
-      {"sse-max-duration-sec", "SECONDS", "55",
+      {"sse-max-duration-sec", "DURATION", "55s",
        "Time after which a server-sent events (SSE) response ends and the client reconnects"},
-      {"sse-heartbeat-sec", "SECONDS", "15",
+      {"sse-heartbeat-sec", "DURATION", "15s",
        "Idle time after which an SSE connection receives a keep-alive comment"},
   };
 }
@@ -67,11 +67,11 @@ std::vector<FlagSpec> cluster_flags() {
       {"routing", "HOW", "redirect",
        "Handling of requests for another node's streams: redirect returns 307, proxy forwards the "
        "request"},
-      {"heartbeat-interval-sec", "SECONDS", "5",
+      {"heartbeat-interval-sec", "DURATION", "5s",
        "Time between this node's heartbeats; use at most a third of --node-timeout-sec"},
-      {"node-timeout-sec", "SECONDS", "30",
+      {"node-timeout-sec", "DURATION", "30s",
        "Time without a heartbeat after which a node is fenced and its streams fail over"},
-      {"lease-ttl-sec", "SECONDS", "10",
+      {"lease-ttl-sec", "DURATION", "10s",
        "Time after which another node replaces an unresponsive failover coordinator; use at most "
        "--node-timeout-sec"},
   };
@@ -101,7 +101,7 @@ std::vector<FlagSpec> compaction_flags() {
       {"compaction-rate", "BYTES", "128MiB",
        "Maximum bytes per second that key compaction reads and writes; at least 64KiB, or 0 for no "
        "limit"},
-      {"compaction-interval", "SECONDS", "15",
+      {"compaction-interval", "DURATION", "15s",
        "Minimum time between automatic key compactions of a partition, and the delay before shared "
        "data objects with removed records are rewritten"},
   };
@@ -136,19 +136,19 @@ std::vector<FlagSpec> limit_flags() {
        "Maximum data waiting for upload to the object store; further appends get status 503"},
       {"wal-queue-bytes", "BYTES", "256MiB",
        "Maximum data waiting to be written to the WAL; further appends get status 503"},
-      {"append-timeout-sec", "SECONDS", "30",
+      {"append-timeout-sec", "DURATION", "30s",
        "Time that an append waits for the WAL before it gets status 503 with Stream-Outcome: "
        "unknown"},
-      {"producer-expiry-sec", "SECONDS", "604800",
+      {"producer-expiry-sec", "DURATION", "7d",
        "Idle time after which a producer is forgotten, so its retries are no longer deduplicated"},
   };
 }
 
 std::vector<FlagSpec> shutdown_flags() {
   return {
-      {"shutdown-drain-sec", "SECONDS", "0",
+      {"shutdown-drain-sec", "DURATION", "0s",
        "Time that a stopping node keeps serving after /ready starts to fail, for load balancers"},
-      {"shutdown-timeout-sec", "SECONDS", "30",
+      {"shutdown-timeout-sec", "DURATION", "30s",
        "Time that a stopping node waits for requests in flight"},
   };
 }
@@ -167,16 +167,17 @@ std::vector<FlagSpec> tuning_flags() {
       {"upload-records", "N", "10000",
        "Upload a data object when this many WAL records are waiting; with a WAL on s3://, the "
        "default is 500"},
-      {"upload-interval-sec", "SECONDS", "5",
+      {"upload-interval-sec", "DURATION", "5s",
        "Upload a data object when the oldest record has waited this long"},
       {"snapshot-entries", "N", "100000",
        "Number of command log entries between snapshots; fewer entries make startup faster"},
       {"wal-segment-bytes", "BYTES", "64MiB", "Size of each segment file of a file:// WAL"},
-      {"wal-flush-ms", "MILLISECONDS", "",
-       "Minimum time between WAL objects; higher values save requests but delay appends (default: "
-       "50 on s3://, otherwise 0)"},
+      {"wal-flush-ms", "DURATION", "",
+       "Minimum time between WAL objects, in milliseconds unless it has a unit; higher values save "
+       "requests but delay appends (default: "
+       "50ms on s3://, otherwise 0)"},
       {"compact-count", "N", "8", "Number of small data objects that triggers a merge"},
-      {"sweep-interval-sec", "SECONDS", "1",
+      {"sweep-interval-sec", "DURATION", "1s",
        "Time between checks for data objects to merge or delete"},
   };
 }

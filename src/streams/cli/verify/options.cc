@@ -13,7 +13,7 @@ constexpr core::Time kAnswerWithin = std::chrono::seconds(10);
 
 std::vector<FlagSpec> verify_flags() {
   std::vector<FlagSpec> flags{
-      {"duration", "SECONDS", "10", "Time to spend appending before the final check"},
+      {"duration", "DURATION", "10s", "Time to spend appending before the final check"},
       {"requests", "N", "", "Stop appending after this many appends, counted across all writers"},
       {"rate", "N", "", "Maximum appends per second for each writer (default: no limit)"},
       {"streams", "N", "6",
@@ -27,7 +27,7 @@ std::vector<FlagSpec> verify_flags() {
       {"prefix", "NAME", "verify",
        "Name prefix of the test streams, which are called NAME/RUN/0, NAME/RUN/1 and so on"},
       timeout_flag(
-          "60", "Maximum time to wait for an unavailable node before stopping without a verdict"),
+          "1m", "Maximum time to wait for an unavailable node before stopping without a verdict"),
       {"journal", "FILE", "",
        "Record all requests and responses in this new file, for a later --check"},
       {"check", "FILE", "", "Append nothing, and check the stored data against this journal"},

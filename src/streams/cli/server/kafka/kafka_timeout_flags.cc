@@ -80,27 +80,27 @@ core::Result<void> parse_consumer_times(const Flags& flags, stream::ConsumerLimi
 
 std::vector<FlagSpec> kafka_timeout_flags() {
   return {
-      {"kafka-max-transaction-timeout", "SECONDS", "3600",
+      {"kafka-max-transaction-timeout", "DURATION", "1h",
        "Largest transaction.timeout.ms that a producer may request"},
-      {"kafka-classic-min-session-timeout", "SECONDS", "6",
+      {"kafka-classic-min-session-timeout", "DURATION", "6s",
        "Smallest session.timeout.ms that a member of a classic group may request"},
-      {"kafka-classic-max-session-timeout", "SECONDS", "1800",
+      {"kafka-classic-max-session-timeout", "DURATION", "30m",
        "Largest session.timeout.ms that a member of a classic group may request"},
-      {"kafka-consumer-session-timeout", "SECONDS", "45",
+      {"kafka-consumer-session-timeout", "DURATION", "45s",
        "Time without a heartbeat after which a member with group.protocol=consumer is removed"},
-      {"kafka-consumer-min-session-timeout", "SECONDS", "",
-       "Smallest consumer.session.timeout.ms in a group configuration (default: 45, or "
+      {"kafka-consumer-min-session-timeout", "DURATION", "",
+       "Smallest consumer.session.timeout.ms in a group configuration (default: 45s, or "
        "--kafka-consumer-session-timeout if that is less)"},
-      {"kafka-consumer-max-session-timeout", "SECONDS", "",
-       "Largest consumer.session.timeout.ms in a group configuration (default: 60, or "
+      {"kafka-consumer-max-session-timeout", "DURATION", "",
+       "Largest consumer.session.timeout.ms in a group configuration (default: 60s, or "
        "--kafka-consumer-session-timeout if that is more)"},
-      {"kafka-consumer-heartbeat-interval", "SECONDS", "3",
+      {"kafka-consumer-heartbeat-interval", "DURATION", "3s",
        "Time between the heartbeats of a member with group.protocol=consumer"},
-      {"kafka-consumer-min-heartbeat-interval", "SECONDS", "",
-       "Smallest consumer.heartbeat.interval.ms in a group configuration (default: 3, or "
+      {"kafka-consumer-min-heartbeat-interval", "DURATION", "",
+       "Smallest consumer.heartbeat.interval.ms in a group configuration (default: 3s, or "
        "--kafka-consumer-heartbeat-interval if that is less)"},
-      {"kafka-consumer-max-heartbeat-interval", "SECONDS", "",
-       "Largest consumer.heartbeat.interval.ms in a group configuration (default: 15, or "
+      {"kafka-consumer-max-heartbeat-interval", "DURATION", "",
+       "Largest consumer.heartbeat.interval.ms in a group configuration (default: 15s, or "
        "--kafka-consumer-heartbeat-interval if that is more)"},
   };
 }

@@ -1,36 +1,29 @@
-#include "containers/cli/restore.h"
+#include "containers/service/restore/restore_plan.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "base/cli/client/client_flags.h"
-#include "base/cli/tell.h"
 #include "base/core/encoding/base64.h"
-#include "containers/adapters/git/text_patch.h"
+#include "base/core/encoding/percent.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/compose/compose.h"
 #include "containers/model/state/files.h"
-#include "containers/service/api/deploy/deploy_options.h"
 #include "containers/service/api/deploy_request.h"
 
-namespace app {
+namespace drivers {
 namespace {
 
 using container::FileKey;
 using container::StackBackup;
 using container::compose::NearbyFile;
 using core::Errc;
-using core::HttpMethod;
-
-const std::string kSettings = "/v1/settings/";
-const std::string kNetworkTarget = "/v1/networks/";
 
 ApiJson stack_body(const StackBackup& stack) {
   ApiJson files = ApiJson::object();
   for (const auto& [path, file] : stack.inputs->files) {
-    files[path] = drivers::file_json({file.content, file.is_executable});
+    files[path] = file_json({file.content, file.is_executable});
   }
   container::Texts variables = stack.inputs->variables;
   auto settings = container::compose::decode_settings(variables);
@@ -54,8 +47,9 @@ std::string sent_images_note(const std::string& name, const StackBackup& stack) 
 }
 
 RestoreStep stack_step(const std::string& name, const StackBackup& stack) {
-  return {.what = "stack " + name,
-          .target = "/v1/stacks/" + escaped(name),
+  return {.kind = RestoreStep::Kind::stack,
+          .what = "stack " + name,
+          .target = "/v1/stacks/" + core::percent_encode(name),
           .body = stack_body(stack),
           .text = stack.source,
           .networks = stack.network ? stack.network->joins : container::Words(),
@@ -64,9 +58,8 @@ RestoreStep stack_step(const std::string& name, const StackBackup& stack) {
 
 RestoreStep network_settings_step(const container::NetworkSettings& settings) {
   RestoreStep step{.what = "settings of the network",
-                   .target = kSettings + "network",
-                   .body = network_settings_object(settings),
-                   .text = {}};
+                   .target = "/v1/settings/network",
+                   .body = network_settings_object(settings)};
   // The cluster that wrote the backup may still hold the address.
   step.floating_ip = step.body["floating_ip"].get<std::string>();
   step.body.erase("floating_ip");
@@ -74,10 +67,10 @@ RestoreStep network_settings_step(const container::NetworkSettings& settings) {
 }
 
 RestoreStep network_step(const std::string& name, const container::NetworkBackup& network) {
-  return {.what = "network " + name,
-          .target = kNetworkTarget + escaped(name),
-          .body = {{"internal", network.is_internal}},
-          .text = {}};
+  return {.kind = RestoreStep::Kind::network,
+          .what = "network " + name,
+          .target = "/v1/networks/" + core::percent_encode(name),
+          .body = {{"internal", network.is_internal}}};
 }
 
 /// Orders stacks so that each one finds the cluster networks that it joins.
@@ -153,13 +146,14 @@ class StackOrder {
 RestoreStep file_step(const FileKey& file, const std::string& text) {
   std::string coded;
   core::append_base64(text, coded);
-  return {.what = text_of(file),
+  return {.kind = RestoreStep::Kind::file,
+          .what = text_of(file),
           .target = fmt::format("/v1/{}/{}", file.is_secret ? "secrets" : "configs", file.name),
           .body = {{"base64", std::move(coded)}},
           .text = file.is_secret ? "" : text};
 }
 
-/// What the cluster itself must have for the stack.
+/// The configs and secrets that the stack uses.
 std::set<FileKey> files_used_by(const StackBackup& stack) {
   const auto read = [&](const std::string& path) -> core::Result<NearbyFile> {
     const auto found = stack.inputs->files.find(path);
@@ -194,122 +188,6 @@ core::Result<void> check_stacks(const container::Backup& backup,
   return {};
 }
 
-// ---- what it would change ----------------------------------------------------------------------
-
-std::string setting_text(const ApiJson& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
-}
-
-ports::Task<core::Result<void>> compare_settings(ApiClient& client, RestoreStep& step) {
-  CO_TRY(const ApiJson present, co_await client.get(step.target));
-  for (const auto& [name, value] : step.body.items()) {
-    const std::string now = setting_text(present.value(name, ApiJson("-")));
-    const std::string then = setting_text(value);
-    if (now != then) step.difference += fmt::format("  {}: {} -> {}\n", name, now, then);
-  }
-  step.change = step.difference.empty() ? "none" : "changed";
-  if (!step.floating_ip.empty() && present.value("floating_ip", ApiJson()) != step.floating_ip) {
-    step.note = fmt::format(
-        "the floating IP is not restored, because the backed-up cluster may still use it. Once "
-        "that cluster is shut down, run `clouduler settings set network.floating_ip={}`",
-        step.floating_ip);
-  }
-  co_return core::Result<void>();
-}
-
-ports::Task<core::Result<void>> compare_network(ApiClient& client, RestoreStep& step) {
-  const auto present = co_await client.get(step.target);
-  if (!present && present.error().code != Errc::not_found) {
-    co_return tl::unexpected(present.error());
-  }
-  const bool is_internal = step.body["internal"].get<bool>();
-  if (present && present->value("internal", false) != is_internal) {
-    co_return core::fail(
-        Errc::conflict,
-        fmt::format("the network is internal only in the {}, so nothing was changed. Remove the "
-                    "cluster's network and its stacks, or select other stacks with --stack",
-                    is_internal ? "backup" : "cluster"));
-  }
-  step.change = present ? "none" : "new";
-  co_return core::Result<void>();
-}
-
-/// A dry run cannot show that a stack will join a network which an earlier step creates.
-ports::Task<core::Result<void>> compare_joined_networks(ApiClient& client, RestoreStep& step) {
-  for (const std::string& network : step.networks) {
-    const auto present = co_await client.get(kNetworkTarget + escaped(network));
-    if (present) continue;
-    if (present.error().code != Errc::not_found) co_return tl::unexpected(present.error());
-    step.change = "changed";
-    step.difference += fmt::format("  the stack joins the cluster network {}\n", network);
-  }
-  co_return core::Result<void>();
-}
-
-/// The text that the cluster has now; empty: none that is told.
-std::string present_text(const ApiJson& answer) {
-  if (answer.contains("compose")) return answer["compose"].get<std::string>();
-  if (!answer.contains("base64")) return "";
-  return core::decode_base64(answer["base64"].get<std::string>()).value_or("");
-}
-
-ports::Task<core::Result<void>> compare_one(ApiClient& client, RestoreStep& step) {
-  const auto present = co_await client.get(step.target);
-  if (!present && present.error().code != Errc::not_found) {
-    co_return tl::unexpected(present.error());
-  }
-  ApiJson question = step.body;
-  question["dry_run"] = true;
-  if (question.contains("compose")) question["resolve_images"] = false;
-  CO_TRY(const ApiJson answer,
-         co_await client.change(HttpMethod::put, step.target, std::move(question)));
-  step.change = answer.value("change", "changed");
-  if (step.change == "none") co_return co_await compare_joined_networks(client, step);
-  if (step.change != "changed" || step.text.empty()) co_return core::Result<void>();
-  step.difference = adapters::text_patch(step.what, present_text(*present), step.text);
-  if (step.difference.empty())
-    step.difference = "  the stack's variables, files or network modes differ\n";
-  co_return core::Result<void>();
-}
-
-ports::Task<core::Result<void>> compare_step(ApiClient& client, RestoreStep& step) {
-  if (step.target.starts_with(kSettings)) return compare_settings(client, step);
-  if (step.target.starts_with(kNetworkTarget)) return compare_network(client, step);
-  return compare_one(client, step);
-}
-
-ports::Task<core::Result<ApiJson>> set_network_enabled(ApiClient& client, bool is_enabled) {
-  return client.change(HttpMethod::put, kSettings + "network", ApiJson{{"enabled", is_enabled}});
-}
-
-/// A network outlasts turning the cluster network off, but can be created only while that is on.
-ports::Task<core::Result<ApiJson>> create_while_enabled(ApiClient& client,
-                                                        const RestoreStep& step) {
-  CO_TRY_VOID(co_await set_network_enabled(client, true));
-  auto created = co_await client.change(HttpMethod::put, step.target, step.body);
-  CO_TRY_VOID(co_await set_network_enabled(client, false));
-  co_return created;
-}
-
-ports::Task<core::Result<ApiJson>> send_step(ApiClient& client, const RestoreStep& step) {
-  if (step.is_network_off) co_return co_await create_while_enabled(client, step);
-  const bool makes_file = step.change == "new" && step.body.contains("base64");
-  ApiJson body = step.body;
-  auto done =
-      co_await client.change(makes_file ? HttpMethod::post : HttpMethod::put, step.target, body);
-  if (done || done.error().code != Errc::invalid || !body.contains("range")) co_return done;
-  // Other hosts may have routes in the saved range. The stacks work with any range.
-  body.erase("range");
-  body.erase("subnet_prefix");
-  auto rest = co_await client.change(HttpMethod::put, step.target, body);
-  if (rest) tell("warning: the cluster keeps its own address range: {}\n", done.error().context);
-  co_return rest;
-}
-
-core::Error about(const RestoreStep& step, const core::Error& error) {
-  return {error.code, step.what + ": " + error.context};
-}
-
 }  // namespace
 
 core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& backup,
@@ -325,16 +203,13 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
   // First, so that a cluster whose format level has no network refuses before anything changes.
   if (stacks.empty() && backup.network) steps.push_back(network_settings_step(*backup.network));
   if (stacks.empty()) {
-    steps.push_back({.what = "settings",
-                     .target = kSettings + "failover",
-                     .body = backup.failover,
-                     .text = {}});
+    steps.push_back(
+        {.what = "settings", .target = "/v1/settings/failover", .body = backup.failover});
   }
   if (stacks.empty() && !backup.default_drive.empty()) {
     steps.push_back({.what = "settings of volumes",
-                     .target = kSettings + "volumes",
-                     .body = {{"default_drive", backup.default_drive}},
-                     .text = {}});
+                     .target = "/v1/settings/volumes",
+                     .body = {{"default_drive", backup.default_drive}}});
   }
   for (const bool is_secret : {false, true}) {
     for (const auto& [name, text] : is_secret ? backup.secrets : backup.configs) {
@@ -348,15 +223,6 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
   }
   order.add_stacks();
   return steps;
-}
-
-ports::Task<core::Result<void>> compare(ApiClient& client, std::vector<RestoreStep>& steps) {
-  for (RestoreStep& step : steps) {
-    auto comparing = compare_step(client, step);
-    const auto compared = co_await std::move(comparing);
-    if (!compared) co_return tl::unexpected(about(step, compared.error()));
-  }
-  co_return core::Result<void>();
 }
 
 std::string describe(const std::vector<RestoreStep>& steps) {
@@ -391,18 +257,4 @@ bool changes_anything(const std::vector<RestoreStep>& steps) {
                      [](const RestoreStep& step) { return step.change != "none"; });
 }
 
-ports::Task<core::Result<void>> take(ApiClient& client, const std::vector<RestoreStep>& steps) {
-  for (const RestoreStep& step : steps) {
-    if (step.change == "none") continue;
-    const auto done = co_await send_step(client, step);
-    if (!done) co_return tl::unexpected(about(step, done.error()));
-    tell("{} is restored\n", step.what);
-    if (!step.body.contains("compose")) continue;
-    for (const std::string& warning : done->value("warnings", container::Words())) {
-      tell("  {}\n", warning);
-    }
-  }
-  co_return core::Result<void>();
-}
-
-}  // namespace app
+}  // namespace drivers

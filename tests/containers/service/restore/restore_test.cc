@@ -1,9 +1,9 @@
-#include "containers/cli/restore.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace app {
+#include "containers/service/restore/restore_plan.h"
+
+namespace drivers {
 namespace {
 
 using container::StackBackup;
@@ -155,4 +155,4 @@ TEST(RestoreTest, OnlyWhatChangesIsTold) {
 }
 
 }  // namespace
-}  // namespace app
+}  // namespace drivers
