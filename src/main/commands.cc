@@ -3,6 +3,7 @@
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
 #include "main/command_line.h"
+#include "main/openapi_command.h"
 #include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/server/serve.h"
 #include "streams/cli/stream_commands.h"
@@ -105,6 +106,7 @@ std::vector<CommandSpec> all_commands() {
     commands.insert(commands.end(), group.begin(), group.end());
   }
   commands.push_back(doctor_command());
+  commands.push_back(openapi_command());
   commands.push_back(completion_command());
   return commands;
 }

@@ -39,7 +39,7 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
        {"init",    "join",     "daemon",     "stack",  "service",      "instance", "node",
         "cluster", "events",   "network",    "volume", "drive",        "registry", "config",
         "secret",  "settings", "mark-drive", "backup", "recovery-key", "restore",  "emergency"}},
-      {"Tools", {"token", "doctor", "fsck", "verify", "bench", "completion"}}};
+      {"Tools", {"token", "doctor", "fsck", "verify", "bench", "openapi", "completion"}}};
   return kHeadings;
 }
 

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/cli/version.h"
+#include "base/cli/wait_flags.h"
 #include "main/help.h"
 
 namespace app {
@@ -109,6 +110,63 @@ TEST(CommandLineTest, TimeoutAndPatienceAreBothAccepted) {
       const Flags flags(parsed.command->flags, parsed.given,
                         [](const std::string&) { return std::nullopt; });
       EXPECT_EQ(flags.text("timeout"), "7") << parsed.command->path << " " << name;
+    }
+  }
+}
+
+TEST(CommandLineTest, RmIsAnAliasOfDelete) {
+  for (const std::string group : {"stream", "topic", "group"}) {
+    const Parsed parsed = parse({group, "rm", "a"});
+    ASSERT_NE(parsed.command, nullptr) << parsed.output;
+    EXPECT_EQ(parsed.command->path, group + " delete");
+    EXPECT_EQ(parse({group, "rm", "--help"}).output, parse({group, "delete", "--help"}).output);
+  }
+}
+
+TEST(CommandLineTest, CommonFlagsAreSpelledAlikeInAllCommands) {
+  for (const CommandSpec& command : all_commands()) {
+    const Flags defaults(command.flags, {}, [](const std::string&) { return std::nullopt; });
+    for (const FlagSpec& flag : command.flags) {
+      SCOPED_TRACE(command.path + " --" + flag.name);
+      EXPECT_EQ(flag.name == "yes", flag.letter == 'y');
+      EXPECT_EQ(flag.name == "detach", flag.letter == 'd');
+      EXPECT_FALSE(flag.value.ends_with("SECONDS"));
+      if (flag.value != "DURATION" || flag.fallback.empty()) continue;
+      EXPECT_TRUE(defaults.seconds(flag.name, core::Time(0)));
+    }
+  }
+}
+
+/// Whether the command waits if `variable` is true. None: the command line is refused.
+std::optional<bool> command_waits(const std::string& line, const std::string& variable = "") {
+  std::istringstream words(line);
+  const Parsed parsed = parse({std::istream_iterator<std::string>(words), {}});
+  if (parsed.command == nullptr) return std::nullopt;
+  const Flags flags(parsed.command->flags, parsed.given, [&](const std::string& name) {
+    return name == "CLOUDULER_" + variable ? std::optional<std::string>("true") : std::nullopt;
+  });
+  const auto waits = should_wait(flags);
+  return waits ? std::optional(*waits) : std::nullopt;
+}
+
+TEST(CommandLineTest, WaitingHasTheSameFlagsEverywhereAndKeepsEachDefaultAndVariable) {
+  const std::map<std::string, std::string> variables{
+      {"stack deploy a", "DETACH"},    {"stack rollback a", "DETACH"},
+      {"service restart a", "DETACH"}, {"service scale a", "DETACH"},
+      {"service run a", "DETACH"},     {"topic compact a", "NO_WAIT"},
+      {"stack rm a", "WAIT"},          {"node drain a", "WAIT"},
+      {"instance move a", "WAIT"},     {"admin transfer a", "WAIT"},
+      {"admin drain 1", ""},           {"node rotate-keys", ""}};
+  for (const auto& [line, own] : variables) {
+    SCOPED_TRACE(line);
+    const bool by_default = own != "WAIT";
+    EXPECT_EQ(command_waits(line), by_default);
+    EXPECT_EQ(command_waits(line + " --wait", own), true);
+    for (const char* flag : {" -d", " --detach", " --no-wait"})
+      EXPECT_EQ(command_waits(line + flag, own), false);
+    EXPECT_EQ(command_waits(line + " --wait -d"), std::nullopt);
+    for (const char* variable : {"WAIT", "DETACH", "NO_WAIT"}) {
+      EXPECT_EQ(command_waits(line, variable), by_default != (variable == own)) << variable;
     }
   }
 }

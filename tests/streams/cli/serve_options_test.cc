@@ -218,9 +218,18 @@ TEST(ServeOptionsTest, ListenersMustMakeSense) {
   EXPECT_NE(refusal({{"listen", "127.0.0.1:9090"}}).find("must differ"), std::string::npos);
 }
 
+TEST(ServeOptionsTest, ANumberAloneHasTheUnitInTheNameOfItsFlag) {
+  EXPECT_EQ(parse({{"wal-flush-ms", "2"}}).value().wal_flush, std::chrono::milliseconds(2));
+  EXPECT_EQ(parse({{"wal-flush-ms", "2s"}}).value().wal_flush, std::chrono::seconds(2));
+  EXPECT_EQ(parse({{"lease-ttl-sec", "2"}}).value().lease_ttl, std::chrono::seconds(2));
+  EXPECT_EQ(parse({{"lease-ttl-sec", "2m"}}).value().lease_ttl, std::chrono::minutes(2));
+  for (const char* bad : {"10001", "11s", "-1"})
+    EXPECT_FALSE(parse({{"wal-flush-ms", bad}})) << bad;
+}
+
 TEST(ServeOptionsTest, TheNodeTimeoutMustExceedTheHeartbeatInterval) {
   EXPECT_EQ(refusal({{"node-timeout-sec", "5"}}),
-            "--node-timeout-sec 5: must be greater than --heartbeat-interval-sec (5)");
+            "--node-timeout-sec 5: must be greater than --heartbeat-interval-sec (5s)");
   EXPECT_NE(refusal({{"heartbeat-interval-sec", "0"}}), "accepted");
 }
 

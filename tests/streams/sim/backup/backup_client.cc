@@ -95,7 +95,7 @@ stream::ProducerTable PulledBackup::producers(const std::string& name) const {
 Coordinator& BackupClient::coordinator_of(drivers::Node& node) {
   std::unique_ptr<Coordinator>& coordinator = coordinators_[node.life()];
   if (!coordinator) {
-    coordinator = std::make_unique<Coordinator>(node.engine()->context());
+    coordinator = std::make_unique<Coordinator>(*node.engine());
     world_.spawn(node.life().node, coordinator->run());
   }
   return *coordinator;

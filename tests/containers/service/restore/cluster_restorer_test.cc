@@ -1,0 +1,82 @@
+#include "containers/service/restore/cluster_restorer.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/base/support/fake_admin_channel.h"
+#include "tests/containers/service/api/api_fixture.h"
+
+namespace drivers {
+namespace {
+
+/// Restores through the real API and state machine.
+class ClusterRestorerTest : public ContainerApiTest {
+ protected:
+  ClusterRestorerTest() {
+    upgrade();
+    backup.failover = {{"node_timeout", "50s"}};
+    backup.configs = {{"motd", "hello"}};
+    backup.secrets = {{"db", "hunter2"}};
+    backup.stacks["web"] = {.source =
+                                "services: {a: {image: busybox, configs: [motd], secrets: [db]}}\n"
+                                "configs: {motd: {external: true}}\n"
+                                "secrets: {db: {external: true}}\n",
+                            .inputs = container::StackInputs()};
+    channel->respond =
+        [this](const ports::AdminRequest& request) -> core::Result<ports::AdminResponse> {
+      const auto response = call(request.method, request.target, request.body);
+      if (loses_responses) return core::fail(core::Errc::unknown, "the connection was lost");
+      return ports::AdminResponse{response.status, std::string(response.body.at(0).view())};
+    };
+  }
+
+  static std::string diff(const std::string& /*path*/, const std::string& before,
+                          const std::string& after) {
+    return before + " -> " + after + "\n";
+  }
+
+  std::vector<RestoreStep> compared() {
+    std::vector<RestoreStep> steps = restore_steps(backup, {}).value();
+    const auto done = channel->run(restorer.compare(steps));
+    EXPECT_TRUE(done) << done.error().context;
+    return steps;
+  }
+
+  container::Backup backup;
+  bool loses_responses = false;
+  std::shared_ptr<tests::FakeAdminChannel> channel = std::make_shared<tests::FakeAdminChannel>();
+  AdminClient client{channel, kContainerApiName};
+  ClusterRestorer restorer{client, diff, [](const std::string&) {}};
+};
+
+TEST_F(ClusterRestorerTest, AComparisonChangesNothing) {
+  const core::Index before = service.view()->applied;
+  EXPECT_THAT(describe(compared()),
+              testing::EndsWith("new: config motd\nnew: secret db\nnew: stack web\n"));
+  EXPECT_EQ(service.view()->applied, before);
+}
+
+TEST_F(ClusterRestorerTest, ARestoreContinuesAfterEachLostResponse) {
+  for (const std::string item : {"settings", "config motd", "secret db", "stack web"}) {
+    const std::vector<RestoreStep> steps = compared();
+    loses_responses = true;
+    const auto done = channel->run(restorer.apply(steps));
+    loses_responses = false;
+    ASSERT_FALSE(done);
+    EXPECT_EQ(done.error().context, item + ": the connection was lost");
+  }
+  EXPECT_EQ(describe(compared()), "items that already match the backup: 4\n");
+}
+
+TEST_F(ClusterRestorerTest, TheDifferenceOfASecretIsNotShown) {
+  ASSERT_TRUE(channel->run(restorer.apply(compared())));
+  backup.configs["motd"] = "bye";
+  backup.secrets["db"] = "other";
+  EXPECT_EQ(describe(compared()),
+            "changed: config motd\nhello -> bye\nchanged: secret db\n"
+            "items that already match the backup: 2\n");
+  ASSERT_TRUE(channel->run(restorer.apply(compared())));
+  EXPECT_FALSE(changes_anything(compared()));
+}
+
+}  // namespace
+}  // namespace drivers
