@@ -174,7 +174,7 @@ void StreamNode::make_kafka() {
   kafka_service_ = std::make_unique<drivers::KafkaService>(*node_->engine(), how);
   groups_ = std::make_unique<drivers::GroupCoordinator>(*node_->engine(), how.groups,
                                                         core::Random(draw_from_system()));
-  ports::spawn(logic_.get_executor(), groups_->run());
+  ports::spawn(logic_.get_executor(), groups_->janitor.run());
   transactions_ = std::make_unique<drivers::TransactionCoordinator>(*node_->engine(), *groups_,
                                                                     how.max_transaction_timeout);
   kafka_handler_ = std::make_unique<drivers::KafkaHandler>(
@@ -299,7 +299,7 @@ ports::Task<core::Result<void>> StreamNode::start() {
       *committed_, executor, server.executors(), timers_, metrics_, std::move(serving));
   // If this fails, the first producer that needs an ID retries it.
   if (kafka_service_ && engine.status().wal().is_open)
-    (void)co_await kafka_service_->reserve_producer_ids();
+    (void)co_await kafka_service_->producers.reserve_producer_ids();
   make_admin();
   backups_ = std::make_unique<drivers::BackupCoordinator>(engine);
   ports::spawn(logic_.get_executor(), backups_->run());
@@ -414,8 +414,8 @@ ports::Task<void> StreamNode::stop() {
   guard_.enter("requests in flight");
   stream_handler_->end_live_reads();
   if (kafka_service_) {
-    kafka_service_->end_waits();
-    groups_->end();
+    kafka_service_->waits.end();
+    groups_->janitor.end();
   }
   relay_->end_live_reads();
   was_cut_ = !co_await listeners_.drain(options_.shutdown_timeout, timers_);

@@ -67,7 +67,7 @@ ports::Task<core::HttpResponse> group_report(Engine& engine, GroupCoordinator& g
   if (const std::string id = parsed ? parsed->first("node") : "?"; !id.empty()) {
     if (auto response = unless_local(engine, id, kGroupReportPath)) co_return std::move(*response);
   }
-  const auto standings = co_await groups.standings(kMaxReportedOffsets);
+  const auto standings = co_await groups.admin.standings(kMaxReportedOffsets);
   if (!standings) {
     co_return report_response(core::fail(core::Errc::unavailable, standings.error().context));
   }

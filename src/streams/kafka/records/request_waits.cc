@@ -2,6 +2,7 @@
 
 #include "base/ports/concurrency.h"
 #include "streams/model/leadership/leaders.h"
+#include "streams/model/plan/route.h"
 
 namespace drivers {
 
