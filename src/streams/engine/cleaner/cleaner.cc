@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/engine/cleaner/cleaner_pass.h"
 #include "streams/model/topic.h"
 #include "streams/model/topic_settings.h"
@@ -119,6 +120,7 @@ void Cleaner::measure(core::StreamId id, Watched& watched) {
   const stream::ViewPtr view = context_.view();
   const stream::Compaction compaction = stream::compaction_of(*view, id);
   CleanerStats& stats = context_.cleaner_stats;
+  CHECK(stats.dirty_bytes >= watched.dirty_bytes);
   stats.dirty_bytes -= watched.dirty_bytes;
   watched.is_enabled = compaction != stream::Compaction::not_enabled;
   watched.dirty_bytes =
@@ -146,6 +148,8 @@ ports::Task<core::Result<bool>> Cleaner::clean(core::StreamId id) {
     std::optional<stream::CleanerPlan> plan =
         stream::plan_cleaning(*context_.view(), id, started_ms, unreadable.end);
     if (!plan) co_return false;
+    // An unreadable record may have the key of any tombstone.
+    CHECK(unreadable.end == 0 || (plan->floor >= unreadable.end && plan->expired_end == 0));
     plan->seen.request = request;  // A newer request needs newer records.
     if (unreadable.end > 0) plan->seen.request = core::Index{};  // The request stays unfinished.
     plan->is_forced = plan->is_forced || !is_first;

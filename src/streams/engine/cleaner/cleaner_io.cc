@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/model/loss/lost_records.h"
 #include "streams/model/plan/time_plan.h"
 #include "streams/model/record/gap_batch.h"
@@ -79,6 +80,7 @@ ports::Task<core::Result<BlockChunk>> CleanerIo::read_once(core::Offset from, co
     chunk.blocks.push_back(one);
     length += one.length;
   }
+  CHECK(!chunk.blocks.empty());
   chunk.end = std::min(until, chunk.blocks.back().end);
   const std::string name = name_of(*object);
   auto bytes = co_await context_.ports.store.get_range(name, block->position, length);
@@ -96,6 +98,7 @@ ports::Task<core::Result<void>> CleanerIo::compute(ports::Worker::Work work) con
 
 ports::Task<core::Result<core::Offset>> CleanerIo::process(core::Offset from, core::Offset until,
                                                            BatchUse use) {
+  CHECK(from < until);
   if (const auto lost_end = stream::lost_until(*context_.view(), id_, from)) {
     until = std::min({until, *lost_end, from + stream::kMaxGapOffsets});
     std::string gap;

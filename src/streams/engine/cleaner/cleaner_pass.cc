@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/engine/cleaner/run_committer.h"
 #include "streams/model/cleaner/key_scan.h"
 #include "streams/model/cleaner/record_filter.h"
@@ -144,6 +145,7 @@ ports::Task<core::Result<void>> CleanerPass::scan_inherited() {
 /// Works extent by extent, and leaves the extents alone that lose no record.
 ports::Task<core::Result<stream::PassResult>> CleanerPass::filter_records(RunCommitter& committer) {
   stream::PassResult result{.end = shared_->scan.end()};
+  CHECK(plan_.from <= plan_.dirty_from && plan_.dirty_from <= result.end);
   const stream::FilterRules rules{.keys = &shared_->keys,
                                   .transactions = shared_->transactions.get(),
                                   .inherited = shared_->inherited.get(),
@@ -180,6 +182,7 @@ ports::Task<core::Result<stream::PassResult>> CleanerPass::filter_records(RunCom
     if (next.removed_records > 0 || (!run.empty() && next.bytes < kSmallExtentBytes)) {
       run.append(std::move(next));
       extents += 1;
+      CHECK(extents <= kMaxRunExtents);
     } else {
       next.batches.clear();
       CO_TRY_VOID(co_await commit_run(committer, run, extents));

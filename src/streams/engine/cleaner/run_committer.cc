@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/engine/lifecycle/producer_load.h"
 #include "streams/engine/storage/object_writer.h"
 
@@ -18,6 +19,7 @@ constexpr int kCommitAttempts = 8;
 
 ports::Task<core::Result<void>> RunCommitter::commit(stream::FilteredRun run) {
   if (run.removed_records == 0) co_return core::Result<void>{};
+  CHECK(run.changed_end > floor_);  // Forks inherit the records below the floor.
   for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
     const Extents extents = extents_of(run);
     if (extents.empty()) break;
@@ -57,6 +59,7 @@ ports::Task<core::Result<bool>> RunCommitter::replace(Extents extents,
     co_await writer.abandon(object);
     co_return tl::unexpected<core::Error>(built.error());
   }
+  CHECK(built->extents.size() == 1 && built->extents.front().first == id_);
   const stream::Extent to = built->extents.front().second;
   std::uint64_t bytes_before = 0;
   for (const stream::Extent& extent : extents) bytes_before += extent.bytes;

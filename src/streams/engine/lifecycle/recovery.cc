@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/drivers/slice.h"
 #include "streams/engine/audit/store_scan.h"
 #include "streams/model/features.h"
@@ -235,6 +236,7 @@ bool Recovery::take_in(core::Life life, const ports::WalRecord& record,
   if (is_mark ? row->ended.has_value() : entry.end <= row->end) return true;  // Committed.
 
   ActiveStream& stream = context_.active.get(entry.stream, *row);
+  CHECK(stream.submitted == 0);  // No append is accepted before the replay ends.
   if (stream.damage) return false;
   const std::string where = "stream " + row->name + ": ";
   if (!one.intact) {

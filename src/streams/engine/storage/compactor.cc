@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/engine/lifecycle/producer_load.h"
 #include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/storage/object_writer.h"
@@ -227,7 +228,9 @@ ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewri
     co_return stored;
   }
   stream::CompactObjects compact{context_.life, object, built.size, std::move(rewrites)};
+  CHECK(built.extents.size() == compact.streams.size());
   for (std::size_t i = 0; i < compact.streams.size(); ++i) {
+    CHECK(built.extents[i].first == compact.streams[i].stream);
     compact.streams[i].to = built.extents[i].second;
   }
   const stream::Command command = std::move(compact);

@@ -48,7 +48,7 @@ void WalTrimmer::note_trim_failure(const core::Error& error) {
 }
 
 ports::Task<void> WalTrimmer::remove_log(core::Life life) {
-  CHECK(life != context_.life && !context_.active.first_needed(life));
+  CHECK(!context_.active.first_needed(life));
   const PhaseHold trimming(context_.options.phases, Phase::trim);
   // The command comes first, because a start fails if an unrecovered WAL is missing.
   cluster::RecoverLife recovered{.by = context_.life, .ended = life};

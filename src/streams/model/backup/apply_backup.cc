@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/model/backup/backup_rules.h"
 #include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
@@ -33,6 +34,9 @@ cmdlog::Outcome apply_one(View& state, const BeginBackup& command) {
 
   std::erase_if(state.backups.running,
                 [&state](const auto& one) { return !state.nodes.is_live(one.second.coordinator); });
+  CHECK(state.backups.running.size() < kMaxRunningBackups);
+  // A node keeps only one cut.
+  for (const auto& other : state.backups.running) CHECK(other.second.pending.empty());
   RunningBackup backup{.coordinator = command.life, .began_ms = command.at_ms};
   // An incarnation without a WAL has acknowledged no records.
   for (const cluster::LifeRow& row : state.nodes.lives) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/core/check.h"
 #include "streams/model/state/apply_areas.h"
 
 namespace stream {
@@ -103,6 +104,7 @@ void BackupCut::add_report(const ReportBackupCut& report) {
 }
 
 bool BackupCut::drop_unused_objects(std::size_t rows) {
+  CHECK(is_complete());  // A pending node could still commit a reserved object.
   std::vector<core::ObjectId> unused;
   for (auto at = view_.objects.from(next_unchecked_); at != std::default_sentinel && rows > 0;
        ++at, --rows) {

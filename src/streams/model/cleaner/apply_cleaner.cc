@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/core/check.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/features.h"
 #include "streams/model/state/apply_areas.h"
@@ -67,6 +68,7 @@ Outcome apply_one(View& state, const CleanExtents& command) {
   const CompactObjects merge{command.life, command.object, command.bytes, {command.rewrite}};
   const Outcome outcome = apply_one(state, merge);
   if (outcome.verdict != Verdict::applied) return outcome;
+  CHECK(is_new);  // No extent is replaced without may_clean().
   CleanerRow& cleaner = mutate_cleaner(state, command.rewrite.stream);
   if (cleaner.revision == 0) state.cleaner.changed_streams += 1;
   cleaner.revision += 1;

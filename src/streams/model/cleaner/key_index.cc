@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 
+#include "base/core/check.h"
 #include "base/core/encoding/fixed.h"
 
 namespace stream {
@@ -57,6 +58,7 @@ bool KeyIndex::put(std::string_view key, core::Offset offset) {
   core::put_le(chunk, static_cast<std::uint32_t>(key.size()));
   chunk += key;
   count_ += 1;
+  CHECK(count_ < slots_.size());  // A search ends only at a free slot.
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/core/check.h"
 #include "base/core/encoding/crc64.h"
 #include "base/log/entry.h"
 #include "streams/model/archive/log_tail.h"
@@ -52,7 +53,9 @@ std::string describe_request(std::string_view payload) {
 }
 
 const std::string& entry_after(const EntryRun& run, core::Index index) {
-  return run.segment.entries[raw(index) - raw(run.segment.after)];
+  const std::uint64_t position = raw(index) - raw(run.segment.after);
+  CHECK(position < run.segment.entries.size());
+  return run.segment.entries[position];
 }
 
 DiscardedRun discard_after(const EntryRun& run, core::Index after, std::optional<View> fork) {
@@ -137,12 +140,14 @@ core::Result<RebuiltLog> rebuild_log(LogState base, std::vector<const EntryRun*>
       if (differs) log.discarded.push_back(discard_after(*run, index, view));
       return differs;
     });
+    CHECK(!active.empty());  // The preferred run is never discarded.
     TRY_VOID(apply_payload(log.state, payload));
     log.last_source = best.source;
   }
   for (; waiting != runs.end(); ++waiting) {
     log.discarded.push_back(discard_after(**waiting, (*waiting)->segment.after, std::nullopt));
   }
+  CHECK(log.checksums.size() == raw(view.applied) - raw(log.base) + 1);
   return log;
 }
 

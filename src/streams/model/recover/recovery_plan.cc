@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/model/state/retention.h"
 
 namespace stream {
@@ -41,6 +42,9 @@ class RecoveryPlanner {
       if (row.open && incomplete != incomplete_.end()) mark(id, incomplete->second);
     }
     for (auto& [id, loss] : plan_.marks) loss.offset = replayed_end(id);
+    // No record is discarded without a reported loss.
+    CHECK(!plan_.losses.empty() ||
+          (plan_.cuts.empty() && plan_.marks.empty() && plan_.salvages.empty()));
     return std::move(plan_);
   }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/core/check.h"
 #include "streams/model/repository/repository_names.h"
 
 namespace stream {
@@ -61,7 +62,9 @@ PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy, core::Wal
                           backup.began_ms >= now - static_cast<core::WallMs>(policy.older_than_ms);
     // If the source's clock was set back, the latest backup is not the one with the latest time.
     const bool is_furthest = backup.index >= source.furthest;
-    if (!is_recent && !is_young && !is_furthest) plan.expired.push_back(backup.id);
+    if (is_recent || is_young || is_furthest) continue;
+    CHECK(source.seen > (backup.is_partial ? 0U : 1U));  // A newer complete backup stays.
+    plan.expired.push_back(backup.id);
   }
   for (const BackupSummary& backup : catalog.pending) {
     const auto source = sources.find(backup.cluster);

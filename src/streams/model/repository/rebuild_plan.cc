@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/whole_object.h"
 
@@ -50,7 +51,9 @@ ExtentLoss loss_after_head(ExtentLoss loss, Extent head) {
 
 /// `losses` has the damage of each extent of `plan.built`.
 void add_rebuild_commands(RebuildPlan& plan, const std::vector<ExtentLoss>& losses) {
+  CHECK(plan.built.extents.size() == losses.size());
   for (std::size_t i = 0; i < losses.size(); ++i) {
+    CHECK(plan.built.extents[i].first == losses[i].stream);
     const Extent& head = plan.built.extents[i].second;
     Extent from = losses[i].from;
     if (head.end < from.end)

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/core/check.h"
 #include "streams/model/rewind/client_identities.h"
 #include "streams/model/state/ownership.h"
 
@@ -29,6 +30,7 @@ void hand_over_streams(View& view, const std::vector<core::NodeId>& owners) {
   std::vector<core::StreamId> ids;
   ids.reserve(view.streams.size());
   for (const auto& [id, row] : view.streams) ids.push_back(id);
+  CHECK(ids.empty() || !owners.empty());
   std::size_t turn = 0;
   for (const core::StreamId id : ids) {
     if (view.find(id)->open) set_open(view, id, false);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/drivers/slice.h"
 #include "base/log/entry.h"
 #include "base/ports/concurrency.h"
@@ -129,9 +130,11 @@ ports::Task<void> BackupCoordinator::encode_cuts() {
     });
     if (found == sessions_.end()) co_return;
     const core::Index backup = found->first;
+    CHECK(found->second.cut->view().applied == backup);
     std::shared_ptr<const Image> image = co_await encode(found->second.cut);
     found = sessions_.find(backup);
     if (found == sessions_.end() || !found->second.cut) continue;
+    CHECK(found->second.failure.empty() && !found->second.image);
     found->second.cut.reset();
     found->second.image = std::move(image);
   }
@@ -150,6 +153,7 @@ ports::Task<std::shared_ptr<const BackupCoordinator::Image>> BackupCoordinator::
     if (slice.is_full()) co_await slice.pause();
   }
   for (const auto& [id, row] : view->objects) {
+    CHECK(row.state == stream::ObjectState::committed);
     if (row.is_needed()) {
       contents.objects += 1;
       contents.object_bytes += row.bytes;

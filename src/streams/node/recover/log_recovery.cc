@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/core/encoding/crc64.h"
 #include "streams/engine/log/archive_store.h"
 #include "streams/model/recover/recovered_view.h"
@@ -82,6 +83,9 @@ ports::Task<core::Result<void>> install_generation(const RecoveryPorts& with,
                                          has_losses};
   const stream::ViewPtr view = std::make_shared<const stream::View>(
       stream::recover_view(scan.log().state.view, scan.plan(), generation));
+  // No node of an earlier generation can write to the new log.
+  CHECK(view->archive.generation == log.generation);
+  for (const auto& node : view->nodes.rows) CHECK(node.second.fenced);
   CO_TRY(ports::LogSnapshot snapshot, first_snapshot(view, scan.log().state.checksum));
   CO_TRY_VOID(co_await write_snapshot(with.store, view, snapshot.checksum));
   // A recovery that creates its marker after this check finds the snapshot and continues from it.
@@ -125,6 +129,7 @@ ports::Task<core::Result<RecoveryReport>> complete_recovery(RecoveryPorts with,
   report.is_needed = true;
   CO_TRY_VOID(check_as_surveyed(report, surveyed));
   CO_TRY_VOID(check_may_recover(report, options));
+  CHECK(scan.plan().losses.empty() || options.accepts_loss);
   if (!scan.plan().salvages.empty()) options.log_line("copying the usable records");
   CO_TRY_VOID(co_await salvage_wals(scan.wals(), scan.plan(), log));
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
+
 namespace drivers {
 namespace {
 
@@ -49,6 +51,7 @@ ports::Task<core::Result<void>> salvage_wals(const WalSource& source,
     const ports::WalOrigin origin{log.cluster, stream::salvage_life(one.first, log.generation)};
     CO_TRY(const auto copy, co_await wals.create(origin));
     for (const core::Life life : salvage.sources) {
+      CHECK(plan.abandoned.contains(life));  // Otherwise its records would be replayed twice.
       const auto summary = std::ranges::find_if(source.summaries(), [&](const auto& wal) {
         return wal.life == life && wal.place.store == salvage.place.store;
       });

@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "base/core/check.h"
+
 namespace drivers {
 
 using core::Errc;
@@ -141,7 +143,8 @@ Task<core::Result<void>> remove_garbage(BackupRepository& repository, Repository
   if (garbage.copies.empty() && garbage.snapshots.empty() && garbage.salvaged.empty()) {
     co_return core::Result<void>();
   }
-  CO_TRY_VOID(co_await repository.write(notice, stream::encode_string_list(garbage.copy_names())));
+  std::vector<std::string> announced = garbage.copy_names();
+  CO_TRY_VOID(co_await repository.write(notice, stream::encode_string_list(announced)));
   const std::set<std::string> none;
   auto spared = co_await spare_referenced(repository, garbage, none);
   if (!spared) {
@@ -149,6 +152,8 @@ Task<core::Result<void>> remove_garbage(BackupRepository& repository, Repository
     co_return spared;
   }
   std::vector<std::string> names = garbage.copy_names();
+  std::ranges::sort(announced);
+  for (const std::string& name : names) CHECK(std::ranges::binary_search(announced, name));
   for (const std::string& id : garbage.snapshots) {
     names.push_back(stream::kBackupSnapshotPrefix + id);
   }

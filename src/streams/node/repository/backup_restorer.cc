@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/core/encoding/crc64.h"
 #include "streams/engine/log/archive_store.h"
 #include "streams/model/object/whole_object.h"
@@ -127,6 +128,8 @@ ports::LogSnapshot restored_snapshot(const stream::ViewPtr& view) {
 
 /// Archives the state, and then makes it the content of the command log.
 Task<core::Result<void>> commit_restore(RestorePorts with, stream::ViewPtr view) {
+  // The copy depends on no WAL and no archived entry of its source.
+  CHECK(view->nodes.lives.empty() && view->archive.snapshot == view->applied);
   ports::LogSnapshot snapshot = restored_snapshot(view);
   CO_TRY_VOID(co_await write_snapshot(with.store, view, snapshot.checksum));
   const core::ClusterIdentity cluster = view->nodes.cluster.identity;

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/core/encoding/crc32c.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/whole_object.h"
@@ -112,6 +113,8 @@ class BackupWriter {
     CO_TRY(view_, stream::decode_snapshot(input_.snapshot));
     input_.snapshot.clear();
     manifest_ = draft_manifest(input_, view_, snapshot);
+    // Readers use a binary search.
+    CHECK(std::ranges::is_sorted(manifest_.objects, {}, &stream::ManifestObject::id));
     const std::string pending = stream::kPendingPrefix + id();
     CO_TRY_VOID(co_await repository_.write(pending, stream::encode_manifest(manifest_)));
     CO_TRY_VOID(co_await supersede_backups(repository_, manifest_.summary));
@@ -151,7 +154,12 @@ class BackupWriter {
     sizes.reserve(wanted.size());
     for (const stream::ManifestObject* object : wanted) sizes.push_back(object->size);
     const ObjectTransfer::Job job = [&](std::size_t i) { return copy_object(*wanted[i]); };
-    co_return co_await transfer_.run(std::move(sizes), job);
+    CO_TRY_VOID(co_await transfer_.run(std::move(sizes), job));
+    // The manifest lists no object as stored that has no copy.
+    const auto missing = static_cast<std::uint64_t>(std::ranges::count(
+        manifest_.objects, stream::CopyState::missing, &stream::ManifestObject::state));
+    CHECK(written_.reused_objects + written_.copied_objects + missing == written_.objects);
+    co_return core::Result<void>();
   }
 
   Task<core::Result<void>> copy_object(stream::ManifestObject& object) {

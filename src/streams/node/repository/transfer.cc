@@ -4,6 +4,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <numeric>
 
+#include "base/core/check.h"
 #include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
@@ -38,6 +39,8 @@ ports::Task<core::Result<void>> ObjectTransfer::run(std::vector<std::uint64_t> s
     ports::spawn(executor, run_job(batch, i, sizes[i]));
   }
   while (batch->running > 0) co_await batch->job_ended.wait();
+  CHECK(batch->running_bytes == 0);
+  CHECK(!batch->result || batch->progress.objects_done == sizes.size());
   co_return batch->result;
 }
 
