@@ -110,7 +110,7 @@ std::string joined(const Items& items) {
 /// The context of the error is the rule that the value breaks.
 using Canonical = core::Result<std::string>;
 
-tl::unexpected<core::Error> must_be(std::string rule) {
+tl::unexpected<core::Error> violates(std::string rule) {
   return core::fail(core::Errc::invalid, std::move(rule));
 }
 
@@ -118,10 +118,10 @@ Canonical canonical_integer(const KnownSetting& known, std::string_view value) {
   const auto number = parse_config_long(value);
   const bool is_good = number && *number >= known.least && *number <= known.most;
   if (known.name == kGzipLevel && (!is_good || *number == 0)) {
-    return must_be("a whole number from 1 to 9, or -1 for the default level");
+    return violates("a whole number from 1 to 9, or -1 for the default level");
   }
   if (is_good) return std::to_string(*number);
-  return must_be(fmt::format("a whole number from {} to {}", known.least, known.most));
+  return violates(fmt::format("a whole number from {} to {}", known.least, known.most));
 }
 
 /// NaN passes, as it does in Kafka.
@@ -129,7 +129,7 @@ Canonical canonical_real(const KnownSetting& known, std::string_view value) {
   const auto number = parse_config_double(value);
   if (!number || *number < static_cast<double>(known.least) ||
       *number > static_cast<double>(known.most)) {
-    return must_be(fmt::format("a number from {} to {}", known.least, known.most));
+    return violates(fmt::format("a number from {} to {}", known.least, known.most));
   }
   return format_config_double(*number);
 }
@@ -139,7 +139,7 @@ Canonical canonical_choices(const KnownSetting& known, std::string_view value) {
   const Items items = items_in(value);
   const auto is_choice = [&choices](std::string_view item) { return has_item(choices, item); };
   if (std::all_of(items.begin(), items.end(), is_choice)) return joined(items);
-  return must_be(fmt::format("empty, or one or more of {}", known.choices));
+  return violates(fmt::format("empty, or one or more of {}", known.choices));
 }
 
 bool is_replica_or_empty(std::string_view item) {
@@ -155,19 +155,19 @@ Canonical canonical_replicas(std::string_view value) {
   const Items items = split_config_list(value);
   const bool is_all = fmt::format("{}", fmt::join(items, "")) == "*";
   if (is_all || std::all_of(items.begin(), items.end(), is_replica_or_empty)) return joined(items);
-  return must_be("* or a list of PARTITION:BROKER pairs, such as 0:1,1:2");
+  return violates("* or a list of PARTITION:BROKER pairs, such as 0:1,1:2");
 }
 
 Canonical canonical(const KnownSetting& known, std::string_view value) {
   switch (known.type) {
     case Type::boolean: {
       const auto flag = parse_config_boolean(value);
-      if (!flag) return must_be("one of false,true");
+      if (!flag) return violates("one of false,true");
       return std::string(*flag ? "true" : "false");
     }
     case Type::text:
       if (has_item(split_config_list(known.choices), value)) return std::string(value);
-      return must_be(fmt::format("one of {}", known.choices));
+      return violates(fmt::format("one of {}", known.choices));
     case Type::list:
       return known.choices.empty() ? canonical_replicas(value) : canonical_choices(known, value);
     case Type::real: return canonical_real(known, value);

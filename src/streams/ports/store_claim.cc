@@ -60,7 +60,7 @@ Task<core::Result<core::Marker>> claim_store(ObjectStore& store, StoreClaim clai
   if (!there) co_return tl::unexpected<core::Error>(there.error());
   auto marker = core::decode_marker(there->view());
   if (!marker) {
-    co_return core::fail(marker.error().code,
+    co_return core::fail(marker.error(),
                          fmt::format("object {}: {}", name, marker.error().context));
   }
   if (marker->kind != claim.kind || marker->cluster != claim.cluster) {

@@ -86,11 +86,11 @@ TEST_F(ClusterRacesTest, OfConcurrentRequestsOneCreatesAndOneDeletesATopic) {
   kafka::CreateTopicsRequest creation;
   creation.topics.emplace_back().name = "t";
   creation.topics.back().partitions = 3;
-  for (int i = 0; i < 2; ++i) begin(kFirst, service.create_topics(creation), outcomes);
+  for (int i = 0; i < 2; ++i) begin(kFirst, service.topics.create_topics(creation), outcomes);
   EXPECT_THAT(errors(), UnorderedElementsAre(ErrorCode::none, ErrorCode::topic_already_exists));
   kafka::DeleteTopicsRequest deletion;
   deletion.topics.emplace_back().name = "t";
-  for (int i = 0; i < 2; ++i) begin(kFirst, service.delete_topics(deletion), outcomes);
+  for (int i = 0; i < 2; ++i) begin(kFirst, service.topics.delete_topics(deletion), outcomes);
   EXPECT_THAT(errors(),
               UnorderedElementsAre(ErrorCode::none, ErrorCode::unknown_topic_or_partition));
 }
@@ -100,19 +100,23 @@ TEST_F(ClusterRacesTest, DuringATakeoverAllNodesNameTheSameLiveNodeAsTheLeader) 
   ASSERT_TRUE(client(kThird).append("t", "one"));
   drivers::KafkaService service(*node(kSecond).engine(), {});
   const auto partition = [&] {
-    return world.run(kSecond, service.metadata(about("t"))).topics.at(0).partitions.at(0);
+    return world.run(kSecond, service.cluster.metadata(about("t"))).topics.at(0).partitions.at(0);
   };
   const auto offset_error = [&] {
     kafka::ListOffsetsRequest request;
     request.topics.push_back({"t", {{0, -1, kafka::kLatest}}});
-    return world.run(kSecond, service.list_offsets(request)).topics.at(0).partitions.at(0).error;
+    return world.run(kSecond, service.offsets.list_offsets(request))
+        .topics.at(0)
+        .partitions.at(0)
+        .error;
   };
   node(kThird).crash();
   store.faults().is_read_only = true;  // The takeover cannot seal the WAL.
   for (const core::NodeId id : {kFirst, kSecond}) {
     ASSERT_TRUE(world.run_until([&] { return view(id).nodes.find(kThird)->fenced; }, seconds(20)));
     drivers::KafkaService asked(*node(id).engine(), {});
-    EXPECT_EQ(world.run(id, asked.metadata(about("t"))).topics.at(0).partitions.at(0).leader, 1)
+    EXPECT_EQ(
+        world.run(id, asked.cluster.metadata(about("t"))).topics.at(0).partitions.at(0).leader, 1)
         << "at node " << raw(id);
   }
   const auto during = partition();
@@ -130,7 +134,7 @@ TEST_F(ClusterRacesTest, DuringATakeoverAllNodesNameTheSameLiveNodeAsTheLeader) 
 TEST_F(ClusterRacesTest, MetadataDoesNotCreateKafkasInternalTopics) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
   const auto error_of = [&](const std::string& topic) {
-    return world.run(kFirst, service.metadata(about(topic))).topics.at(0).error;
+    return world.run(kFirst, service.cluster.metadata(about(topic))).topics.at(0).error;
   };
   for (const char* topic :
        {"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"}) {

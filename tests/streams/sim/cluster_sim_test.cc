@@ -13,15 +13,15 @@ namespace sim {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kClusterSeeds = 20;
 constexpr std::uint64_t kLargeSeeds = 1;
 #else
-constexpr std::uint64_t kSeeds = 200;
+constexpr std::uint64_t kClusterSeeds = 200;
 constexpr std::uint64_t kLargeSeeds = 2;
 #endif
 
 // So many seeds come by everything that may happen.
-constexpr std::uint64_t kEnoughToReachAll = 100;
+constexpr std::uint64_t kSeedsForCoverage = 100;
 
 using Reached = std::map<std::string, std::uint64_t>;
 
@@ -43,12 +43,12 @@ TEST(ClusterSimTest, AnyClusterKeepsItsPromises) {
   Reached reached;
   const std::uint64_t only = setting("SIM_SEED", 0);
   if (only > 0) return run_seed(only, reached);
-  const std::uint64_t count = setting("SIM_SEEDS", kSeeds);
+  const std::uint64_t count = setting("SIM_SEEDS", kClusterSeeds);
   const std::uint64_t first = setting("SIM_FIRST", 1);
   for (std::uint64_t seed = first; seed < first + count && !HasFatalFailure(); ++seed) {
     run_seed(seed, reached);
   }
-  if (HasFatalFailure() || count < kEnoughToReachAll) return;
+  if (HasFatalFailure() || count < kSeedsForCoverage) return;
   for (const char* what : {"kill",         "pause",
                            "stop",         "log cut",
                            "objects cut",  "WAL cut",

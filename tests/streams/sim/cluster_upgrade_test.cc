@@ -32,7 +32,7 @@ class ClusterUpgradeTest : public StreamClusterWorld {
     auto& topic = request.topics.emplace_back();
     topic.name = name;
     topic.configs = std::move(configs);
-    return world.run(at, service.create_topics(std::move(request))).at(0);
+    return world.run(at, service.topics.create_topics(std::move(request))).at(0);
   }
 };
 
@@ -102,7 +102,7 @@ TEST_F(ClusterUpgradeTest, ConsumersJoinOnceNoOlderReleaseHasToReadOfThem) {
   drivers::GroupCoordinator groups(*node(kFirst).engine(), {}, core::Random(1));
   kafka::ConsumerHeartbeatRequest request;
   request.group = "g";
-  const auto refused = world.run(kFirst, groups.beat(std::move(request), {"client"}));
+  const auto refused = world.run(kFirst, groups.consumers.beat(std::move(request), {"client"}));
   EXPECT_EQ(refused.error, kafka::ErrorCode::unsupported_version);
   EXPECT_NE(refused.message.find("clouduler admin finalize-upgrade"), std::string::npos);
 }

@@ -19,6 +19,11 @@ Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
   const std::uint64_t tail_at = size > kTailBytes ? size - kTailBytes : 0;
   CO_TRY(const core::Bytes tail, co_await store.get_range(name, tail_at, size - tail_at));
   CO_TRY(const stream::ObjectFooter footer, stream::parse_footer(object, tail.view(), size));
+  if (footer.index_position >= tail_at && tail.size() == size - tail_at) {
+    // A copy, so that a cached index does not keep the whole tail in memory.
+    std::string index(tail.view().substr(footer.index_position - tail_at, footer.index_length));
+    co_return stream::parse_index(footer, core::Bytes(std::move(index)));
+  }
   CO_TRY(core::Bytes bytes,
          co_await store.get_range(name, footer.index_position, footer.index_length));
   co_return stream::parse_index(footer, std::move(bytes));

@@ -162,7 +162,10 @@ Task<core::Result<void>> scan_uncommitted_objects(stream::RollbackAudit& audit,
     auto runs = co_await load_runs(store, object);
     if (!runs && is_damage(runs.error())) continue;
     if (!runs) co_return tl::unexpected(runs.error());
-    CO_TRY(auto missing, co_await find_missing_copies(store, view, *runs));
+    std::set<core::ObjectId> missing;
+    if (stream::are_missing_copies_evidence(*view)) {
+      CO_TRY(missing, co_await find_missing_copies(store, view, *runs));
+    }
     audit.add_uncommitted_object(object, std::move(*runs), std::move(missing));
   }
   co_return core::Result<void>();

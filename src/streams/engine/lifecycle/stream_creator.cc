@@ -26,6 +26,18 @@ stream::CreateReply invalid_body(const stream::CreateRequest& request) {
   return reply;
 }
 
+stream::CreateReply create_reply(const stream::StreamFacts& facts) {
+  stream::CreateReply reply;
+  reply.content_type = facts.config.content_type;
+  reply.next_offset = facts.tail;
+  reply.closed = facts.closed;
+  return reply;
+}
+
+tl::unexpected<core::Error> deleted_during_creation() {
+  return core::fail(core::Errc::unavailable, "the stream was deleted while it was being created");
+}
+
 bool has_lifetime(const stream::StreamConfig& config) {
   return config.ttl_s.has_value() || !config.expires_at.empty();
 }
@@ -119,8 +131,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     if (found) {
       if (found->row->deleted) co_return create_refusal(stream::CreateStatus::conflict);
       if (awaits_its_first(*found)) {
-        CO_TRY(const bool is_settled, co_await queue_.settled(found->id));
-        (void)is_settled;  // It is looked at again in any case.
+        CO_TRY_VOID(co_await queue_.settled(found->id));
         continue;
       }
       co_return co_await answer_existing(*found, std::move(request));
@@ -172,9 +183,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::finish_creation(
     core::StreamId id, stream::FramedBatch content, bool closed, core::WallMs at_ms) {
   stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id);
-  if (row == nullptr)
-    co_return core::fail(core::Errc::unavailable,
-                         "the stream was deleted while it was being created");
+  if (row == nullptr) co_return deleted_during_creation();
   context_.expiry.watch(id, *row);
   context_.expiry.touch(id, *row, context_.now_ms());
   if (content.records > 0) {
@@ -191,16 +200,10 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::finish_creation(
     }
     view = context_.view();
     row = view->find(id);
-    if (row == nullptr)
-      co_return core::fail(core::Errc::unavailable,
-                           "the stream was deleted while it was being created");
+    if (row == nullptr) co_return deleted_during_creation();
   }
-  const stream::StreamFacts facts = stream_facts(context_, FoundStream{id, row, view});
-  stream::CreateReply reply;
-  reply.content_type = facts.config.content_type;
-  reply.next_offset = facts.tail;
-  reply.closed = facts.closed;
-  co_return reply;
+  const FoundStream created{id, row, view};
+  co_return create_reply(stream_facts(context_, created));
 }
 
 ports::Task<core::Result<stream::CreateReply>> StreamCreator::answer_existing(
@@ -228,13 +231,9 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::answer_existing(
                                          request.at_ms);
     }
   }
-  const stream::StreamFacts facts = stream_facts(context_, found);
-  stream::CreateReply reply;
-  reply.status = request.closed == facts.closed ? stream::CreateStatus::existed
+  stream::CreateReply reply = create_reply(stream_facts(context_, found));
+  reply.status = request.closed == reply.closed ? stream::CreateStatus::existed
                                                 : stream::CreateStatus::conflict;
-  reply.content_type = facts.config.content_type;
-  reply.next_offset = facts.tail;
-  reply.closed = facts.closed;
   co_return reply;
 }
 

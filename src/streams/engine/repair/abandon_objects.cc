@@ -24,15 +24,11 @@ constexpr std::size_t kMaxPageLosses = 4'096;
 
 using PageExtents = std::map<core::ObjectId, std::vector<stream::StreamExtent>>;
 
-/// The live extents of the first objects from `from` on.
-ports::Task<PageExtents> extents_of_page(const stream::View& view, core::ObjectId from,
+/// The live extents of the listed objects.
+ports::Task<PageExtents> extents_of_page(const stream::View& view, const stream::ObjectPage& listed,
                                          Slice& slice) {
   PageExtents page;
-  for (auto at = view.objects.from(from);
-       at != std::default_sentinel && page.size() < kMaxPageObjects; ++at) {
-    const auto [id, row] = *at;
-    if (row.is_needed()) page.try_emplace(id);
-  }
+  for (const core::ObjectId id : listed.objects) page.try_emplace(id);
   for (const auto& [id, row] : view.streams) {
     for (const stream::Extent& extent : row.extents) {
       const auto found = page.find(extent.object);
@@ -49,14 +45,10 @@ bool has_extent(const stream::View& view, core::StreamId id, const stream::Exten
   return row != nullptr && std::ranges::find(row->extents, extent) != row->extents.end();
 }
 
-core::Result<void> check_loss_format(const stream::View& view) {
-  return view.nodes.cluster.require(stream::feature::kRecordedLoss);
-}
-
 /// Returns the ranges that are abandoned now.
 ports::Task<core::Result<std::vector<stream::LostRange>>> commit_losses(
     const LocalNode& local, std::vector<stream::ExtentLoss> losses) {
-  CO_TRY_VOID(check_loss_format(*local.view()));
+  CO_TRY_VOID(local.view()->nodes.cluster.require(stream::feature::kRecordedLoss));
   const stream::Command command = stream::AbandonRecords{local.life(), losses};
   CO_TRY(const cmdlog::Outcome outcome, co_await local.proposer().propose(command));
   if (!outcome.holds()) {
@@ -85,7 +77,8 @@ ports::Task<core::Result<AbandonObjectsPage>> abandon_objects(const LocalNode& l
   CO_TRY_VOID(co_await check_store_identity(local.store(), local.cluster()));
   const stream::ViewPtr view = local.view();
   Slice slice(local.executor());
-  const PageExtents objects = co_await extents_of_page(*view, request.from, slice);
+  const auto listed = stream::page_of_objects(*view, request.from, kMaxPageObjects);
+  const PageExtents objects = co_await extents_of_page(*view, listed, slice);
 
   const core::Time page_end = std::min(deadline, timers.now() + kMaxPageTime);
   AbandonObjectsPage page;
@@ -102,7 +95,7 @@ ports::Task<core::Result<AbandonObjectsPage>> abandon_objects(const LocalNode& l
     page.next = core::ObjectId{raw(id) + 1};
     if (losses.size() >= kMaxPageLosses || timers.now() >= page_end) break;
   }
-  if (page.checked == objects.size() && objects.size() < kMaxPageObjects) page.next.reset();
+  if (page.checked == objects.size() && !listed.next) page.next.reset();
 
   if (!request.accepts_loss || losses.empty()) {
     page.ranges = stream::affected_ranges(*local.view(), losses);

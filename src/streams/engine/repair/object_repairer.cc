@@ -96,20 +96,13 @@ Task<core::Result<ObjectRepairer::Inspection>> ObjectRepairer::inspect(core::Obj
 Task<core::Result<stream::RepairScan>> ObjectRepairer::scan(core::ObjectId from) {
   CO_TRY_VOID(co_await context_.ports.proposer.sync());
   const stream::ViewPtr view = context_.view();
-  stream::RepairScan scan;
-  std::uint64_t bytes = 0;
-  for (auto at = view->objects.from(from); at != std::default_sentinel; ++at) {
-    const auto [id, row] = *at;
-    if (!row.is_needed()) continue;
-    if (bytes >= kRepairScanBytes || scan.checked == kRepairScanObjects) {
-      scan.next = id;
-      co_return scan;
-    }
-    bytes += row.bytes;
-    scan.checked += 1;
+  const auto page = stream::page_of_objects(*view, from, kRepairScanObjects, kRepairScanBytes);
+  stream::RepairScan scan{.checked = page.objects.size(), .next = page.next};
+  for (const core::ObjectId id : page.objects) {
     CO_TRY(Inspection found, co_await inspect(id));
     if (found.damage) scan.damaged.push_back(std::move(*found.damage));
   }
+  if (scan.next) co_return scan;
   Slice slice(context_.ports.executor);
   for (const auto& [id, row] : view->streams) {
     for (const stream::OffsetRange& range : stream::lost_ranges(*view, id)) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "streams/engine/audit/object_index.h"
 #include "streams/engine/audit/object_inspection.h"
 #include "streams/model/object/layout.h"
 #include "streams/ports/checked_reads.h"
@@ -13,9 +14,6 @@ namespace drivers {
 namespace {
 
 namespace asio = ports::asio;
-
-// Footer and a small index come with one request.
-constexpr std::uint64_t kTailRead = 64u << 10;
 
 constexpr core::Time kUnread = std::chrono::minutes(1);
 
@@ -203,17 +201,7 @@ ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> BlockReade
   CO_TRY(const stream::DataObject wanted, look_up(object));
   const std::string name = name_of(wanted);
   CO_TRY(const ports::ObjectInfo info, co_await store_.head(name));
-  const std::uint64_t tail_at = info.size > kTailRead ? info.size - kTailRead : 0;
-  CO_TRY(const core::Bytes tail, co_await store_.get_range(name, tail_at, info.size - tail_at));
-  CO_TRY(const stream::ObjectFooter footer, stream::parse_footer(wanted, tail.view(), info.size));
-  core::Bytes bytes;
-  if (footer.index_position >= tail_at) {
-    bytes = core::Bytes(
-        std::string(tail.view().substr(footer.index_position - tail_at, footer.index_length)));
-  } else {
-    CO_TRY(bytes, co_await store_.get_range(name, footer.index_position, footer.index_length));
-  }
-  CO_TRY(auto parsed, stream::parse_index(footer, std::move(bytes)));
+  CO_TRY(auto parsed, co_await drivers::load_index(store_, wanted, info.size));
   co_return std::make_shared<const stream::ObjectIndex>(std::move(parsed));
 }
 

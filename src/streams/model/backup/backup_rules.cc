@@ -79,4 +79,11 @@ std::optional<core::WallMs> backup_age_ms(const View& view, core::WallMs now_ms)
   return now_ms > newest_ms ? now_ms - newest_ms : 0;
 }
 
+BackupFailure decode_backup_failure(std::string_view reason) {
+  if (reason.ends_with(kBackupSuperseded)) return BackupFailure::superseded;
+  if (reason.find(kBackupLacksSpace) != std::string_view::npos) return BackupFailure::lacks_space;
+  if (reason.find(kBackupAwaitsWal) != std::string_view::npos) return BackupFailure::awaits_wal;
+  return BackupFailure::other;
+}
+
 }  // namespace stream

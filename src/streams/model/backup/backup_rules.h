@@ -14,6 +14,12 @@ inline constexpr std::string_view kBackupLacksSpace = "no space to upload its re
 inline constexpr std::string_view kBackupSuperseded = "a newer backup to the same location began";
 inline constexpr std::string_view kBackupAwaitsWal = "is not recovered yet";
 
+enum class BackupFailure : std::uint8_t { other, lacks_space, superseded, awaits_wal };
+
+/// Decodes a reason. ReportBackupCut and the responses of earlier releases carry only its text, so
+/// the phrases above are part of those formats.
+BackupFailure decode_backup_failure(std::string_view reason);
+
 /// Returns the backup, or null if it has ended or its coordinator's incarnation has.
 const RunningBackup* find_running_backup(const View& view, core::Index backup);
 

@@ -11,7 +11,7 @@
 namespace stream {
 namespace {
 
-std::vector<OffsetRange> joined(std::vector<OffsetRange> ranges) {
+std::vector<OffsetRange> merge_ranges(std::vector<OffsetRange> ranges) {
   std::ranges::sort(ranges, {}, &OffsetRange::base);
   std::vector<OffsetRange> result;
   for (const OffsetRange& range : ranges) {
@@ -37,7 +37,7 @@ std::vector<OffsetRange> ranges_met(const View& view, core::StreamId id, Extents
         if (extent.is_lost() && met.base < met.end) ranges.push_back(met);
       }
     }
-    if (!row->fork) return joined(std::move(ranges));
+    if (!row->fork) return merge_ranges(std::move(ranges));
     until = std::min(until, row->fork->offset);
     id = row->fork->parent;
     row = view.find(id);

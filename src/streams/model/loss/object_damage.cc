@@ -70,4 +70,21 @@ ObjectDamage damage_of_missing(const DataObject& object, const std::vector<Strea
   return {name_of(object) + " is missing from the object store", whole_losses(extents)};
 }
 
+ObjectPage page_of_objects(const View& view, core::ObjectId from, std::size_t max_objects,
+                           std::uint64_t max_bytes) {
+  ObjectPage page;
+  std::uint64_t bytes = 0;
+  for (auto at = view.objects.from(from); at != std::default_sentinel; ++at) {
+    const auto [id, row] = *at;
+    if (!row.is_needed()) continue;
+    if (bytes >= max_bytes || page.objects.size() == max_objects) {
+      page.next = id;
+      break;
+    }
+    bytes += row.bytes;
+    page.objects.push_back(id);
+  }
+  return page;
+}
+
 }  // namespace stream

@@ -28,4 +28,14 @@ core::Result<ObjectDamage> find_damage(const DataObject& object, const core::Byt
 /// The damage if the store does not have the object.
 ObjectDamage damage_of_missing(const DataObject& object, const std::vector<StreamExtent>& extents);
 
+struct ObjectPage {
+  std::vector<core::ObjectId> objects;
+  std::optional<core::ObjectId> next;  // The first object of the next page; none on the last page.
+};
+
+/// Returns the objects with live records from the ID `from` on. The page ends with the object that
+/// reaches either limit.
+ObjectPage page_of_objects(const View& view, core::ObjectId from, std::size_t max_objects,
+                           std::uint64_t max_bytes = UINT64_MAX);
+
 }  // namespace stream

@@ -17,8 +17,8 @@ std::string name(const DataObject& object) {
   return "object " + name_of(object);
 }
 
-tl::unexpected<core::Error> corrupt(const DataObject& object, std::uint64_t position,
-                                    std::string_view why) {
+tl::unexpected<core::Error> corrupt_at(const DataObject& object, std::uint64_t position,
+                                       std::string_view why) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("{} at byte {}: {}", name(object), position, why));
 }
@@ -103,18 +103,18 @@ class IndexParser {
 core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_view tail,
                                         std::uint64_t object_size) {
   if (tail.size() < kObjectFooterSize || object_size < kObjectHeaderSize + kObjectFooterSize) {
-    return corrupt(object, 0, fmt::format("the object is too short ({} bytes)", object_size));
+    return corrupt_at(object, 0, fmt::format("the object is too short ({} bytes)", object_size));
   }
   tail.remove_prefix(tail.size() - kObjectFooterSize);
   const std::uint64_t position = object_size - kObjectFooterSize;
   const char* const at = tail.data();
   if (tail.substr(kFooterMagicAt) != kObjectFooterMagic) {
-    return corrupt(object, position, "the footer is missing");
+    return corrupt_at(object, position, "the footer is missing");
   }
   const auto stored = core::load_le<std::uint32_t>(at + kFooterCrcAt);
   const std::uint32_t computed = core::crc32c(tail.substr(0, kFooterCrcAt));
   if (stored != computed) {
-    return corrupt(object, position, "footer has " + difference(stored, computed));
+    return corrupt_at(object, position, "footer has " + difference(stored, computed));
   }
   const auto version = core::load_le<std::uint8_t>(at + kFooterVersionAt);
   if (version != kObjectVersion && version != kSegmentObjectVersion) return newer(object, version);
@@ -127,16 +127,16 @@ core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_vi
       .object_size = core::load_le<std::uint64_t>(at + kFooterObjectSizeAt),
       .is_segment = version == kSegmentObjectVersion};
   if (footer.object != object) {
-    return corrupt(object, position, "the footer belongs to " + name(footer.object));
+    return corrupt_at(object, position, "the footer belongs to " + name(footer.object));
   }
   if (footer.object_size != object_size) {
-    return corrupt(object, position,
-                   fmt::format("the footer specifies a size of {} bytes, but the object has {}",
-                               footer.object_size, object_size));
+    return corrupt_at(object, position,
+                      fmt::format("the footer specifies a size of {} bytes, but the object has {}",
+                                  footer.object_size, object_size));
   }
   if (footer.index_position < kObjectHeaderSize || footer.index_position > position ||
       footer.index_length != position - footer.index_position) {
-    return corrupt(
+    return corrupt_at(
         object, position,
         fmt::format("the footer specifies an invalid index location ({} bytes at position {})",
                     footer.index_length, footer.index_position));
@@ -146,16 +146,17 @@ core::Result<ObjectFooter> parse_footer(const DataObject& object, std::string_vi
 
 core::Result<void> check_object_header(const DataObject& object, std::string_view head) {
   if (head.size() < kObjectHeaderSize || !head.starts_with(kObjectHeaderMagic)) {
-    return corrupt(object, 0, "the header is missing");
+    return corrupt_at(object, 0, "the header is missing");
   }
   const char* const at = head.data();
   const auto stored = core::load_le<std::uint32_t>(at + kHeaderCrcAt);
   const std::uint32_t computed = core::crc32c(head.substr(0, kHeaderCrcAt));
-  if (stored != computed) return corrupt(object, 0, "header has " + difference(stored, computed));
+  if (stored != computed)
+    return corrupt_at(object, 0, "header has " + difference(stored, computed));
   const auto version = core::load_le<std::uint8_t>(at + kHeaderVersionAt);
   if (version != kObjectVersion) return newer(object, version);
   const DataObject id = load_data_object(at + kHeaderObjectAt);
-  if (id != object) return corrupt(object, 0, "the header belongs to " + name(id));
+  if (id != object) return corrupt_at(object, 0, "the header belongs to " + name(id));
   return {};
 }
 
@@ -167,13 +168,13 @@ core::Result<bool> has_checked_times(const DataObject& object, std::string_view 
 core::Result<void> check_block(const DataObject& object, const BlockInfo& block,
                                std::string_view bytes) {
   if (bytes.size() != block.length) {
-    return corrupt(
+    return corrupt_at(
         object, block.position,
         fmt::format("expected a block of {} bytes, but found {}", block.length, bytes.size()));
   }
   const std::uint32_t computed = core::crc32c(bytes);
   if (computed != block.crc32c) {
-    return corrupt(object, block.position, "block has " + difference(block.crc32c, computed));
+    return corrupt_at(object, block.position, "block has " + difference(block.crc32c, computed));
   }
   return {};
 }
@@ -197,7 +198,7 @@ const BlockInfo* ObjectIndex::find_block(core::StreamId id, core::Offset offset)
 
 core::Result<ObjectIndex> parse_index(const ObjectFooter& footer, core::Bytes bytes) {
   const auto refuse = [&](std::string_view why) {
-    return corrupt(footer.object, footer.index_position, why);
+    return corrupt_at(footer.object, footer.index_position, why);
   };
   if (bytes.size() != footer.index_length) {
     return refuse(fmt::format("expected an index of {} bytes, but found {}", footer.index_length,

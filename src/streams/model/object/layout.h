@@ -45,8 +45,6 @@ inline constexpr std::size_t kFooterIndexCrcAt = 60;
 inline constexpr std::size_t kFooterVersionAt = 64;
 inline constexpr std::size_t kFooterCrcAt = 68;
 inline constexpr std::size_t kFooterMagicAt = 72;
-// Which object it is, in both: id, node, epoch, cluster.
-inline constexpr std::size_t kObjectNameSize = 36;
 
 /// Header flag: the maximum timestamps in the batch headers and in the index are those of the
 /// records. Without it they are what producers sent, and may be too low.

@@ -12,7 +12,7 @@
 namespace stream {
 namespace {
 
-constexpr std::uint8_t kVersion = 2;
+constexpr std::uint8_t kProducerTableVersion = 2;
 
 // What the bytes are.
 constexpr std::uint8_t kWhole = 1;    // All there is to know.
@@ -191,7 +191,7 @@ void ProducerTable::undo(ProducerUndo undo) {
 }
 
 void ProducerTable::encode(std::string& out) const {
-  core::put_le(out, kVersion);
+  core::put_le(out, kProducerTableVersion);
   if (body_ == nullptr) return;
   std::vector<std::pair<std::string_view, core::Offset>> open;
   for (const auto& [id, state] : body_->producers) {
@@ -225,11 +225,11 @@ core::Result<ProducerTable> ProducerTable::decode(std::string_view bytes) {
   if (!reader.ok() || version == 0) {
     return core::fail(core::Errc::corrupt, "producer table: the format version is missing");
   }
-  if (version != kVersion) {
+  if (version != kProducerTableVersion) {
     return core::fail(
         core::Errc::invalid,
         fmt::format("producer table: unsupported format version {}; this release reads version {}",
-                    version, kVersion));
+                    version, kProducerTableVersion));
   }
   ProducerTable table;
   if (reader.at_end()) return table;

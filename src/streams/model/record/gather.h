@@ -52,8 +52,6 @@ class ValueGather {
   std::vector<core::Bytes> finish();
 
  private:
-  void flush_copied();
-
   Join join_;
   std::size_t share_from_;
   PieceBuffer copied_;

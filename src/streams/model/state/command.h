@@ -11,6 +11,7 @@
 #include "base/cluster/command.h"
 #include "base/core/ids.h"
 #include "base/core/time.h"
+#include "base/log/entry.h"
 #include "streams/model/archive/archive_state.h"
 #include "streams/model/backup/backup_state.h"
 #include "streams/model/balance/balance_state.h"
@@ -376,3 +377,9 @@ using Command =
                  CleanExtents, FinishCleaning, ConfigureGroup, AbandonRecords, OpenStreams>;
 
 }  // namespace stream
+
+// Each instantiation takes seconds to compile, so machine.cc has the only one.
+extern template std::string cmdlog::encode_entry<stream::Command>(cmdlog::Service,
+                                                                  const stream::Command&);
+extern template core::Result<stream::Command> cmdlog::decode_entry<stream::Command>(
+    cmdlog::Service, std::string_view);

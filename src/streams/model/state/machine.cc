@@ -29,3 +29,7 @@ bool Machine::goes_first(const Command& command) {
 }
 
 }  // namespace stream
+
+template std::string cmdlog::encode_entry<stream::Command>(cmdlog::Service, const stream::Command&);
+template core::Result<stream::Command> cmdlog::decode_entry<stream::Command>(cmdlog::Service,
+                                                                             std::string_view);

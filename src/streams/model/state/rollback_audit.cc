@@ -221,11 +221,7 @@ std::string RollbackAudit::why_ahead(const View& view, const Uncommitted& uncomm
         "its commit is missing, and no write-ahead log has its records {} to {} of stream {}",
         run.base, run.end, view.find(run.stream)->name);
   }
-  // A merge is archived before its sources are deleted, so the archive shows such a rollback.
-  // Without that evidence, the merge was interrupted and the store has lost a source.
-  const bool has_archive =
-      view.nodes.cluster.supports(feature::kLogArchive) && view.archive.has_base();
-  if (row == nullptr || has_archive) return {};
+  if (row == nullptr || !are_missing_copies_evidence(view)) return {};
   for (const core::ObjectId copy : committed_copies(view, uncommitted.runs)) {
     if (!uncommitted.missing.contains(copy) || !view.objects.find(copy)->is_needed()) continue;
     const DataObject gone{uncommitted.object.cluster, view.objects.find(copy)->life, copy};
@@ -250,6 +246,10 @@ bool RollbackAudit::is_missing_from_wals(const View& view, const ObjectRun& run)
     if (base <= covered) covered = std::max(covered, end);
   }
   return covered < run.end;
+}
+
+bool are_missing_copies_evidence(const View& view) {
+  return !view.nodes.cluster.supports(feature::kLogArchive) || !view.archive.has_base();
 }
 
 }  // namespace stream

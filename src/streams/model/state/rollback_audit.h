@@ -148,4 +148,9 @@ class RollbackAudit {
   std::map<core::StreamId, Ranges> in_wals_;  // Only for the streams in `uncommitted_`.
 };
 
+/// Whether a missing source of an uncommitted merge indicates a rollback. With a log archive it
+/// does not: a merge is archived before its sources are deleted, so the archive shows such a
+/// rollback. Once false, it stays false in later views.
+bool are_missing_copies_evidence(const View& view);
+
 }  // namespace stream

@@ -15,8 +15,8 @@ namespace stream {
 namespace {
 
 // One copy of the table: header, then rows. Its checksum covers the header before it and the rows.
-constexpr std::string_view kMagic = "CWLB";
-constexpr std::uint8_t kVersion = 2;
+constexpr std::string_view kWalBatchMagic = "CWLB";
+constexpr std::uint8_t kWalBatchVersion = 2;
 constexpr std::size_t kVersionAt = 4;
 constexpr std::size_t kRowBytesAt = 8;
 constexpr std::size_t kCountAt = 12;
@@ -43,7 +43,7 @@ struct Table {
 
 /// The table that `bytes` begins with, if it is whole and as it was written.
 std::optional<Table> read_table(std::string_view bytes) {
-  if (bytes.size() < kTableHeaderSize || !bytes.starts_with(kMagic)) return std::nullopt;
+  if (bytes.size() < kTableHeaderSize || !bytes.starts_with(kWalBatchMagic)) return std::nullopt;
   const auto row_bytes = core::load_le<std::uint32_t>(bytes.data() + kRowBytesAt);
   if (row_bytes > bytes.size() - kTableHeaderSize) return std::nullopt;
   const std::string_view rows = bytes.substr(kTableHeaderSize, row_bytes);
@@ -132,8 +132,8 @@ void WalBatchBuilder::add_log_segment(std::string segment) {
 
 WalPayload WalBatchBuilder::finish() {
   std::string table(kTableHeaderSize, '\0');
-  kMagic.copy(table.data(), kMagic.size());
-  core::store_le(table.data() + kVersionAt, kVersion);
+  kWalBatchMagic.copy(table.data(), kWalBatchMagic.size());
+  core::store_le(table.data() + kVersionAt, kWalBatchVersion);
   core::store_le(table.data() + kRowBytesAt, static_cast<std::uint32_t>(table_.size()));
   core::store_le(table.data() + kCountAt, static_cast<std::uint32_t>(batches_.size()));
   core::store_le(table.data() + kCrcAt, table_crc(table, table_));
@@ -169,11 +169,11 @@ core::Result<ParsedWalBatch> parse_wal_batch(const core::Bytes& payload, bool da
         fmt::format("WAL batch of {} bytes: both copies of its entry table are unreadable",
                     payload.size()));
   }
-  if (table->version != kVersion) {
+  if (table->version != kWalBatchVersion) {
     return core::fail(
         core::Errc::invalid,
         fmt::format("WAL batch: unsupported format version {}; this release reads version {}",
-                    table->version, kVersion));
+                    table->version, kWalBatchVersion));
   }
 
   ParsedWalBatch batch;

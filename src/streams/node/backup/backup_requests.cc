@@ -53,8 +53,9 @@ std::string why_backup_was_rejected(const stream::View& view, cmdlog::Verdict ve
 
 /// A retry would cancel the newer backup, or keep deletions from freeing space.
 core::Errc backup_failure_code(const std::string& reason) {
-  const bool is_final = reason == stream::kBackupSuperseded ||
-                        reason.find(stream::kBackupLacksSpace) != std::string::npos;
+  const stream::BackupFailure failure = stream::decode_backup_failure(reason);
+  const bool is_final =
+      failure == stream::BackupFailure::superseded || failure == stream::BackupFailure::lacks_space;
   return is_final ? core::Errc::conflict : core::Errc::fenced;
 }
 

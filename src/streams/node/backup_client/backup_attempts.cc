@@ -40,7 +40,8 @@ bool BackupAttempts::may_retry(const core::Error& error, std::size_t attempts) {
   if (!has_reached_node_) return attempts < setup_.nodes.size();
   if (setup_.timers.now() < deadline_) return true;
   // The WAL may never be recovered, so a last attempt saves everything else.
-  const bool awaits_wal = error.context.find(stream::kBackupAwaitsWal) != std::string::npos;
+  const bool awaits_wal =
+      stream::decode_backup_failure(error.context) == stream::BackupFailure::awaits_wal;
   return awaits_wal && !std::exchange(skips_wals_, true);
 }
 

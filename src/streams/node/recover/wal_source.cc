@@ -199,7 +199,7 @@ ports::Task<core::Result<stream::WalSummary>> WalSource::read_wal(core::StoreId 
     }
     const core::Error& error = read.error();
     if (error.code != core::Errc::not_found && error.code != core::Errc::corrupt) {
-      co_return core::fail(error.code,
+      co_return core::fail(error,
                            fmt::format("cannot read {}: {}", describe_wal(summary), error.context));
     }
     const bool is_missing = error.code == core::Errc::not_found && summary.records == 0;

@@ -16,7 +16,11 @@ constexpr std::size_t kMostWindows = 100;
 
 ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::aborted_in(Run run) {
   stream::AbortedScan scan;
-  for (const core::Bytes& batches : run.records) CO_TRY_VOID(scan.take(batches.view(), run.next));
+  std::size_t bytes = 0;
+  for (const core::Bytes& batches : run.records) {
+    CO_TRY_VOID(scan.take(batches.view(), run.next));
+    bytes += batches.size();
+  }
   if (scan.open().empty()) co_return std::move(scan).finish();
   if (markers_.size() > kMostWindows) markers_.clear();
   std::shared_ptr<Window>& slot = markers_[run.stream];
@@ -27,8 +31,6 @@ ports::Task<core::Result<std::vector<stream::AbortedRecords>>> OutcomeReader::ab
   const std::map<std::int64_t, core::Offset> open = scan.open();
   // Readers at different offsets replace each other's window, so a large first read would be
   // repeated for every fetch.
-  std::size_t bytes = 0;
-  for (const core::Bytes& batches : run.records) bytes += batches.size();
   for (const auto& [producer, first] : open) {
     for (;;) {
       const auto commits = window->outcome(producer, run.next, run.tail);

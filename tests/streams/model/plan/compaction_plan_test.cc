@@ -8,7 +8,7 @@ namespace {
 using core::ObjectId;
 using core::StreamId;
 
-constexpr CompactionLimits kLimits{.small_bytes = 100, .count = 3, .output_bytes = 250};
+constexpr CompactionLimits kMergeLimits{.small_bytes = 100, .count = 3, .output_bytes = 250};
 
 void add_object(View& view, std::uint64_t id, std::uint64_t bytes, std::uint32_t extents = 1,
                 ObjectState state = ObjectState::committed) {
@@ -46,7 +46,7 @@ TEST(CompactionPlanTest, FewSmallObjectsAreLeftAlone) {
   View view;
   add_object(view, 1, 10);
   add_object(view, 2, 10);
-  EXPECT_EQ(small_ones(view, kLimits), ids({}));
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({}));
 }
 
 TEST(CompactionPlanTest, TheOldestSmallCommittedObjectsAreChosen) {
@@ -57,20 +57,20 @@ TEST(CompactionPlanTest, TheOldestSmallCommittedObjectsAreChosen) {
   add_object(view, 4, 10, 0, ObjectState::doomed);
   add_object(view, 5, 99);
   add_object(view, 6, 10);
-  EXPECT_EQ(small_ones(view, kLimits), ids({1, 5, 6}));
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({1, 5, 6}));
 }
 
 TEST(CompactionPlanTest, TheResultIsNotTooLarge) {
   View view;
   for (std::uint64_t id = 1; id <= 5; ++id) add_object(view, id, 80);
-  EXPECT_EQ(small_ones(view, kLimits), ids({1, 2, 3}));
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({1, 2, 3}));
 }
 
 TEST(CompactionPlanTest, LargeOnesInFrontDoNotHoldUpThoseBehindThem) {
   View view;
   std::uint64_t id = 0;
   for (const std::uint64_t bytes : {99U, 99U, 99U, 10U, 10U}) add_object(view, ++id, bytes);
-  EXPECT_EQ(small_ones(view, kLimits), ids({2, 3, 4, 5}));
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({2, 3, 4, 5}));
   View alternating;
   id = 0;
   const CompactionLimits narrow{.small_bytes = 100, .count = 3, .output_bytes = 120};
@@ -81,7 +81,7 @@ TEST(CompactionPlanTest, LargeOnesInFrontDoNotHoldUpThoseBehindThem) {
 
 // One command replaces them all, and each node applies it in one go.
 TEST(CompactionPlanTest, NoMoreExtentsAreMovedAtOnceThanOneCommandMayHave) {
-  CompactionLimits limits = kLimits;
+  CompactionLimits limits = kMergeLimits;
   limits.extents = 10;
   View view;
   std::uint64_t id = 0;
@@ -96,7 +96,7 @@ TEST(CompactionPlanTest, NoMoreExtentsAreMovedAtOnceThanOneCommandMayHave) {
 TEST(CompactionPlanTest, WhatLedNowhereIsPassedOver) {
   View view;
   for (std::uint64_t id = 1; id <= 4; ++id) add_object(view, id, 10);
-  EXPECT_EQ(small_ones(view, kLimits, {ObjectId{1}}), ids({2, 3, 4}));
+  EXPECT_EQ(small_ones(view, kMergeLimits, {ObjectId{1}}), ids({2, 3, 4}));
 }
 
 TEST(CompactionPlanTest, TheLongestRunOfAStreamMoves) {
@@ -136,7 +136,7 @@ TEST(CompactionPlanTest, ObjectsThatAreMostlyGarbageAreCollectedAsFarAsTheyFitTo
   add(3, 1000, 0);
   add(4, 1000, 1);
   add(5, 1000, 1);
-  EXPECT_EQ(search(view, kLimits, {ObjectId{3}}).hollow_ones(), ids({2, 4}));
+  EXPECT_EQ(search(view, kMergeLimits, {ObjectId{3}}).hollow_ones(), ids({2, 4}));
 }
 
 TEST(CompactionPlanTest, AStreamOfManySmallExtentsGetsOneForThem) {

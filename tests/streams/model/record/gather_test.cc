@@ -23,7 +23,7 @@ core::Bytes six_records() {
                      batch_of({"14", "15"}, 14));
 }
 
-std::string text_of(const std::vector<core::Bytes>& parts) {
+std::string gathered_text(const std::vector<core::Bytes>& parts) {
   std::string text;
   for (const core::Bytes& part : parts) text += part.view();
   return text;
@@ -65,7 +65,7 @@ TEST(GatherTest, LargeValuesAreSharedAndSmallOnesCopiedTogether) {
   EXPECT_EQ(gather.bytes(), expected.size());
   const auto parts = gather.finish();
   ASSERT_EQ(parts.size(), 3u);
-  EXPECT_EQ(text_of(parts), expected);
+  EXPECT_EQ(gathered_text(parts), expected);
   EXPECT_GE(parts[1].data(), batches.data());
   EXPECT_LT(parts[1].data(), batches.data() + batches.size());
   EXPECT_EQ(gather.bytes(), 0u);
@@ -85,7 +85,7 @@ TEST(GatherTest, WhatDoesNotFitIntoOnePieceGoesOnInTheNext) {
   EXPECT_EQ(gather.bytes(), expected.size());
   const auto parts = gather.finish();
   EXPECT_GT(parts.size(), 1u);
-  EXPECT_EQ(text_of(parts), expected);
+  EXPECT_EQ(gathered_text(parts), expected);
 }
 
 TEST(GatherTest, ASharedValueOutlivesTheGatherAndTheSlice) {
@@ -96,7 +96,7 @@ TEST(GatherTest, ASharedValueOutlivesTheGatherAndTheSlice) {
     ASSERT_TRUE(gather.add(slice).has_value());
     parts = gather.finish();
   }
-  EXPECT_EQ(text_of(parts), "kept");
+  EXPECT_EQ(gathered_text(parts), "kept");
 }
 
 TEST(GatherTest, GarbageIsAnErrorNotAShorterAnswer) {

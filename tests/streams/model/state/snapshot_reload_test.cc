@@ -10,7 +10,7 @@ namespace stream {
 namespace {
 
 /// Encodes the view in parts and steps of random size, and decodes it again.
-core::Result<View> reloaded(const View& view, core::Random& random) {
+core::Result<View> reloaded_view(const View& view, core::Random& random) {
   SnapshotWriter writer(std::make_shared<const View>(view), 100 + random.below(3'000));
   while (!writer.step(1 + random.below(10))) {
   }
@@ -30,7 +30,7 @@ TEST(SnapshotReloadTest, AReloadedViewEqualsTheLiveOneAndBehavesTheSame) {
       copy.applied = live.applied = next(live.applied);
       if (!random.chance(4)) continue;
       ASSERT_TRUE(copy == live) << "seed " << seed << ", command " << i;
-      auto back = reloaded(copy, random);
+      auto back = reloaded_view(copy, random);
       ASSERT_TRUE(back) << "seed " << seed << ", command " << i << ": " << back.error().context;
       copy = std::move(*back);
       ASSERT_TRUE(copy == live) << "seed " << seed << ", reloaded after command " << i;

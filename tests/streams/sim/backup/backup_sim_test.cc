@@ -18,9 +18,9 @@ namespace backup_sim_test {
 namespace {
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 3;
+constexpr std::uint64_t kBackupSeeds = 3;
 #else
-constexpr std::uint64_t kSeeds = 20;
+constexpr std::uint64_t kBackupSeeds = 20;
 #endif
 constexpr std::uint64_t kSeedsToReachAll = 20;
 
@@ -252,7 +252,7 @@ class BackupRun {
 TEST(BackupSimTest, EveryBackupHasAllAcknowledgedRecordsAndWholeTransactions) {
   const std::uint64_t only = setting("SIM_SEED", 0);
   const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
+  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kBackupSeeds);
   std::map<std::string, std::uint64_t> reached;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format(

@@ -38,8 +38,7 @@ struct SavedBackup {
 };
 
 std::string group_stream() {
-  return fmt::format("{}/{}", stream::kGroupStreams,
-                     core::crc32c("g") % drivers::GroupCoordinator::kStreams);
+  return fmt::format("{}/{}", stream::kGroupStreams, core::crc32c("g") % drivers::kGroupShards);
 }
 
 bool has_commit_beyond_end(const PulledBackup& pulled) {

@@ -31,7 +31,7 @@ ports::Task<bool> PartitionClient::create() {
   auto& wanted = request.topics.emplace_back();
   wanted.name = topic_;
   for (const auto& [name, value] : settings_) wanted.configs.push_back({name, value});
-  const auto ask = [request](KafkaFront& at) { return at.service.create_topics(request); };
+  const auto ask = [request](KafkaFront& at) { return at.service.topics.create_topics(request); };
   const auto error_in = [](const auto& outcomes) { return outcomes.at(0).error; };
   const auto created = co_await cluster_.kafka().insist<std::vector<kafka::TopicOutcome>>(
       coordinator_, ask, error_in);
@@ -44,7 +44,8 @@ ports::Task<bool> PartitionClient::start_producers(std::size_t first) {
     const std::string name = topic_ + std::to_string(i);
     const kafka::ProducerIdRequest request{name, kTransactionTimeoutMs};
     const auto ask = [request, i](KafkaFront& at) {
-      return i < kTransactional ? at.transactions.begin(request) : at.service.producer_id();
+      return i < kTransactional ? at.transactions.begin(request)
+                                : at.service.producers.producer_id();
     };
     const auto answer =
         co_await cluster_.kafka().insist<kafka::ProducerIdAnswer>(coordinator_, ask, kOwnError);
@@ -82,7 +83,7 @@ ports::Task<bool> PartitionClient::resend(std::size_t producer) {
 
 ports::Task<bool> PartitionClient::produce(std::string batch, core::Offset base) {
   const auto ask = [topic = topic_, batch](KafkaFront& at) {
-    return at.service.produce({drivers::check_produced(topic, 0, batch, 9, 1U << 20)});
+    return at.service.writer.produce({drivers::check_produced(topic, 0, batch, 9, 1U << 20)});
   };
   const auto answer =
       co_await cluster_.kafka().insist<kafka::ProduceAnswer>(leader_, ask, kPartitionError);

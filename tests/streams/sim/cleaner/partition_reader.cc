@@ -75,7 +75,7 @@ ports::Task<std::optional<tests::CommittedRead>> PartitionReader::fetch(core::Of
     const core::Offset position = read.end;
     kafka::FetchRequest request = fetch_of(topic_, static_cast<std::int64_t>(position), true);
     request.topics[0].partitions[0].max_bytes = static_cast<std::int32_t>(max_bytes);
-    const auto ask = [request](KafkaFront& at) { return at.service.fetch(request); };
+    const auto ask = [request](KafkaFront& at) { return at.service.reader.fetch(request); };
     const auto answer =
         co_await cluster_.kafka().insist<kafka::FetchAnswer>(leader_, ask, kPartitionError);
     const kafka::FetchAnswer::Partition& fetched = answer.topics.at(0).partitions.at(0);
@@ -126,7 +126,7 @@ void PartitionReader::check_etag(const stream::ReadReply& reply, const Offsets& 
 ports::Task<std::int64_t> PartitionReader::offset_at(core::WallMs time) {
   kafka::ListOffsetsRequest request;
   request.topics.push_back({topic_, {{0, -1, time}}});
-  const auto ask = [request](KafkaFront& at) { return at.service.list_offsets(request); };
+  const auto ask = [request](KafkaFront& at) { return at.service.offsets.list_offsets(request); };
   const auto answer =
       co_await cluster_.kafka().insist<kafka::ListOffsetsAnswer>(leader_, ask, kPartitionError);
   EXPECT_EQ(kafka::name_of(kPartitionError(answer)), kafka::name_of(ErrorCode::none));

@@ -27,7 +27,7 @@ class DamageTest : public ReloadWorld {
     kafka::CreateTopicsRequest request;
     request.topics.push_back(
         {.name = "c", .configs = {{"cleanup.policy", "compact"}, {"delete.retention.ms", "1000"}}});
-    EXPECT_EQ(run(front->service.create_topics(request)).at(0).error, ErrorCode::none);
+    EXPECT_EQ(run(front->service.topics.create_topics(request)).at(0).error, ErrorCode::none);
   }
 
   void settle() { world.run_for(seconds(2)); }
@@ -65,7 +65,7 @@ class DamageTest : public ReloadWorld {
     if (!value.empty()) record.value = value;
     const std::string batch = tests::keyed_batch({record}, origin);
     const auto answer =
-        run(front->service.produce({drivers::check_produced("c", 0, batch, 9, 999)}));
+        run(front->service.writer.produce({drivers::check_produced("c", 0, batch, 9, 999)}));
     EXPECT_EQ(answer.topics.at(0).partitions.at(0).error, ErrorCode::none);
     settle();
   }
@@ -94,7 +94,7 @@ class DamageTest : public ReloadWorld {
   std::string consume(bool is_committed = true) {
     std::string all;
     for (std::int64_t offset = 0; offset < static_cast<std::int64_t>(view().find("c/0")->end);) {
-      const auto answer = run(front->service.fetch(fetch_of("c", offset, is_committed)));
+      const auto answer = run(front->service.reader.fetch(fetch_of("c", offset, is_committed)));
       const auto& partition = answer.topics.at(0).partitions.at(0);
       const std::int64_t before = offset;
       for (const auto& value : committed_in(partition, offset)) {
@@ -118,14 +118,14 @@ class DamageTest : public ReloadWorld {
     return request;
   }
   void commit(std::int32_t partition, std::int64_t offset) {
-    const auto answer = run(front->groups.commit(commit_of(partition, offset)));
+    const auto answer = run(front->groups.commits.commit(commit_of(partition, offset)));
     EXPECT_EQ(answer.topics.at(0).partitions.at(0).second, ErrorCode::none);
     settle();
   }
   void stage(const TransactionalProducer& who, std::int32_t partition, std::int64_t offset) {
     EXPECT_EQ(run(front->transactions.join_offsets({who, "g"})), ErrorCode::none);
     const auto answer =
-        run(front->groups.commit_in_transaction({who, commit_of(partition, offset)}));
+        run(front->groups.commits.commit_in_transaction({who, commit_of(partition, offset)}));
     EXPECT_EQ(answer.topics.at(0).partitions.at(0).second, ErrorCode::none);
     settle();
   }
@@ -134,10 +134,14 @@ class DamageTest : public ReloadWorld {
     request.wants_stable = true;
     request.groups.push_back(
         {"g", std::vector<kafka::OffsetFetchRequest::Topic>{{"t", {partition}}}});
-    return run(front->groups.offsets(request)).groups.at(0).topics.at(0).partitions.at(0).offset;
+    return run(front->groups.commits.offsets(request))
+        .groups.at(0)
+        .topics.at(0)
+        .partitions.at(0)
+        .offset;
   }
   stream::StreamRow group_stream() {
-    const core::StreamId id = run(front->groups.stream_of("g")).value();
+    const core::StreamId id = run(front->groups.shards.stream_of("g")).value();
     return *view().find(id);
   }
   void lose_last_group_record() {
@@ -296,7 +300,7 @@ TEST_F(DamageTest, ASearchByTimeEndsAtAbandonedRecordsOnlyIfTheyMatched) {
   for (const std::int64_t later : {0, 1}) {
     kafka::ListOffsetsRequest request;
     request.topics.push_back({"c", {{0, -1, lost_ms + later}}});
-    const auto answer = run(front->service.list_offsets(request));
+    const auto answer = run(front->service.offsets.list_offsets(request));
     EXPECT_EQ(answer.topics.at(0).partitions.at(0).offset, 1 + later);
   }
 }
@@ -309,7 +313,7 @@ TEST_F(DamageTest, RetentionRemovesAMissingObject) {
   kafka::AlterConfigsRequest request;
   request.resources.push_back(
       {2, "c", {{"cleanup.policy", kSet, "delete"}, {"retention.bytes", kSet, "1"}}});
-  run(front->service.alter_configs(request));
+  run(front->service.configs.alter_configs(request));
   world.run_for(seconds(10));
   EXPECT_EQ(view().find("c/0")->start, 1U);
   EXPECT_TRUE(node.engine()->context().blocks.damaged().all().empty());

@@ -50,18 +50,18 @@ class WideRequestsTest : public StreamClusterWorld {
 TEST_F(WideRequestsTest, EachRequestWaitsForOneProofOfTheWal) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
   const std::uint64_t before = node(kFirst).engine()->status().wal().length;
-  EXPECT_EQ(served(service.fetch(fetch)), kTopics);
-  EXPECT_EQ(served(service.list_offsets(offsets)), kTopics);
-  EXPECT_EQ(served(service.leader_epoch(epochs)), kTopics);
+  EXPECT_EQ(served(service.reader.fetch(fetch)), kTopics);
+  EXPECT_EQ(served(service.offsets.list_offsets(offsets)), kTopics);
+  EXPECT_EQ(served(service.offsets.leader_epoch(epochs)), kTopics);
   EXPECT_EQ(node(kFirst).engine()->status().wal().length - before, 3U);
 }
 
 TEST_F(WideRequestsTest, NoPartitionIsServedWithoutTheProof) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
   store.faults().is_read_only = true;
-  EXPECT_EQ(served(service.fetch(fetch)), 0);
-  EXPECT_EQ(served(service.list_offsets(offsets)), 0);
-  EXPECT_EQ(served(service.leader_epoch(epochs)), 0);
+  EXPECT_EQ(served(service.reader.fetch(fetch)), 0);
+  EXPECT_EQ(served(service.offsets.list_offsets(offsets)), 0);
+  EXPECT_EQ(served(service.offsets.leader_epoch(epochs)), 0);
 }
 
 }  // namespace wide_requests_test

@@ -109,7 +109,8 @@ class RecoveryTransactionTest : public RecoveryInvariantTest {
     front.emplace(*node(0).engine(), 1);
     kafka::CreateTopicsRequest creation;
     creation.topics.push_back({.name = "t", .partitions = 1, .configs = {}});
-    ASSERT_EQ(world.run(id, front->service.create_topics(creation)).at(0).error, ErrorCode::none);
+    ASSERT_EQ(world.run(id, front->service.topics.create_topics(creation)).at(0).error,
+              ErrorCode::none);
     const auto producer = world.run(id, front->transactions.begin({"p", 60'000}));
     ASSERT_EQ(producer.error, ErrorCode::none);
     who = {"p", producer.id, producer.epoch};
