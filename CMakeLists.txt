@@ -5,6 +5,7 @@ option(CLOUDULER_TESTS "Define the tests and benchmarks; needs GoogleTest and Go
 option(CLOUDULER_FUZZERS "Define the libFuzzer targets of fuzz/ (clang only)" OFF)
 option(CLOUDULER_WERROR "Treat warnings as errors, as CI does" OFF)
 option(CLOUDULER_UNITY "Compile the files of a folder together, which makes cold builds faster" ON)
+set(CLOUDULER_SEPARATE "" CACHE STRING "A regular expression for files to compile alone, so that they rebuild quickly")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -28,11 +29,11 @@ clouduler_component(streams_ports PCH async DEPS base_ports
   DIRS src/streams/ports)
 clouduler_component(base_adapters PCH async FUZZED DEPS base_ports
   DIRS src/base/adapters)
-clouduler_component(base_drivers PCH async SMALL FUZZED DEPS base_ports
+clouduler_component(base_drivers PCH async FUZZED DEPS base_ports
   DIRS src/base/drivers)
 clouduler_component(streams_adapters PCH async FUZZED DEPS base_adapters streams_ports streams_model
   DIRS src/streams/adapters)
-clouduler_component(streams_drivers PCH async SMALL FUZZED
+clouduler_component(streams_drivers PCH async FUZZED
   DEPS base_drivers streams_ports streams_model
   DIRS src/streams/engine src/streams/http src/streams/kafka src/streams/node)
 
@@ -41,17 +42,21 @@ clouduler_component(containers_model PCH pure COLD FUZZED DEPS base_model
 clouduler_component(containers_adapters PCH async COLD FUZZED DEPS base_adapters containers_model
   DIRS src/containers/guard src/containers/adapters)
 target_include_directories(containers_adapters SYSTEM PRIVATE ${RAFT_INCLUDES})
-clouduler_component(containers_drivers PCH async COLD SMALL FUZZED DEPS base_drivers containers_model
+clouduler_component(containers_drivers PCH async COLD FUZZED DEPS base_drivers containers_model
   DIRS src/containers/service)
 
 clouduler_component(base_cli PCH async COLD DEPS base_drivers base_adapters
   DIRS src/base/cli src/base/web EXCLUDE src/base/web/page_files.cc)
-clouduler_component(streams_cli PCH async COLD DEPS base_cli streams_drivers streams_adapters
-  DIRS src/streams/cli src/streams/format1)
+clouduler_component(streams_server PCH async COLD DEPS base_cli streams_drivers streams_adapters
+  DIRS src/streams/cli/server src/streams/format1)
+clouduler_component(streams_cli PCH async COLD DEPS streams_server
+  DIRS src/streams/cli EXCLUDE ^src/streams/cli/server/)
 clouduler_component(containers_cli PCH async COLD DEPS base_cli containers_drivers containers_adapters
   DIRS src/containers/cli)
-clouduler_component(main_cli PCH async COLD DEPS streams_cli containers_cli
-  DIRS src/main EXCLUDE src/main/main.cc)
+set(parser_files "^src/main/(command_line|help).cc")
+clouduler_component(main_parser PCH pure COLD DEPS base_cli DIRS src/main ONLY ${parser_files})
+clouduler_component(main_cli PCH async COLD DEPS main_parser streams_cli containers_cli
+  DIRS src/main EXCLUDE "${parser_files}|^src/main/(serve_only/)?main.cc")
 
 # The assembler embeds the web UI as it was built from web/.
 set(page ${PROJECT_SOURCE_DIR}/src/base/web/page)
@@ -63,8 +68,12 @@ set_source_files_properties(src/base/web/page_files.cc PROPERTIES
 set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
 add_custom_target(commit BYPRODUCTS ${commit_source} VERBATIM COMMAND ${CMAKE_COMMAND}
   -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/cmake/Commit.cmake)
-target_sources(main_cli PRIVATE ${commit_source})
+target_sources(main_parser PRIVATE ${commit_source})
 set_source_files_properties(${commit_source} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+
+# `clouduler serve` alone, for `./dev run`. The full program reuses its objects.
+clouduler_executable(clouduler-serve SOURCES src/main/serve_only/main.cc
+  DEPS main_parser streams_server LIBS allocator)
 
 clouduler_executable(clouduler SOURCES src/main/main.cc DEPS main_cli LIBS allocator)
 # The packages put libraries there. DT_RPATH, unlike DT_RUNPATH, also applies to their dependencies.

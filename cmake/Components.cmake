@@ -12,7 +12,7 @@ set(PCH_PURE
 set(PCH_ASYNC ${PCH_PURE}
   <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp> <boost/asio/detached.hpp>
   <boost/asio/io_context.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
-  <boost/asio/as_tuple.hpp> <boost/asio/experimental/awaitable_operators.hpp>)
+  <boost/asio/as_tuple.hpp>)
 
 # clouduler_pch(NAME OPTIMIZE flag HEADERS header...): for components with `PCH NAME`. OPTIMIZE
 # overrides the preset's optimization level for all of them.
@@ -34,58 +34,44 @@ clouduler_pch(async HEADERS ${PCH_ASYNC} OPTIMIZE ${ASYNC_OPTIMIZE})
 
 # ---- unity builds ------------------------------------------------------------------------------
 
-# Most of the time for one file goes into templates that its neighbours instantiate too, so the
-# files of a folder are compiled in batches of at most this many bytes of source.
-set(UNITY_BYTES 160000)
-# Small batches rebuild about as fast as one large file.
-set(UNITY_SMALL_BYTES 14000)
-# These compile much slower or faster than their size suggests, and get a batch of their own.
-set(UNITY_ALONE
-  src/containers/service/proposer.cc
-  src/streams/engine/append_line.cc
-  src/streams/http/json_reply.cc
-  src/streams/http/metrics.cc
-  src/streams/http/serve_thread.cc
-  src/streams/kafka/kafka_fetch.cc
-  src/streams/kafka/kafka_handler.cc
-  src/streams/node/failover.cc
-  src/streams/node/fsck/findings.cc
-  src/streams/node/lease_keeper.cc
-  src/streams/node/proposer.cc
-  src/streams/node/stream_tokens.cc
-  src/streams/node/topics/outcome_reader.cc)
+# Most of the time for one file goes into templates that its neighbours instantiate too. A folder
+# such as src/streams/engine is therefore compiled with its subfolders, in batches of about this many
+# bytes of source. A compiler needs up to 3 GB of memory for one.
+set(UNITY_BYTES 330000)
 
 # Sets `out` to generated files that include the sources. CMake's own unity files have absolute
 # paths, so that two clones could not share them through ccache.
-function(unity_batches out most_bytes)
-  set(batches)
+function(unity_batches out component)
+  set(files)
+  set(folders)
   foreach(source IN LISTS ARGN)
+    if(CLOUDULER_SEPARATE AND source MATCHES "${CLOUDULER_SEPARATE}")
+      list(APPEND files ${source})
+      continue()
+    endif()
     cmake_path(GET source PARENT_PATH folder)
-    string(MAKE_C_IDENTIFIER ${folder} folder)
+    list(APPEND folders ${folder})
     file(SIZE ${PROJECT_SOURCE_DIR}/${source} bytes)
-    if(most_bytes EQUAL UNITY_SMALL_BYTES)
-      # Coroutines dominate the compile time. Files without them get batches of their own.
-      file(STRINGS ${PROJECT_SOURCE_DIR}/${source} awaits REGEX "co_await" LIMIT_COUNT 1)
-      if(awaits STREQUAL "")
-        string(APPEND folder _plain)
-      endif()
-    endif()
-    if(source IN_LIST UNITY_ALONE)
-      set(bytes ${most_bytes})
-    endif()
-    foreach(index RANGE 999)  # The first batch of the folder that is empty or has room.
-      set(batch ${folder}_${index})
-      math(EXPR total "0${bytes_of_${batch}} + ${bytes}")
-      if(total EQUAL bytes OR total LESS_EQUAL most_bytes)
+    math(EXPR bytes_of_${folder} "0${bytes_of_${folder}} + ${bytes}")
+    string(APPEND text_of_${folder} "#include \"${source}\"\n")
+  endforeach()
+  list(REMOVE_DUPLICATES folders)
+  set(batches)
+  foreach(folder IN LISTS folders)  # Whole subfolders, so that an edit rarely changes the batches.
+    string(REGEX MATCH "^sim/[^/]+|^[^/]+/[^/]+(/[^/]+)?" unit ${folder})
+    string(MAKE_C_IDENTIFIER ${component}_${unit} unit)
+    foreach(index RANGE 999)  # The first batch that is empty or has room.
+      set(batch ${unit}_${index})
+      math(EXPR total "0${bytes_of_${batch}} + ${bytes_of_${folder}}")
+      if(NOT batch IN_LIST batches OR total LESS_EQUAL UNITY_BYTES)
         break()
       endif()
     endforeach()
     set(bytes_of_${batch} ${total})
     list(APPEND batches ${batch})
-    string(APPEND text_of_${batch} "#include \"${source}\"\n")
+    string(APPEND text_of_${batch} "${text_of_${folder}}")
   endforeach()
   list(REMOVE_DUPLICATES batches)
-  set(files)
   foreach(batch IN LISTS batches)
     file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/${batch}.cc CONTENT "${text_of_${batch}}")
     list(APPEND files ${CMAKE_BINARY_DIR}/unity/${batch}.cc)
@@ -95,20 +81,22 @@ endfunction()
 
 # ---- components and executables ----------------------------------------------------------------
 
-# clouduler_component(NAME PCH name DIRS dir... [EXCLUDE file...] [DEPS component...]
-#                     [SMALL] [COLD] [FUZZED])
-#   SMALL     small unity batches, for the files that change most often
+# clouduler_component(NAME PCH name DIRS dir... [ONLY regex] [EXCLUDE regex] [DEPS component...]
+#                     [COLD] [FUZZED])
 #   COLD      not on the path of an append or a read: optimized less
 #   FUZZED    instrumented for coverage when the fuzzers are built
 function(clouduler_component name)
-  cmake_parse_arguments(ARG "SMALL;COLD;FUZZED" "PCH" "DIRS;EXCLUDE;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD;FUZZED" "PCH;ONLY;EXCLUDE" "DIRS;DEPS" ${ARGN})
   list(TRANSFORM ARG_DIRS APPEND /*.cc)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${ARG_DIRS})
-  list(REMOVE_ITEM sources "" ${ARG_EXCLUDE})
-  if(CLOUDULER_UNITY AND ARG_SMALL)
-    unity_batches(sources ${UNITY_SMALL_BYTES} ${sources})
-  elseif(CLOUDULER_UNITY)
-    unity_batches(sources ${UNITY_BYTES} ${sources})
+  if(ARG_ONLY)
+    list(FILTER sources INCLUDE REGEX ${ARG_ONLY})
+  endif()
+  if(ARG_EXCLUDE)
+    list(FILTER sources EXCLUDE REGEX ${ARG_EXCLUDE})
+  endif()
+  if(CLOUDULER_UNITY)
+    unity_batches(sources ${name} ${sources})
   endif()
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${sources})
   use_pch(${name} ${ARG_PCH})

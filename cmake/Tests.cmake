@@ -4,8 +4,12 @@ include(GoogleTest)
 find_package(GTest REQUIRED CONFIG)
 find_package(benchmark REQUIRED CONFIG)
 
-# Test code takes much longer to optimize than to run.
-clouduler_pch(test HEADERS ${PCH_ASYNC} <gmock/gmock.h> <gtest/gtest.h> OPTIMIZE -O0)
+# Test code takes longer to optimize than to run. -Og emits far fewer functions than -O0.
+set(TEST_OPTIMIZE -O0)
+if(CLOUDULER_COLD_FLAGS)
+  set(TEST_OPTIMIZE -Og)
+endif()
+clouduler_pch(test HEADERS ${PCH_ASYNC} <gmock/gmock.h> <gtest/gtest.h> OPTIMIZE ${TEST_OPTIMIZE})
 
 clouduler_component(base_sim PCH async COLD DEPS base_drivers DIRS sim/base)
 clouduler_component(streams_sim PCH async COLD DEPS base_sim streams_drivers DIRS sim/streams)
@@ -13,7 +17,7 @@ clouduler_component(containers_sim PCH async COLD
   DEPS base_sim containers_drivers containers_adapters DIRS sim/containers)
 
 clouduler_component(base_support PCH test DEPS base_sim base_adapters DIRS tests/base/support
-  EXCLUDE tests/base/support/leaks.cc tests/base/support/source_dir.cc)
+  EXCLUDE "/(leaks|source_dir).cc")
 clouduler_component(streams_support PCH test DEPS base_support streams_sim streams_adapters
   DIRS tests/streams/support)
 clouduler_component(containers_support PCH test DEPS base_support containers_sim
@@ -72,7 +76,7 @@ if(CLOUDULER_FUZZERS)
     string(REGEX MATCH "([a-z]+)/([a-z_]+)_fuzz.cc$" match ${source})
     set(service ${CMAKE_MATCH_1})
     set(name ${CMAKE_MATCH_2})
-    if(name MATCHES "^(stream_admin|container_api)$")  # These run whole simulated nodes.
+    if(name MATCHES "^(stream_admin|container_api|kafka_request)$")  # These need the drivers.
       clouduler_executable(${name}_fuzz
         SOURCES ${source} fuzz/base/api_script.cc tests/base/support/leaks.cc
         DEPS ${service}_sim ${service}_cli)

@@ -1,6 +1,6 @@
 """Runs clang-tidy over the given C++ files, a folder at a time, and caches the folders that pass.
 
-Parsing Asio takes most of the time, so the files of a folder are checked as one translation unit.
+Parsing Asio takes most of the time, so a folder and its subfolders are checked as one translation unit.
 The cache key covers the tool, its configuration, the flags and every file of ours that is included.
 """
 import functools
@@ -14,11 +14,12 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from layout import unit_of
 from repository import ROOT
 
-PROGRAM = "clang-tidy-19"
+PROGRAM = "clang-tidy-22"  # Earlier versions spend most of their time matching system headers.
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "clouduler/clang-tidy"
-TIMEOUT_SEC = 900
+TIMEOUT_SEC = 3600
 
 
 @functools.cache
@@ -73,6 +74,6 @@ def findings(files: list[Path]) -> str:
     groups: dict[Path, list[Path]] = {}
     for file in files:
         is_a_program = file.parts[0] in ("fuzz", "bench") and file.suffix == ".cc"
-        groups.setdefault(file if is_a_program else file.parent, []).append(file)
+        groups.setdefault(file if is_a_program else unit_of(file), []).append(file)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         return "".join(pool.map(lambda group: check_together(group, version), groups.values()))

@@ -39,7 +39,7 @@ EXCEPTIONS = [
 # Folders that may include only these folders, and themselves.
 RESTRICTED = {
     "src/base/core": [],
-    "src/base/http": ["src/base/core"],
+    "src/base/http": ["src/base/core", "src/base/permit"],
     "src/base/permit": ["src/base/core"],
     "src/base/log": ["src/base/core"],
     "src/base/cluster": ["src/base/core", "src/base/log"],
@@ -52,7 +52,7 @@ RESTRICTED = {
     "src/containers/adapters": ["src/base", "src/containers/ports", "src/containers/guard"],
 }
 # Headers that no other folder of src/ may include.
-PRIVATE = {"src/streams/engine/engine_context.h": "src/streams/engine"}
+PRIVATE = {"src/streams/engine/context.h": "src/streams/engine"}
 CODE = {".h", ".cc", ".py", ".sh", ".mjs", ".ts", ".tsx"}
 MOST_FILES = 32
 
@@ -63,7 +63,7 @@ def service_of(file: Path) -> str:
 
 def unit_of(file: Path) -> Path:
     """The folder of the architecture that contains the file, such as src/streams/engine."""
-    return Path(*file.parent.parts[:3])
+    return Path(*file.parent.parts[:2 if file.parts[0] == "sim" else 3])
 
 
 def layer_of(file: Path) -> str | None:

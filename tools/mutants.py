@@ -95,9 +95,11 @@ class Tree:
         if not deps.is_symlink():
             deps.parent.mkdir(parents=True, exist_ok=True)
             deps.symlink_to(ROOT / "build/deps")
+        mutated = {source for path in ROOT.glob("tests/*/mutants/*/*.mutant") for source, _, _ in read(path)[1]}
         # The same flags as the original, so that ccache has the objects.
         werror = "CLOUDULER_WERROR:BOOL=ON" in (ROOT / "build/release/CMakeCache.txt").read_text()
-        subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON", f"-DCLOUDULER_WERROR={werror}"],
+        subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON", f"-DCLOUDULER_WERROR={werror}",
+                        f"-DCLOUDULER_SEPARATE={'|'.join(sorted(mutated))}"],
                        cwd=self.root, check=True, capture_output=True)
 
     def build(self, program):

@@ -16,7 +16,7 @@
 #include "base/core/ids.h"
 #include "base/core/random.h"
 #include "base/core/time.h"
-#include "base/ports/task.h"
+#include "base/ports/concurrency.h"
 
 namespace sim {
 
@@ -83,10 +83,7 @@ class SimWorld {
   template <class T>
   T run(core::NodeId node, ports::Task<T> task) {
     std::optional<T> result;
-    asio::co_spawn(executor(node), std::move(task), [&result](std::exception_ptr error, T value) {
-      if (error) std::rethrow_exception(error);
-      result = std::move(value);
-    });
+    spawn(node, ports::detail::store_result(std::move(task), result));
     CHECK(run_until([&result] { return result.has_value(); }));
     return std::move(*result);
   }

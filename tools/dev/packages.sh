@@ -8,6 +8,13 @@ system_name() (
   echo "${ID:-$(uname -s)}-${VERSION_ID:-unstable}"
 )
 
+# Whether this is Debian or a system derived from it, such as Ubuntu.
+uses_apt() (
+  # shellcheck source=/dev/null
+  [ -r /etc/os-release ] && . /etc/os-release
+  [[ " ${ID:-} ${ID_LIKE:-} " =~ \ (debian|ubuntu)\  ]]
+)
+
 LIBRARY_PACKAGES=(libssl-dev libexpected-dev libfmt-dev libspdlog-dev nlohmann-json3-dev
   libsimdjson-dev libcli11-dev libcbor-dev libsqlite3-dev libsqlitecpp-dev libpq-dev libisal-dev
   prometheus-cpp-dev libjemalloc-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev libzstd-dev
@@ -29,7 +36,7 @@ SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGE
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
   openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli)
 CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common)
-LINT_PACKAGES=(clang-format-14 clang-tidy-19 shellcheck git)
+LINT_PACKAGES=(clang-format-14 clang-tidy-22 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
 KAFKA_PACKAGES=(maven default-jdk-headless)
 COMPARE_PACKAGES=(wrk curl)
@@ -41,25 +48,32 @@ boot_links() {
 
 # need PACKAGE...: installs the missing packages, without starting or enabling their services.
 need() {
-  local have missing links code=0 as_root=()
+  local have absent missing links code=0 as_root=()
   if [ -n "${CLOUDULER_NO_INSTALL:-}" ]; then return; fi
   have=$(dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^ii *//p' || true)
   mapfile -t missing < <(comm -23 <(printf '%s\n' "$@" | sort -u) <(sort -u <<<"$have"))
   [ ${#missing[@]} = 0 ] && return
-  if [[ $(system_name) != debian-* ]]; then
-    die "./dev installs packages only on Debian, and this is $(system_name). Install your system's
+  if ! uses_apt; then
+    die "./dev installs packages only with apt, and this is $(system_name). Install your system's
 equivalents of these Debian packages, then run the command again with CLOUDULER_NO_INSTALL=1:
 
 $(printf '%s ' "${missing[@]}" | fold -sw 98 | sed 's/^/  /')
 
 The build needs g++ 12, CMake 3.25 and Boost 1.81 or newer, and libraft 0.22 (cowsql/raft)."
   fi
-  say "installing from Debian: ${missing[*]}"
+  say "installing with apt: ${missing[*]}"
   if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || die "not root and no sudo; install these as root: ${missing[*]}"
     as_root=(sudo)
   fi
   "${as_root[@]}" apt-get update -qq || say "apt-get update had errors; going on with the lists that are here"
+  if [[ $(system_name) != debian-* ]]; then
+    # Derived systems lack some of Debian's packages, or have their contents in others.
+    have=$(apt-cache pkgnames | sort -u)
+    absent=$(comm -23 <(printf '%s\n' "${missing[@]}") <(echo "$have") | xargs)
+    [ -z "$absent" ] || say "$(system_name) lacks these packages; install their equivalents if a step fails: $absent"
+    mapfile -t missing < <(comm -12 <(printf '%s\n' "${missing[@]}") <(echo "$have"))
+  fi
   links=$(boot_links)
   # With SYSTEMD_OFFLINE, systemctl ignores the start commands of the packages' scripts.
   "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 \
