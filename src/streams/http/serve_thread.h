@@ -25,7 +25,7 @@
 namespace drivers {
 
 class Engine;
-class GroupCoordinator;
+struct GroupCoordinator;
 
 struct ServeOptions {
   core::Time long_poll_timeout = std::chrono::seconds(25);

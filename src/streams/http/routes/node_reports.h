@@ -9,7 +9,7 @@
 namespace drivers {
 
 class Engine;
-class GroupCoordinator;
+struct GroupCoordinator;
 
 // Status that only one node has. The paths are reserved stream names, because nodes can reach only
 // each other's stream listeners. A query with another node's ID gets a redirect, which the admin
