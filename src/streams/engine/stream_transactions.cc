@@ -12,8 +12,8 @@
 namespace drivers {
 namespace {
 
-/// Where the transaction begins that the producer has open in what is durable. Its marker counts
-/// only then: until it is there, readers would miss it.
+/// Returns the first offset of the producer's open transaction, as of the durable records. A marker
+/// in flight does not count, because readers cannot see it.
 core::Offset open_from(const ActiveStream& stream, const std::string& producer) {
   if (stream.undo) {
     for (const Undo& undo : *stream.undo) {
@@ -47,7 +47,7 @@ core::Offset decided_end_in(const stream::View& view, const ActiveStream& stream
   for (auto at = view.participations.from(first); at != std::default_sentinel; ++at) {
     const stream::Participation one = (*at).key;
     if (one.stream != stream.id) break;
-    // What is known of producers may be lost with a data object: then all may be of a transaction.
+    // If the producer state was lost with a data object, any record may be in a transaction.
     if (may_hide_transaction(view, stream, one.producer)) return std::min(start, end);
     const auto producer = stream::kafka_producer(static_cast<std::int64_t>(one.producer));
     end = std::min(end, open_from(stream, producer));
@@ -79,7 +79,7 @@ ports::Task<core::Result<void>> StreamTransactions::end_transaction(core::Stream
     if (!is_owed(*context_.view(), id, marker)) co_return core::Result<void>{};
     const bool is_open = stream->producers.open_from(producer) != stream::kNoTransaction;
     if (!is_open && !stream->producers.has_loss()) {
-      // Its marker may be under way, and may yet fail.
+      // The marker may be in flight, and may still fail.
       CO_TRY(const bool is_settled, co_await queue_.settled(id));
       if (is_settled) co_return core::Result<void>{};
       continue;
@@ -88,7 +88,7 @@ ports::Task<core::Result<void>> StreamTransactions::end_transaction(core::Stream
     const stream::ProducerState* known = stream->producers.find(producer, kEver);
     stream::AppendRequest request;
     request.batch = stream::frame_marker(marker, context_.ports.timers.wall_now());
-    // The marker is the server's: the producer's own sequences go on as if it were not there.
+    // A marker does not advance the producer's sequence number.
     if (known != nullptr) {
       request.producer = stream::ProducerClaim{producer, known->epoch, known->sequence};
     }

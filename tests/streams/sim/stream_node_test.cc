@@ -425,5 +425,23 @@ TEST_F(StreamNodeTest, ADeadNodesAnswersNeverCome) {
   EXPECT_EQ(failure, core::Errc::unknown);
 }
 
+TEST_F(StreamNodeTest, TheStatusIncludesRecordsThatAreOnlyInTheWal) {
+  ASSERT_TRUE(create("/a"));
+  const drivers::EngineStatus& status = node.engine()->status();
+  const core::StreamId id = *view().names.find("/a");
+  EXPECT_FALSE(status.tail(id, *view().find(id)).has_appends);
+  store.faults().is_down = true;
+  ASSERT_TRUE(append("/a", "one"));
+  const drivers::StreamTail tail = status.tail(id, *view().find(id));
+  EXPECT_EQ(view().find(id)->end, 0u);
+  EXPECT_EQ(tail.end, 1u);
+  EXPECT_TRUE(tail.has_appends);
+  EXPECT_GT(tail.backlog_bytes, 0u);
+  EXPECT_EQ(status.gauges().backlog_bytes, tail.backlog_bytes);
+  EXPECT_EQ(world.run(kNode, status.backlog_records()), 1u);
+  store.faults().is_down = false;
+  EXPECT_TRUE(world.run_until([&] { return status.gauges().backlog_streams == 0; }, seconds(60)));
+}
+
 }  // namespace
 }  // namespace sim

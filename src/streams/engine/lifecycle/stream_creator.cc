@@ -42,8 +42,8 @@ bool has_lifetime(const stream::StreamConfig& config) {
   return config.ttl_s.has_value() || !config.expires_at.empty();
 }
 
-/// Whether a creation asks for what the stream is. A fork that says nothing of type or lifetime
-/// asks for its source's.
+/// Whether the request matches the existing stream. A fork without a content type or a lifetime
+/// inherits that of its source.
 bool is_same_config(const stream::CreateRequest& request, const stream::StreamRow& row,
                     const stream::View& view) {
   const stream::StreamConfig& asked = request.config;
@@ -63,7 +63,7 @@ bool is_same_config(const stream::CreateRequest& request, const stream::StreamRo
   return !request.fork->offset || *request.fork->offset == row.fork->requested;
 }
 
-/// The records [offset, offset + 1) of a slice as the first `bytes` of that record's value.
+/// Returns the first `bytes` of the value of the record at `offset`.
 core::Result<std::string> value_prefix(const stream::BatchSlice& slice, core::Offset offset,
                                        std::uint64_t bytes) {
   TRY(const stream::PlainBatch batch, stream::PlainBatch::open(slice.batches.view()));
@@ -125,7 +125,7 @@ bool StreamCreator::awaits_its_first(const FoundStream& found) {
 ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     stream::CreateRequest request) {
   for (;;) {
-    // That it is there already may rest on what somebody else has deleted since.
+    // After a takeover, another node may have deleted a stream that this view still has.
     CO_TRY_VOID(co_await queue_.confirm_ownership());
     CO_TRY(const std::optional<FoundStream> found, co_await finder_.look_up(request.name));
     if (found) {
@@ -137,7 +137,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
       co_return co_await answer_existing(*found, std::move(request));
     }
     if (!request.invalid_body.empty()) co_return invalid_body(request);
-    // A first start may not have got the time into the log: the next would believe any clock (P16).
+    // Without a time in the command log, the next start would trust any clock (P16).
     if (has_lifetime(request.config) && context_.told_ms() == 0)
       CO_TRY_VOID(co_await record_time(context_));
     stream::CreateStream command;
@@ -148,7 +148,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     stream::FramedBatch content = request.content;
     if (request.fork) {
       const auto status = co_await resolve_fork(request, command, content);
-      if (!status && status.error().code == core::Errc::not_found) continue;  // It went meanwhile.
+      if (!status && status.error().code == core::Errc::not_found) continue;  // Source deleted.
       if (!status) co_return tl::unexpected<core::Error>(status.error());
       if (*status != stream::CreateStatus::created) co_return create_refusal(*status);
     } else if (const stream::Route route = stream::route_creation(*context_.view(), context_.life,
@@ -178,7 +178,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
   }
 }
 
-/// Appends what the stream is to begin with, and tells what has become of it.
+/// Appends the stream's initial content.
 ports::Task<core::Result<stream::CreateReply>> StreamCreator::finish_creation(
     core::StreamId id, stream::FramedBatch content, bool closed, core::WallMs at_ms) {
   stream::ViewPtr view = context_.view();
@@ -218,8 +218,8 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::answer_existing(
                              !stream.assigned_end && !stream.damage;
   if (is_unfinished && !request.invalid_body.empty()) co_return invalid_body(request);
   if (is_unfinished) {
-    // The node went down between creating the stream and writing its content, so nobody was told
-    // that it exists: this repeat of the request brings the content again.
+    // The node crashed between creating the stream and writing its content. The creation was never
+    // acknowledged, and this retry has the content.
     stream::FramedBatch content = request.content;
     if (request.fork) {
       CO_TRY(const stream::CreateStatus status,
@@ -237,7 +237,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::answer_existing(
   co_return reply;
 }
 
-/// Fills in what the new stream inherits. Anything but `created` is the refusal to answer with.
+/// Fills in the settings and content that a fork inherits. Any status but `created` is a refusal.
 ports::Task<core::Result<stream::CreateStatus>> StreamCreator::resolve_fork(
     const stream::CreateRequest& request, stream::CreateStream& command,
     stream::FramedBatch& content) {
@@ -267,16 +267,16 @@ ports::Task<core::Result<stream::CreateStatus>> StreamCreator::resolve_fork(
   CO_TRY(const stream::CreateStatus status,
          co_await place_sub_offset(point, command.config, facts.tail));
   if (status != stream::CreateStatus::created) co_return status;
-  // Once the fork is another node's, it reads its parent from data objects alone (P21).
+  // After a transfer, the fork can read its parent only from data objects (P21).
   if (context_.options.is_log_shared)
     CO_TRY_VOID(co_await uploader_.store_up_to(point.parent, point.offset));
   command.fork = point;
-  // Where the source starts may be elsewhere when the request is repeated.
+  // The source may be trimmed before the request is repeated.
   if (request.fork->from_start && point.sub_offset == 0) command.fork->requested = 0;
   co_return co_await add_fork_prefix(point, command.config, request.at_ms, content);
 }
 
-/// Of a JSON stream, a sub-offset counts messages: it moves the fork point within the next append.
+/// In a JSON stream, a sub-offset counts messages. It moves the fork point within the next append.
 ports::Task<core::Result<stream::CreateStatus>> StreamCreator::place_sub_offset(
     stream::ForkPoint& point, stream::StreamConfig config, core::Offset tail) {
   if (point.sub_offset == 0) co_return stream::CreateStatus::created;
@@ -289,7 +289,7 @@ ports::Task<core::Result<stream::CreateStatus>> StreamCreator::place_sub_offset(
     CO_TRY(const stream::BatchHeader batch, stream::peek_batch(rest));
     rest.remove_prefix(batch.size);
     if (batch.end <= point.requested) continue;
-    // What a fork inherits may end inside of its parent's batch.
+    // The inherited records may end inside a batch of the parent.
     const core::Offset end = std::min(batch.end, slices.front().end);
     if (point.sub_offset > end - point.requested) break;
     point.offset = point.requested + point.sub_offset;
@@ -298,8 +298,8 @@ ports::Task<core::Result<stream::CreateStatus>> StreamCreator::place_sub_offset(
   co_return stream::CreateStatus::bad_sub_offset;
 }
 
-/// Of a byte stream, a sub-offset counts bytes: the fork begins with a copy of the beginning of the
-/// source's next record.
+/// In a byte stream, a sub-offset counts bytes. The fork begins with a copy of that many bytes of
+/// the source's next record.
 ports::Task<core::Result<stream::CreateStatus>> StreamCreator::add_fork_prefix(
     stream::ForkPoint point, stream::StreamConfig config, core::WallMs at_ms,
     stream::FramedBatch& content) {

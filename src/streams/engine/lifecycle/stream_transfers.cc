@@ -12,20 +12,20 @@ namespace drivers {
 namespace {
 
 constexpr core::Time kOpeningRetry = std::chrono::milliseconds(100);
-// Between two tries to hand streams over.
+// The pause after a failed transfer.
 constexpr core::Time kTryAgain = std::chrono::milliseconds(250);
 
 stream::StreamRelease release_of(core::StreamId id, const stream::StreamRow& row,
                                  const ActiveStream* active) {
-  // Of a soft-deleted one the log has all that forks may read, and nobody reads more.
+  // Only forks read a soft-deleted stream, and the records that they inherit are committed.
   if (row.deleted) active = nullptr;
-  // What this node acknowledged, which the log must have as well (rule P01).
+  // The command log rejects the release unless it has all acknowledged records (rule P01).
   const core::Offset end = active != nullptr ? active->durable : row.end;
   const bool ended = active != nullptr ? active->ended.has_value() : row.ended.has_value();
   return {.stream = id, .epoch = row.epoch, .end = end, .ended = ended};
 }
 
-/// Whether the command log counts on a log of an earlier life, for records that are nowhere else.
+/// Whether the WAL of an earlier incarnation has records that are not uploaded.
 bool needs_earlier_logs(const EngineContext& context) {
   const stream::ViewPtr view = context.view();
   const auto& lives = view->nodes.lives;
@@ -35,7 +35,7 @@ bool needs_earlier_logs(const EngineContext& context) {
   });
 }
 
-/// Whether they are there for the sake of damaged records alone: until an operator decides.
+/// Whether the earlier WALs are kept only for corrupt records, which need an operator.
 bool is_damage_all_that_is_left(EngineContext& context) {
   bool is_more_left = false;
   context.active.for_each([&](const ActiveStream& stream) {
@@ -65,9 +65,8 @@ void StreamTransfers::start() {
   ports::spawn(context_.ports.executor, run());
 }
 
-/// Streams of this node that are to become another's: routing sends nobody here any more. And those
-/// that the log was asked to close, whatever became of it: an append that came before the late
-/// arrival of such a command would be lost with it, so they are closed, and opened anew if need be.
+/// Returns the streams with a pending transfer, and those whose release has an unknown outcome. A
+/// delayed release could lose later appends, so such a stream is released again and then reopened.
 std::vector<core::StreamId> StreamTransfers::leaving() const {
   std::vector<core::StreamId> found(releasing_.begin(), releasing_.end());
   const stream::ViewPtr view = context_.view();
@@ -110,8 +109,7 @@ ports::Task<void> StreamTransfers::run() {
   wal_change_.notify_all();
 }
 
-/// Stores all that these streams have, and gives them up. What the log tells meanwhile is looked at
-/// the next time.
+/// Uploads all records of the streams, and releases the streams.
 ports::Task<core::Result<void>> StreamTransfers::hand_over(std::vector<core::StreamId> streams) {
   std::vector<core::StreamId> ready;
   for (const core::StreamId id : streams) {
@@ -130,15 +128,15 @@ ports::Task<core::Result<void>> StreamTransfers::hand_over(std::vector<core::Str
   }
   CO_TRY_VOID(co_await uses_.save_all());
   co_await uploader_.trimmer().trim();
-  // Rule P02: the command log lets nothing go as long as it counts on a log of an earlier life.
+  // The command log rejects a release while an earlier WAL of this node is unrecovered (P02).
   if (ready.empty() || !needs_earlier_logs(context_)) co_return co_await release(std::move(ready));
   if (!is_damage_all_that_is_left(context_)) {
     CO_TRY_VOID(co_await uploader_.upload_now());
     co_return core::fail(core::Errc::unavailable,
                          "records from an earlier epoch of this node are not uploaded yet");
   }
-  // To wait for an operator would keep them from their clients for as long: requests are sent to
-  // who is to have them.
+  // Requests are routed to the destination, so the streams would be unavailable until an operator
+  // acts.
   for (const core::StreamId id : ready) {
     releasing_.erase(id);
     CO_TRY_VOID(co_await take_back(id));
@@ -170,7 +168,7 @@ ports::Task<core::Result<void>> StreamTransfers::store_all_of(core::StreamId id)
   }
 }
 
-/// Damaged records are in this node's log alone.
+/// Cancels a transfer, because corrupt records exist only in this node's WAL.
 ports::Task<core::Result<void>> StreamTransfers::take_back(core::StreamId id) {
   const stream::Command command =
       stream::TransferStream{.life = context_.life, .stream = id, .to = context_.life.node};
@@ -186,7 +184,7 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
     if (row == nullptr || !context_.owns(*row)) continue;
     const ActiveStream* active = context_.active.find(id);
     if (active != nullptr && active->is_set_aside) continue;
-    // It was taken back meanwhile, and took appends: they are told of before it is closed.
+    // The transfer was cancelled meanwhile, and the stream has appends in flight.
     if (active != nullptr && active->undo) continue;
     command.streams.push_back(release_of(id, *row, active));
   }
@@ -197,7 +195,7 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
   for (const stream::StreamRelease& one : command.streams) releasing_.insert(one.stream);
   const stream::Command proposal = command;
   const auto outcome = co_await context_.ports.proposer.propose(proposal);
-  // What was in doubt before stays so, whatever became of this one.
+  // This outcome does not decide earlier releases whose outcomes are unknown.
   if (outcome || outcome.error().code != core::Errc::unknown) releasing_ = in_doubt;
   for (const core::StreamId id : streams) forget_released(id);
   if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
@@ -207,8 +205,7 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
                              "release the streams", outcome->verdict);
 }
 
-/// Of a stream that another node has, or this one anew, nothing is kept: its owner begins with what
-/// the log says.
+/// Drops a released stream from memory. Its next owner starts from the command log's state.
 void StreamTransfers::forget_released(core::StreamId id) {
   const stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id);
@@ -221,7 +218,6 @@ void StreamTransfers::forget_released(core::StreamId id) {
   if (row != nullptr) finder_.drop(id);
 }
 
-/// At a stop: everything that is open.
 ports::Task<core::Result<void>> StreamTransfers::release_all() {
   const stream::ViewPtr view = context_.view();
   const auto owned = view->owned.find(context_.life);

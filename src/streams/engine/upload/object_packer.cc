@@ -11,17 +11,17 @@
 namespace drivers {
 namespace {
 
-// A commit is applied at once, for all its streams: more wait for the next object.
+// Bounds the time for applying one commit. Further streams wait for the next object.
 constexpr std::size_t kStreamsPerObject = 4'096;
-// With its records a stream's whole table of producers is stored. Where that is large, and larger
-// than they are, they wait for this many uploads.
+// Each upload stores a stream's whole producer table. If that table is large, and larger than the
+// new records, the stream skips up to this many uploads.
 constexpr std::uint8_t kMostPassedOver = 15;
 constexpr std::size_t kLargeTable = 64u << 10;
 constexpr std::size_t kBytesPerProducer = 40;
 
-// Of one stream, between two pauses.
+// The most bytes of one stream between two pauses.
 constexpr std::uint64_t kBytesAtOnce = 2u << 20;
-// So many cost as much as a small batch does.
+// This many bytes count as one step of a slice.
 constexpr std::uint64_t kPackBytesPerStep = 1'024;
 
 /// Batches from the WAL of another incarnation may have been written by an earlier release.
@@ -48,7 +48,7 @@ core::Offset ObjectPacker::end_in_scope(const ActiveStream& stream) const {
   return beyond == stream.batches->end() ? stream.durable : beyond->base;
 }
 
-/// Not if it holds back more of the log than what a takeover should have to read.
+/// Whether the stream may skip this upload without making a takeover replay too many WAL records.
 bool ObjectPacker::may_wait(const ActiveStream& stream, const CachedBatch& first) const {
   const std::size_t table = stream.producers.size() * kBytesPerProducer;
   return table > std::max(kLargeTable, stream.dirty_bytes) &&
@@ -56,7 +56,6 @@ bool ObjectPacker::may_wait(const ActiveStream& stream, const CachedBatch& first
          trimmer_.next_sequence() - first.place.sequence < context_.options.upload_records;
 }
 
-/// Those whose records hold the log back come first; what does not fit waits for the next round.
 ports::Task<ObjectPacker::Choice> ObjectPacker::choose() {
   struct Candidate {
     core::Life life;
@@ -106,7 +105,7 @@ ports::Task<ObjectPacker::Choice> ObjectPacker::choose() {
   co_return choice;
 }
 
-/// Records of the stream from `from` on and up to `until`, as many as are packed at once.
+/// Returns the batches from `from` up to `until`, as many as are packed between two pauses.
 std::vector<CachedBatch> ObjectPacker::next_batches(const ActiveStream& stream, core::Offset from,
                                                     core::Offset until) {
   std::vector<CachedBatch> found;
@@ -146,7 +145,7 @@ ports::Task<core::Result<void>> ObjectPacker::fill(core::StreamId id,
                                                    std::vector<Part>& parts) {
   const auto loaded = co_await load_producers(context_, id);
   if (!loaded && loaded.error().code == core::Errc::not_found) {
-    // Deleted in the name of an earlier owner, say: there is nothing left to store, ever.
+    // The stream was deleted, for example by a delayed command of an earlier owner.
     if (context_.view()->find(id) == nullptr) context_.active.erase(id);
     if (!backup_.cut() || backup_.cut()->kept(id) == nullptr) co_return core::Result<void>{};
   } else if (!loaded) {
@@ -174,7 +173,7 @@ ports::Task<core::Result<void>> ObjectPacker::fill(core::StreamId id,
   co_return core::Result<void>{};
 }
 
-/// Packs the stream's records from `part.upto` on, and moves that.
+/// Packs the stream's records from `part.upto` on, and advances `part.upto`.
 ports::Task<core::Result<void>> ObjectPacker::pack(Part& part, core::Offset until,
                                                    stream::ObjectBuilder& builder) {
   const std::uint64_t most = builder.size() + context_.options.object_bytes;
@@ -195,7 +194,7 @@ ports::Task<core::Result<void>> ObjectPacker::pack(Part& part, core::Offset unti
     auto contents = co_await load_batches(context_, std::move(batches));
     if (!contents) {
       core::Error error = std::move(contents).error();
-      // Nothing that is still needed was trimmed: the file itself is gone.
+      // Needed records are never trimmed, so the file is lost.
       if (error.code == core::Errc::not_found) error.code = core::Errc::corrupt;
       co_return tl::unexpected<core::Error>(std::move(error));
     }

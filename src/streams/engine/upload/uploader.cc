@@ -13,7 +13,7 @@ namespace {
 
 constexpr core::Time kFirstPause = std::chrono::milliseconds(250);
 constexpr core::Time kLongestPause = std::chrono::seconds(15);
-// Between two tries to remove the log of an earlier life.
+// The pause between two trims of an idle node.
 constexpr core::Time kRemoveAgain = std::chrono::seconds(1);
 
 }  // namespace

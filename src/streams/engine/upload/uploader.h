@@ -17,16 +17,15 @@ class Uploader {
   explicit Uploader(EngineContext& context)
       : context_(context), slice_(context.ports.executor), finished_(context.ports.executor) {}
 
-  /// Until `stop`: uploads when enough waits, or when the oldest has waited long enough.
+  /// Uploads whenever enough records wait or the oldest one is due, until stop() is called.
   ports::Task<void> run();
 
-  /// To be called whenever something became durable; wakes `run` if that changes what it waits for.
+  /// Call after each flush of the WAL. Wakes run() if necessary.
   void look() {
     if (is_waiting_for_work_ || is_enough()) context_.upload_wanted.notify_all();
   }
 
-  /// One round now: all that waits, or as much as goes into one object. An error: it could not, for
-  /// now, and all is as before.
+  /// Uploads as many waiting records as fit into one object. It is safe to retry after an error.
   ports::Task<core::Result<void>> upload_now() { return upload_round(false); }
 
   /// Ends `run`; returns when it has ended.
@@ -65,7 +64,7 @@ class Uploader {
   bool is_running_ = false;
   bool is_stopping_ = false;
   bool is_waiting_for_work_ = false;
-  bool is_rest_left_ = false;       // More waits than the last object took.
+  bool is_rest_left_ = false;       // The last round left records that were due.
   bool is_backup_waiting_ = false;  // The next round starts at once, even after a failure.
   std::shared_ptr<void> alive_ = std::make_shared<int>();  // For listeners that outlive this.
   Slice slice_;

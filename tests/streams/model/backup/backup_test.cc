@@ -221,6 +221,16 @@ TEST_F(BackupApplyTest, TheCutFailsIfEntriesAreSkipped) {
   EXPECT_NE(cut->failure().find("skipped entries"), std::string::npos);
 }
 
+TEST(BackupFailureTest, TheReasonsOfEarlierReleasesAreRecognized) {
+  EXPECT_EQ(decode_backup_failure("node 2: no space to upload its records: disk full"),
+            BackupFailure::lacks_space);
+  EXPECT_EQ(decode_backup_failure("failed: a newer backup to the same location began"),
+            BackupFailure::superseded);
+  EXPECT_EQ(decode_backup_failure("node 1 at epoch 2 is not recovered yet and may have records"),
+            BackupFailure::awaits_wal);
+  EXPECT_EQ(decode_backup_failure("its client began another attempt"), BackupFailure::other);
+}
+
 }  // namespace
 }  // namespace backup_test
 }  // namespace stream

@@ -3,6 +3,7 @@
 #include "streams/model/features.h"
 #include "streams/model/groups/group_record.h"
 #include "streams/model/loss/lost_commits.h"
+#include "streams/model/loss/object_damage.h"
 #include "streams/model/plan/compaction_plan.h"
 #include "streams/model/state/snapshot.h"
 #include "tests/base/support/golden.h"
@@ -113,6 +114,24 @@ TEST(LostCommitsTest, AbandonedOffsetsMatterOnlyUntilTheyWouldHaveExpired) {
   EXPECT_FALSE(lost.may_lack_offsets(111, 100));
   lost.unreadable.emplace_back();
   EXPECT_TRUE(lost.may_lack_offsets(111, 100));
+}
+
+TEST(ObjectPageTest, APageEndsAtEitherLimitAndSkipsObjectsWithoutLiveRecords) {
+  using Ids = std::vector<ObjectId>;
+  View view;
+  for (std::uint64_t id = 1; id <= 5; ++id) {
+    view.objects.put(
+        ObjectId{id},
+        ObjectRow{.state = ObjectState::committed, .life = {}, .bytes = 10, .live = id % 2});
+  }
+  for (const ObjectPage& page :
+       {page_of_objects(view, ObjectId{}, 2), page_of_objects(view, ObjectId{}, 9, 11)}) {
+    EXPECT_EQ(page.objects, (Ids{ObjectId{1}, ObjectId{3}}));
+    EXPECT_EQ(page.next, ObjectId{5});
+  }
+  const ObjectPage last = page_of_objects(view, ObjectId{2}, 2);
+  EXPECT_EQ(last.objects, (Ids{ObjectId{3}, ObjectId{5}}));
+  EXPECT_FALSE(last.next);
 }
 
 }  // namespace
