@@ -77,7 +77,9 @@ def blocks_of(document: Json) -> dict[str, str]:
     blocks = {tag["name"]: "" for tag in document["tags"]}
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
-            blocks[operation["tags"][0]] += operation_text(method, path, operation)
+            methods = [name for name, other in operations.items() if other == operation]
+            if method == methods[0]:
+                blocks[operation["tags"][0]] += operation_text("|".join(methods), path, operation)
     blocks["Types"] = "".join(list_item(f"**{name}**: `{type_text(one)}`") for name, one in document["components"]["schemas"].items())
     return blocks
 

@@ -47,7 +47,7 @@ void run_script(std::string_view script, sim::Cluster& cluster) {
   drivers::AccessHandler access(operators, book, needs, timers, {});
   app::PageHandler page(access);
 
-  world.spawn(kNode, coordinator.run());
+  world.spawn(kNode, coordinator.janitor.run());
   world.spawn(kNode, backups.run());
   drivers::StreamTokens stored_tokens(book);
   fuzz::run_api_script(script, world, page, [&] {

@@ -266,7 +266,7 @@ AdminSection status_section() {
     {http::kRead, "/metrics", http::kViewer, http::kNoBody, get_metrics,
      "Returns the metrics in the Prometheus text format.", {.response = "@text/plain"}},
     {http::kRead, "/admin/openapi.json", http::kViewer, http::kNoBody, get_openapi,
-     "Returns the OpenAPI 3.1 document of this API.", {.response = "{openapi:str, paths:{}}"}},
+     "Returns the OpenAPI 3.1 document of this API.", {.response = "{}"}},
     {http::kRead, "/admin/cluster", http::kViewer, http::kNoBody, get_cluster,
      "Returns the status of the cluster and of this node.",
      {.response = R"({cluster_id:str, node_id:int, node_epoch:int, applied_index:int,
