@@ -32,6 +32,13 @@ SANITIZED = "SCENARIO_SANITIZED" in os.environ
 
 pytest_plugins = ["tiers", "quarantine", "pytester"]
 
+
+def need_test_hosts():
+    """Skips a test that needs namespaces, cgroups or mounts if ./dev has found that they are not available."""
+    if reason := os.environ.get("CLOUDULER_NO_TEST_HOSTS"):
+        pytest.skip(f"no test hosts, because {reason}")
+
+
 def seed_of(variable):
     """The seed that the environment sets, or else one that depends only on the commit."""
     commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True).stdout

@@ -81,9 +81,6 @@ def broken_include_rule(file: Path, included: Path) -> str | None:
     own, other = service_of(file), service_of(included)
     if own != "main" and other not in (own, "base"):
         return f"{own} may not include {other}"
-    for header, folder in PRIVATE.items():
-        if included == Path(header) and file.parts[0] == "src" and not file.is_relative_to(folder):
-            return f"this header is private to {folder}"
     if any(file.is_relative_to(who) and included.is_relative_to(what) for who, what in EXCEPTIONS):
         return None
     layer, below = layer_of(file), layer_of(included)
@@ -99,14 +96,30 @@ def broken_include_rule(file: Path, included: Path) -> str | None:
     return None
 
 
+def source_includes(texts: dict[Path, str]) -> list[tuple[Path, Path]]:
+    """(including file, included file) for all of src/."""
+    return [(file, Path("src", name)) for file, text in texts.items() if file.parts[0] == "src"
+            for name in re.findall(r'^#include "([^"]+)"', text, re.M)]
+
+
+def leaked_headers(texts: dict[Path, str]) -> Iterator[str]:
+    """A header that includes a private header is private too."""
+    includes = source_includes(texts)
+    for header, folder in PRIVATE.items():
+        private = {Path(header)}
+        while more := {file for file, included in includes if included in private and file.is_relative_to(folder)} - private:
+            private |= more
+        for file, included in includes:
+            if included in private and file not in private:
+                yield f"{file}: {included} exposes {header}, which is private to {folder}"
+
+
 def include_cycles(texts: dict[Path, str]) -> Iterator[str]:
     """Folders of src/ must not include each other, directly or through others."""
     includers: dict[Path, dict[Path, Path]] = defaultdict(dict)
-    for file, text in texts.items():
-        if file.parts[0] == "src":
-            for name in re.findall(r'^#include "([^"]+)"', text, re.M):
-                if (included := unit_of(Path("src", name))) != unit_of(file):
-                    includers[included][unit_of(file)] = file
+    for file, included in source_includes(texts):
+        if unit_of(included) != unit_of(file):
+            includers[unit_of(included)][unit_of(file)] = file
     try:
         graphlib.TopologicalSorter(includers).prepare()
     except graphlib.CycleError as error:

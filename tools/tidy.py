@@ -131,6 +131,7 @@ def breaches():
                         yield f"{name}:{number}: finish it or leave it out ({hit[0]})"
     yield from layout.name_clashes(texts)
     yield from layout.include_cycles(texts)
+    yield from layout.leaked_headers(texts)
     yield from layout.module_clashes(texts)
     yield from layout.crowded_folders(all_files())
 

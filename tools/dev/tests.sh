@@ -8,7 +8,7 @@ if [ "${1:-}" != run ]; then
   unset AWS_CONTAINER_CREDENTIALS_{RELATIVE,FULL}_URI AWS_WEB_IDENTITY_TOKEN_FILE
 fi
 
-passed=0 failed=0 failed_steps=()
+passed=0 failed=0 skipped=0 failed_steps=()
 ALL_SERVICES=(base streams containers main)
 
 # tally PASSED FAILED EXIT_CODE WHAT: a step that fails without a failed test counts as one failure.
@@ -28,11 +28,47 @@ need_linters() {
   configure_tests release  # clang-tidy takes its flags from there.
 }
 
-test_lint() {
+run_linters() { .venv/bin/python tools/lint.py; }
+compile_unit_tests() { compile release "${ALL_SERVICES[@]/%/_tests}"; }
+
+# start_background FUNCTION: runs it at the lowest priority, so that it does not delay the tests.
+start_background() {
+  background_log=$(mktemp)
+  # A background job ignores Ctrl-C unless the signal is reset.
+  (trap - INT; renice -n 19 -p $BASHPID >/dev/null; "$1") >"$background_log" 2>&1 &
+  background_pid=$!
+}
+
+# finish_background WHAT: waits for that function, prints its output and counts it as a step.
+finish_background() {
   local code=0
-  need_linters
-  .venv/bin/python tools/lint.py || code=$?
-  tally $((code == 0)) 0 $code "format, linters and tidy"
+  if [ -z "${background_pid:-}" ]; then tally 0 0 1 "$1 (not started)"; return; fi
+  say "waiting for: $1"
+  wait "$background_pid" || code=$?
+  cat "$background_log"
+  rm "$background_log"
+  background_pid=
+  tally 0 0 $code "$1"
+}
+
+# Prints why this process cannot create the namespaces and cgroups of a test host, or nothing if it can.
+why_no_test_hosts() {
+  if [ "$(id -u)" != 0 ]; then
+    echo "they need root; use sudo to run them"
+  elif ! unshare --mount --net --pid --fork true 2>/dev/null; then
+    echo "this system does not allow new namespaces; use a virtual machine or a privileged container"
+  elif [ ! -w /sys/fs/cgroup/cgroup.procs ] && [ ! -w /sys/fs/cgroup/pids/cgroup.procs ]; then
+    echo "/sys/fs/cgroup is read-only; use a virtual machine or a privileged container"
+  fi
+}
+
+# Tests that need a test host skip if CLOUDULER_NO_TEST_HOSTS has a reason. CI must run them.
+check_test_hosts() {
+  CLOUDULER_NO_TEST_HOSTS=$(why_no_test_hosts)
+  export CLOUDULER_NO_TEST_HOSTS
+  if [ -n "$CLOUDULER_NO_TEST_HOSTS" ] && [ -n "${CLOUDULER_REQUIRE_TEST_HOSTS:-}" ]; then
+    tally 0 0 1 "container tests ($CLOUDULER_NO_TEST_HOSTS)"
+  fi
 }
 
 # unit_tests PRESET KINDS SERVICE...: KINDS is a regular expression for model, sim, system and fuzz.
@@ -50,17 +86,20 @@ unit_tests() {
   grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
   ok=$(grep -c '<testcase .* status="run"' "$report" || true)
   bad=$(grep -c '<testcase .* status="fail"' "$report" || true)
+  skipped=$((skipped + $(grep -c '<testcase .* status="notrun"' "$report" || true)))
   tally "$ok" "$bad" $code "$what"
   rm -f "$report" "$report.log"
 }
 
-# scenarios PRESET [PYTEST_ARG...]
+# scenarios PRESET [PYTEST_ARG...]: MEANWHILE names a function that uses the CPU time that they leave.
 scenarios() {
-  local preset=$1 code=0 out ok bad errors
+  local preset=$1 code=0 out ok bad errors skips
   shift
   if ! compile "$preset" clouduler; then tally 0 0 1 "scenarios ($preset does not compile)"; return; fi
   need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
-  need_linters  # tooling_test.py tries them.
+  need_venv
+  need_npm web
+  [ -n "${CORE_ONLY:-}" ] || need_linters  # tooling_test.py tries them.
   need_go
   need_versitygw
   need_traefik
@@ -70,11 +109,13 @@ scenarios() {
   need_npm tests/streams/conformance
   need_npm tests/streams/clients
   out=$(mktemp)
+  [ -z "${MEANWHILE:-}" ] || start_background "$MEANWHILE"
   CLOUDULER_BINARY=${SCENARIO_BINARY:-$PWD/build/$preset/clouduler} .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
-  read -r ok bad errors < <(for word in passed failed error; do
+  read -r ok bad errors skips < <(for word in passed failed error skipped; do
     tail -n 1 "$out" | grep -oE "[0-9]+ $word" | grep -oE '[0-9]+' || echo 0
   done | xargs)
   rm "$out"
+  skipped=$((skipped + skips))
   tally "$ok" $((bad + errors)) $code "scenarios ($preset)"
 }
 
@@ -223,14 +264,19 @@ test_long() {
 # ---- commands ------------------------------------------------------------------------------------
 
 run_tests() {
+  PATH=$PATH:/usr/sbin:/sbin  # Only root has these by default, and the tests start servers from there.
+  check_test_hosts
   case "${1:-all}" in
     all)
       # Before the first compile: a package that upgrades a system header invalidates the compiler cache.
-      need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
-      test_lint
-      unit_tests release '[a-z]+' "${ALL_SERVICES[@]}"
-      parallel_scenarios release -m "core and not long" ;;
-    remaining) parallel_scenarios release -m "not core and not long" ;;
+      need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+      configure_tests release
+      CORE_ONLY=1 MEANWHILE=compile_unit_tests parallel_scenarios release -m "core and not long"
+      finish_background "compiling the unit tests"
+      unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;
+    remaining)
+      MEANWHILE=run_linters parallel_scenarios release -m "not core and not long"
+      finish_background "format, linters and tidy" ;;
     streams | containers)
       unit_tests release '[a-z]+' base "$1"
       parallel_scenarios release "tests/$1" tests/main ;;
@@ -250,6 +296,7 @@ run_tests() {
     *) die "no tests are called '$1'; ./dev help lists them" ;;
   esac
   [ ${#failed_steps[@]} = 0 ] || printf 'FAILED: %s\n' "${failed_steps[@]}"
-  echo "$passed passed, $failed failed"
+  [ -z "${CLOUDULER_NO_TEST_HOSTS:-}" ] || echo "SKIPPED: the tests that need containers or mounts, because $CLOUDULER_NO_TEST_HOSTS"
+  echo "$passed passed, $failed failed$([ "$skipped" = 0 ] || echo ", $skipped skipped")"
   [ "$failed" = 0 ]
 }

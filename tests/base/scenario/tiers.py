@@ -9,7 +9,7 @@ REQUIREMENTS = ROOT / "docs/internals/requirements.md"
 MARKED_FILES = {
     # The conformance suite and the examples of the documentation.
     "core": {"conformance_test.py", "readme_test.py", "containers_readme_test.py", "docs_test.py", "requirements_test.py",
-             "proxies_test.py", "runbook_test.py", "tooling_test.py"},
+             "proxies_test.py", "runbook_test.py"},
     "quick": {"cli_test.py", "forgotten_wal_test.py", "damage_test.py", "readme_test.py", "docs_test.py", "requirements_test.py"},
     "crashes": {"crash_test.py", "power_loss_test.py"},
     "load": {"load_test.py"},

@@ -62,6 +62,12 @@ pid_t child_of(pid_t pid) {
 }  // namespace
 
 DockerHost::DockerHost(bool has_docker) {
+  if (const char* reason = std::getenv("CLOUDULER_NO_TEST_HOSTS"); reason && *reason != '\0') {
+    // A constructor cannot use GTEST_SKIP. ctest runs each test in its own process, and counts it
+    // as skipped if it prints this marker.
+    std::cerr << "[  SKIPPED ] no test hosts, because " << reason << '\n';
+    std::_Exit(EXIT_FAILURE);
+  }
   CHECK(::geteuid() == 0 && "a host with a dockerd of its own needs root");
   std::string pattern = (std::filesystem::temp_directory_path() / "clouduler-host-XXXXXX").string();
   CHECK(::mkdtemp(pattern.data()) != nullptr);

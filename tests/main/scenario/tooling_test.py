@@ -6,7 +6,7 @@ from unittest import mock
 
 import pytest
 import tiers
-from conftest import ROOT
+from conftest import ROOT, need_test_hosts
 
 sys.path.append(str(ROOT / "tools"))
 
@@ -93,6 +93,20 @@ def test_a_private_name_is_unique_in_its_folder():
     assert "size_of" in found
 
 
+def test_folders_that_include_each_other_are_reported():
+    texts = {Path("src/s/a/x.h"): '#include "s/b/y.h"', Path("src/s/b/sub/y.h"): '#include "s/c/z.h"'}
+    assert list(layout.include_cycles(texts)) == []
+    [found] = layout.include_cycles(texts | {Path("src/s/c/z.h"): '#include "s/a/x.h"'})
+    assert "src/s/c/z.h includes src/s/a" in found
+
+
+def test_a_private_header_is_not_reached_through_another():
+    texts = {Path("src/streams/engine/a.h"): '#include "streams/engine/context.h"'}
+    assert list(layout.leaked_headers(texts)) == []
+    [found] = layout.leaked_headers(texts | {Path("src/streams/http/b.cc"): '#include "streams/engine/a.h"'})
+    assert found.startswith("src/streams/http/b.cc")
+
+
 def test_a_crowded_folder_is_reported():
     files = [Path(f"src/a/{number}.cc") for number in range(layout.MOST_FILES + 1)]
     assert list(layout.crowded_folders(files[1:])) == []
@@ -130,7 +144,21 @@ def test_the_flags_in_the_lint_cache_key_do_not_name_the_clone():
     assert [flag for flag in clang_tidy.compiler_flags() if str(ROOT) in flag] == []
 
 
+def test_on_ubuntu_dev_installs_the_packages_that_exist_there(tmp_path):
+    need_test_hosts()
+    (tmp_path / "os-release").write_text("ID=ubuntu\nID_LIKE=debian\nVERSION_ID=24.04\n")
+    for name, body in {"apt-get": f'echo "$*" >>{tmp_path}/calls', "apt-cache": "echo known-one"}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{body}\n")
+        (tmp_path / name).chmod(0o755)
+    script = f"""set -e; mount --bind {tmp_path}/os-release /etc/os-release; PATH={tmp_path}:$PATH; unset CLOUDULER_NO_INSTALL
+        say() {{ echo "$*"; }}; source tools/dev/packages.sh; need known-one unknown-one"""
+    done = subprocess.run(["unshare", "--mount", "bash", "-c", script], cwd=ROOT, capture_output=True, text=True, timeout=60, check=True)
+    assert (tmp_path / "calls").read_text().endswith("--no-install-recommends known-one\n")
+    assert done.stdout.endswith("if a step fails: unknown-one\n")
+
+
 def test_on_another_distribution_dev_lists_what_to_install(tmp_path):
+    need_test_hosts()
     (tmp_path / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
     script = f'mount --bind {tmp_path}/os-release /etc/os-release && mount --bind /bin/false "$(command -v dpkg-query)" && ./dev build'
     done = subprocess.run(["unshare", "--mount", "sh", "-c", script], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
@@ -160,20 +188,31 @@ def test_a_skipped_unit_test_does_not_count_as_passed(tmp_path):
         source "$0"
         run_tests unit"""
     done = run_with_test_steps(script, tmp_path)
-    assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed")
+    assert (done.returncode, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed, 1 skipped")
 
 
 def test_the_summary_names_the_steps_that_failed(tmp_path):
     script = """
         source "$0"
         say() { :; }
-        need() { :; }
-        test_lint() { tally 0 0 1 linters; }
-        unit_tests() { tally 5 0 0 "unit tests"; }
-        parallel_scenarios() { tally 2 1 1 "core scenarios"; }
-        run_tests"""
+        why_no_test_hosts() { :; }
+        run_linters() { echo a finding; return 1; }
+        parallel_scenarios() { start_background "$MEANWHILE"; tally 7 1 1 scenarios; }
+        run_tests remaining"""
     done = run_with_test_steps(script, tmp_path)
-    assert done.stdout.splitlines() == ["FAILED: linters", "FAILED: core scenarios", "7 passed, 2 failed"]
+    assert done.stdout.splitlines() == ["a finding", "FAILED: scenarios", "FAILED: format, linters and tidy", "7 passed, 2 failed"]
+
+
+@pytest.mark.parametrize(("required", "status"), [("", 0), ("1", 1)], ids=["user", "ci"])
+def test_missing_test_hosts_are_reported_and_fail_only_ci(tmp_path, required, status):
+    script = f"""
+        source "$0"
+        say() {{ :; }}
+        id() {{ echo 1000; }}
+        unit_tests() {{ :; }}
+        CLOUDULER_REQUIRE_TEST_HOSTS={required} run_tests unit"""
+    done = run_with_test_steps(script, tmp_path)
+    assert done.returncode == status and "because they need root" in done.stdout
 
 
 @pytest.mark.parametrize(("program", "caught"), [
