@@ -39,8 +39,8 @@ class RolloutTest : public testing::Test {
     deploy(api(image, replicas, policy));
   }
 
-  void pass(int seconds) {
-    for (int i = 0; i < seconds; ++i) {
+  void pass(int secs) {
+    for (int i = 0; i < secs; ++i) {
       now_ += std::chrono::seconds(1);
       for (const Command& command : updates_.plan(world_.state(), now_, 0)) world_.apply(command);
       for (const Command& command : plan_schedule(world_.state(), 0)) world_.apply(command);

@@ -134,9 +134,9 @@ TEST_F(UpdatesTest, AContainerThatKeepsEndingIsNeverSteady) {
   world_.deploy("web", web("ends"));
   EXPECT_THAT(next(), ElementsAre("web.api.1"));
   run("web.api.1", 1);
-  for (int seconds = 0; seconds < 60; seconds += 3) {
-    report("web.api.1", RunState::running, 1'000 * (seconds + 1));
-    EXPECT_THAT(next(kLater + std::chrono::seconds(seconds)), IsEmpty());
+  for (int secs = 0; secs < 60; secs += 3) {
+    report("web.api.1", RunState::running, 1'000 * (secs + 1));
+    EXPECT_THAT(next(kLater + std::chrono::seconds(secs)), IsEmpty());
   }
 }
 
