@@ -56,7 +56,7 @@ class Error {
 
   Errc code = Errc::unavailable;
   Cause cause = Cause::unspecified;
-  std::int16_t status = 0;  // The HTTP status or Kafka error code that a client received, or 0.
+  std::int16_t status = 0;  // An HTTP status, Kafka error code or errno, where documented.
   std::string context;      // One line for a human: the value, the place and the rule.
 
  private:

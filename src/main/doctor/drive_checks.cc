@@ -11,13 +11,10 @@ namespace {
 
 constexpr core::Time kDriveCheckTimeout = std::chrono::seconds(5);
 
-/// The errors of drives have the form "problem; remedy".
 Finding drive_failure(const std::string& check, const core::Error& error) {
-  const std::string& text = error.context;
-  const std::size_t split = text.rfind("; ");
-  if (split == std::string::npos)
-    return {check, Status::fail, text, "check the mount and the storage"};
-  return {check, Status::fail, text.substr(0, split), text.substr(split + 2)};
+  const std::string remedy = error.remedy();
+  return {check, Status::fail, error.problem(),
+          remedy.empty() ? "check the mount and the storage" : remedy};
 }
 
 Finding check_drive(const std::string& node, const std::string& name, const DriveConfig& drive) {

@@ -19,7 +19,8 @@ using Outcome = core::Result<void>;
 constexpr std::array<std::string_view, 2> kContents{"first", "second"};
 constexpr std::uint64_t kMore = 100;  // Than any of these.
 
-ports::Task<Outcome> put(ports::ObjectStore& store, std::string name, std::string_view content) {
+ports::Task<Outcome> put_probe(ports::ObjectStore& store, std::string name,
+                               std::string_view content) {
   std::vector<core::Bytes> parts;
   parts.emplace_back(std::string(content));
   co_return co_await store.put_if_absent(std::move(name), std::move(parts));
@@ -42,7 +43,7 @@ tl::unexpected<core::Error> unfit(std::string_view name, std::string_view what) 
 
 /// Which of the two contents won; the error is passing if there is no telling.
 ports::Task<core::Result<std::size_t>> race(ports::ObjectStore& store, std::string name) {
-  const auto one = [&store, name](std::size_t i) { return put(store, name, kContents[i]); };
+  const auto one = [&store, name](std::size_t i) { return put_probe(store, name, kContents[i]); };
   const std::vector<Outcome> raced =
       co_await side_by_side<Outcome>(kContents.size(), kContents.size(), one);
   for (const Outcome& outcome : raced) {
@@ -59,7 +60,7 @@ ports::Task<core::Result<std::size_t>> race(ports::ObjectStore& store, std::stri
 
 ports::Task<Outcome> check_once(ports::ObjectStore& store, std::string name) {
   CO_TRY(const std::size_t winner, co_await race(store, name));
-  const Outcome again = co_await put(store, name, kContents[1 - winner]);
+  const Outcome again = co_await put_probe(store, name, kContents[1 - winner]);
   if (again)
     co_return unfit(name,
                     "overwrote an existing object despite a conditional write (If-None-Match)");
@@ -77,15 +78,16 @@ ports::Task<Outcome> check_once(ports::ObjectStore& store, std::string name) {
 }  // namespace
 
 ports::Task<Outcome> probe_store(ports::ObjectStore& store, ports::Timers& timers,
-                                 core::Random& random, BackoffOptions patience,
+                                 core::Random& random, core::BackoffOptions patience,
                                  std::string folder) {
-  Backoff backoff(timers, random, patience);
+  core::Backoff backoff(patience, timers.now());
   for (;;) {
     const std::string name = fmt::format("{}{:016x}", folder, random.next());
     const Outcome checked = co_await check_once(store, name);
     (void)co_await store.remove(name);
-    if (checked || !is_passing(checked.error()) || backoff.has_given_up()) co_return checked;
-    co_await backoff.pause();
+    if (checked || !is_passing(checked.error()) || backoff.has_given_up(timers.now()))
+      co_return checked;
+    co_await timers.sleep_until(timers.now() + backoff.next(random));
   }
 }
 

@@ -2,9 +2,9 @@
 
 #include <string>
 
+#include "base/core/backoff.h"
 #include "base/core/random.h"
 #include "base/ports/timers.h"
-#include "streams/adapters/chain/backoff.h"
 #include "streams/ports/object_store.h"
 
 namespace adapters {
@@ -15,7 +15,7 @@ namespace adapters {
 ///
 /// invalid: the store does not do so; the line says which of these failed. Others: no telling.
 ports::Task<core::Result<void>> probe_store(ports::ObjectStore& store, ports::Timers& timers,
-                                            core::Random& random, BackoffOptions patience,
+                                            core::Random& random, core::BackoffOptions patience,
                                             std::string folder);
 
 }  // namespace adapters

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "containers/adapters/docker/docker_events.h"
+#include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/registry_login.h"
 
 namespace adapters {
@@ -197,6 +198,17 @@ TEST(RegistryLoginTest, TheRegistryIsTheFirstPartThatLooksLikeAHost) {
   EXPECT_EQ(registry_of("ann/web:1"), "docker.io");
   EXPECT_EQ(registry_of("localhost/web"), "localhost");
   EXPECT_EQ(registry_of("r.example:5000/a/web"), "r.example:5000");
+}
+
+TEST(DockerErrorTest, KnownMessagesGetATypedCause) {
+  const auto cause = [](const std::string& message) {
+    return adapters::docker::error_of({.status = 500, .body = R"({"message":")" + message + "\"}"})
+        .cause;
+  };
+  EXPECT_EQ(cause("lchown /x: operation not permitted"), core::Cause::ownership_refused);
+  EXPECT_EQ(cause("failed to chown /x: operation not supported"), core::Cause::ownership_refused);
+  EXPECT_EQ(cause("mkdir /x: operation not permitted"), core::Cause::unspecified);
+  EXPECT_EQ(cause("bind source path does not exist: /x"), core::Cause::bind_source_missing);
 }
 
 TEST(RegistryLoginTest, OnlyTheImagesOwnRegistryIsToldItsLogin) {

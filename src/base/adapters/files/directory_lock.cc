@@ -22,9 +22,7 @@ std::string holder_of(int fd) {
 core::Result<void> lock_file(const File& file, const std::string& directory,
                              const std::string& path) {
   if (::flock(file.fd(), LOCK_EX | LOCK_NB) == 0) return {};
-  if (errno != EWOULDBLOCK) {
-    return tl::unexpected<core::Error>(disk_error("cannot lock", path, errno));
-  }
+  if (errno != EWOULDBLOCK) return disk_failure("cannot lock", path, errno);
   return core::fail(core::Errc::conflict,
                     fmt::format("directory {} is in use by {}; only one process may use it",
                                 directory, holder_of(file.fd())));
@@ -35,21 +33,19 @@ core::Result<void> lock_file(const File& file, const std::string& directory,
 core::Result<DirectoryLock> DirectoryLock::take_as_found(const std::string& directory) {
   const std::string path = directory + "/lock";
   File file = File::open(path, O_RDONLY);
-  if (!file && errno != ENOENT) {
-    return tl::unexpected<core::Error>(disk_error("cannot open", path, errno));
-  }
+  if (!file && errno != ENOENT) return disk_failure("cannot open", path, errno);
   if (file) TRY_VOID(lock_file(file, directory, path));
   return DirectoryLock(std::move(file));
 }
 
 core::Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
   if (const int error = make_directories(directory); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create directory", directory, error));
+    return disk_failure("cannot create directory", directory, error);
   }
   const std::string path = directory + "/lock";
   File file = File::open(path, O_RDWR | O_CREAT);
   if (!file && errno == EROFS) file = File::open(path, O_RDONLY);  // It can be locked all the same.
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot open", path, errno));
+  if (!file) return disk_failure("cannot open", path, errno);
   TRY_VOID(lock_file(file, directory, path));
   // The number is only for people; the lock is what counts, so a full disk does not matter.
   if (::ftruncate(file.fd(), 0) == 0) {

@@ -139,14 +139,12 @@ int make_shared_directories(const std::string& path) {
 core::Result<bool> exists(const std::string& path) {
   if (::access(path.c_str(), F_OK) == 0) return true;
   if (errno == ENOENT) return false;
-  return tl::unexpected<core::Error>(disk_error("cannot stat", path, errno));
+  return disk_failure("cannot stat", path, errno);
 }
 
 core::Result<std::vector<std::string>> list_directory(const std::string& path) {
   DIR* opened = ::opendir(path.c_str());
-  if (opened == nullptr) {
-    return tl::unexpected<core::Error>(disk_error("cannot list directory", path, errno));
-  }
+  if (opened == nullptr) return disk_failure("cannot list directory", path, errno);
   std::vector<std::string> names;
   errno = 0;  // What cannot be read would else look like the end.
   while (const dirent* entry = ::readdir(opened)) {
@@ -156,9 +154,7 @@ core::Result<std::vector<std::string>> list_directory(const std::string& path) {
   }
   const int error = errno;
   ::closedir(opened);
-  if (error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot list directory", path, error));
-  }
+  if (error != 0) return disk_failure("cannot list directory", path, error);
   std::sort(names.begin(), names.end());
   return names;
 }

@@ -17,15 +17,15 @@ core::Result<void> replace_file(const std::string& directory, const std::string&
   const std::string path = directory + "/" + name;
   const std::string making = path + ".making";
   const Directory folder(directory);
-  if (!folder) return tl::unexpected<core::Error>(disk_error("cannot open", directory, errno));
+  if (!folder) return disk_failure("cannot open", directory, errno);
   const File file = File::open(making, O_WRONLY | O_CREAT | O_TRUNC, mode);
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot create", making, errno));
+  if (!file) return disk_failure("cannot create", making, errno);
   if (const int error = write_all_at(file.fd(), bytes, 0); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot write", making, error));
+    return disk_failure("cannot write", making, error);
   }
   sync_or_die(file.fd(), making);
   if (::rename(making.c_str(), path.c_str()) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", path, errno));
+    return disk_failure("cannot create", path, errno);
   }
   folder.sync_or_die();
   return {};
@@ -37,7 +37,7 @@ core::Result<std::optional<std::string>> read_file(const std::string& path) {
 
 core::Result<void> remove_file(const std::string& path) {
   if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
-  return tl::unexpected<core::Error>(disk_error("cannot remove", path, errno));
+  return disk_failure("cannot remove", path, errno);
 }
 
 }  // namespace adapters

@@ -7,9 +7,9 @@
 #include <thread>
 
 #include "base/adapters/clock/asio_timers.h"
+#include "base/adapters/process/process.h"
 #include "base/core/encoding/number.h"
 #include "containers/adapters/ceph/ceph_client.h"
-#include "containers/adapters/process/run_program.h"
 
 namespace adapters {
 namespace {
@@ -36,21 +36,19 @@ core::Result<std::string> run_ceph(const CephOptions& options,
                  {"timeout", "--signal=KILL", fmt::format("{:.3f}", limit), "ceph"});
   command.insert(command.end(), {"--log_to_stderr=false", "--err_to_stderr=false"});
   command.insert(command.end(), arguments.begin(), arguments.end());
-  auto output = program_output(command, "", timeout);
-  if (output) return output;
-  const std::string& error = output.error().context;
-  const std::size_t colon = error.find(": ");
-  const std::string cause =
-      fmt::format("`ceph {}` {}", fmt::join(arguments, " "),
-                  colon == std::string::npos ? "timed out" : "failed" + error.substr(colon));
-  if (error.find("EACCES") == std::string::npos) {
-    return core::fail(core::Errc::unknown,
-                      cause + "; check the Ceph monitors and the drive's ceph settings");
+  auto result = run_program(command, tool_options(timeout));
+  if (result && result->succeeded()) return std::move(result->output);
+  const std::string& line = result ? result->error_line : result.error().context;
+  const std::string problem = fmt::format("`ceph {}` {}", fmt::join(arguments, " "),
+                                          line.empty() ? "timed out" : "failed: " + line);
+  if (line.find("EACCES") == std::string::npos) {
+    return core::fail(core::Errc::unknown, problem,
+                      "check the Ceph monitors and the drive's ceph settings");
   }
-  return core::fail(core::Errc::invalid,
-                    fmt::format("{}; give client.{} the mon caps 'allow r, allow command \"osd "
-                                "blocklist\"'",
-                                cause, options.user));
+  return core::fail(
+      core::Errc::invalid, problem,
+      fmt::format("give client.{} the mon caps 'allow r, allow command \"osd blocklist\"'",
+                  options.user));
 }
 
 /// What the OSD map has about one client.

@@ -15,9 +15,9 @@
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/adapters/process/process.h"
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
-#include "containers/adapters/process/run_program.h"
 
 namespace adapters {
 namespace {
@@ -36,8 +36,8 @@ bool has_kernel_client() {
   const std::string types = read_file("/proc/filesystems").value_or(std::nullopt).value_or("");
   // The kernel loads the module at the first mount.
   return types.find("\tceph\n") != std::string::npos ||
-         program_output({find_ceph_program("modprobe"), "--dry-run", "ceph"}, "",
-                        std::chrono::seconds(5));
+         program_output({find_ceph_program("modprobe"), "--dry-run", "ceph"},
+                        tool_options(std::chrono::seconds(5)));
 }
 
 }  // namespace
@@ -138,13 +138,14 @@ core::Result<std::vector<CephClientKind>> usable_ceph_clients(const CephOptions&
   for (const auto& [key, file] :
        {std::pair{"config", options.config}, {"keyring", options.keyring}}) {
     if (file.empty() || ::access(file.c_str(), R_OK) == 0) continue;
-    return core::fail(
-        core::Errc::unavailable,
-        fmt::format("cannot read {}: {}; copy it from the Ceph cluster, or correct ceph.{}", file,
-                    std::strerror(errno), key));
+    const int error = errno;
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot read {}: {}", file, std::strerror(error)),
+                      fmt::format("copy it from the Ceph cluster, or correct ceph.{}", key));
   }
   if (find_ceph_program("ceph").empty()) {
-    return core::fail(core::Errc::unavailable, "the program ceph is missing; install ceph-common");
+    return core::fail(core::Errc::unavailable, "the program ceph is missing",
+                      "install ceph-common");
   }
   std::vector<CephClientKind> kinds;
   if (options.client != CephClientKind::fuse && !find_ceph_program("mount.ceph").empty() &&
@@ -156,12 +157,13 @@ core::Result<std::vector<CephClientKind>> usable_ceph_clients(const CephOptions&
     kinds.push_back(CephClientKind::fuse);
   }
   if (!kinds.empty()) return kinds;
-  return core::fail(core::Errc::unavailable,
-                    options.client == CephClientKind::kernel
-                        ? "the kernel module ceph or the program mount.ceph is missing; install "
-                          "both, or set `ceph.client: fuse`"
-                        : "the program ceph-fuse or /dev/fuse is missing; install ceph-fuse and "
-                          "load the kernel module fuse");
+  if (options.client == CephClientKind::kernel) {
+    return core::fail(core::Errc::unavailable,
+                      "the kernel module ceph or the program mount.ceph is missing",
+                      "install both, or set `ceph.client: fuse`");
+  }
+  return core::fail(core::Errc::unavailable, "the program ceph-fuse or /dev/fuse is missing",
+                    "install ceph-fuse and load the kernel module fuse");
 }
 
 }  // namespace adapters

@@ -15,9 +15,9 @@
 
 #include "base/adapters/files/shared_folder.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/adapters/process/process.h"
 #include "containers/adapters/ceph/ceph_client.h"
 #include "containers/adapters/drives/run_record.h"
-#include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
 namespace {
@@ -64,9 +64,9 @@ core::Result<void> refuse_foreign(const std::vector<MountEntry>& mounts) {
   for (std::size_t i = 0; i < mounts.size(); ++i) {
     if (i == 0 ? mounts[i].source == kPlaceholderSource : is_ceph(mounts[i])) continue;
     return core::fail(core::Errc::conflict,
-                      fmt::format("{} has a mount of type {} that Clouduler did not make; unmount "
-                                  "it, or change the drive's path",
-                                  mounts[i].path, mounts[i].type));
+                      fmt::format("{} has a mount of type {} that Clouduler did not make",
+                                  mounts[i].path, mounts[i].type),
+                      "unmount it, or change the drive's path");
   }
   return {};
 }
@@ -190,7 +190,10 @@ core::Result<void> start_client(const CephOptions& options, CephMountRecord reco
   const auto command = record.kind == CephClientKind::fuse
                            ? fuse_command(options, record)
                            : kernel_command(options, record.mount.path);
-  TRY(record.pid, start_detached(command, -1, output.fd()));
+  TRY(record.pid, start_program(command, {.input = kNullStream,
+                                          .output = output.fd(),
+                                          .errors = output.fd(),
+                                          .isolation = Isolation::session}));
   record.pid_start = process_start(record.pid);
   if (auto written = write_run_record(record_file, core::encoded(record)); !written) {
     ::kill(-record.pid, SIGKILL);
@@ -224,9 +227,8 @@ core::Result<bool> check_ceph_mount_point(const std::string& path) {
   if (type == fs::file_type::not_found) return false;
   if (type == fs::file_type::directory && fs::is_empty(path, error)) return false;
   if (error) return disk_failure("cannot inspect", path, error.value());
-  return core::fail(
-      core::Errc::conflict,
-      path + " is not an empty directory; move its files away, or change the drive's path");
+  return core::fail(core::Errc::conflict, path + " is not an empty directory",
+                    "move its files away, or change the drive's path");
 }
 
 core::Result<void> mount_ceph(const CephOptions& options, const std::string& path,

@@ -8,7 +8,7 @@ namespace adapters {
 namespace {
 
 // A list of ten thousand containers with their labels has some twenty.
-constexpr std::size_t kLongestAnswer = std::size_t{64} << 20;
+constexpr std::size_t kMaxDockerResponseBytes = std::size_t{64} << 20;
 
 }  // namespace
 
@@ -37,10 +37,10 @@ ports::Task<core::Result<DockerAnswer>> DockerCall::finish() {
     CO_TRY(const std::string piece, co_await client_.read_some());
     if (piece.empty()) co_return std::move(answer_);
     answer_.body += piece;
-    if (answer_.body.size() > kLongestAnswer) {
+    if (answer_.body.size() > kMaxDockerResponseBytes) {
       co_return core::fail(
           core::Errc::limit,
-          fmt::format("the response from Docker is larger than {} bytes", kLongestAnswer));
+          fmt::format("the response from Docker is larger than {} bytes", kMaxDockerResponseBytes));
     }
   }
 }

@@ -50,4 +50,8 @@ core::Error error_of(const DockerAnswer& answer) {
   return {code, "Docker: " + said, cause_in(said)};
 }
 
+bool reports_missing_image(std::string_view message) {
+  return message.find("No such image") != std::string_view::npos;
+}
+
 }  // namespace adapters::docker

@@ -17,4 +17,7 @@ std::string filters(const std::string& label, const std::string& value);
 /// The error for a response that is not a success, with Docker's message.
 core::Error error_of(const DockerAnswer& answer);
 
+/// Whether an error message of the `docker` program means that an image does not exist.
+bool reports_missing_image(std::string_view message);
+
 }  // namespace adapters::docker

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/core/path.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/docker_response.h"
 #include "containers/ports/container_engine.h"
@@ -39,9 +40,9 @@ core::Result<StoredVolume> parse_stored_volume(const std::string& body) {
 /// Docker does not count a bind of a path inside a volume as a use of that volume.
 void mark_mounted(const nlohmann::json& mount, std::vector<StoredVolume>& volumes) {
   const std::string name = mount.value("Name", "");
-  const std::string source = mount.value("Source", "") + "/";
+  const std::string source = mount.value("Source", "");
   for (StoredVolume& volume : volumes) {
-    const bool is_bound = !volume.path.empty() && source.starts_with(volume.path + "/");
+    const bool is_bound = !volume.path.empty() && core::is_within(source, volume.path);
     if (is_bound || name == volume.name) volume.is_mounted = true;
   }
 }

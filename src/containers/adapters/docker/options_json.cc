@@ -10,7 +10,7 @@ using container::EngineOptions;
 namespace {
 
 template <class Value>
-void add(Json& json, const char* name, const Value& value) {
+void add_option(Json& json, const char* name, const Value& value) {
   if (value != Value()) json[name] = value;
 }
 
@@ -20,12 +20,12 @@ void add_devices(const EngineOptions& options, Json& host) {
                                {"PathInContainer", device.target},
                                {"CgroupPermissions", device.permissions}});
   }
-  add(host, "DeviceCgroupRules", options.device_rules);
+  add_option(host, "DeviceCgroupRules", options.device_rules);
 }
 
 void add_security(const EngineOptions& options, Json& host) {
-  add(host, "SecurityOpt", options.security);
-  add(host, "GroupAdd", options.groups);
+  add_option(host, "SecurityOpt", options.security);
+  add_option(host, "GroupAdd", options.groups);
   if (!options.has_open_system_paths) return;
   host["MaskedPaths"] = Json::array();  // Without these keys Docker has lists of its own.
   host["ReadonlyPaths"] = Json::array();
@@ -35,29 +35,29 @@ void add_security(const EngineOptions& options, Json& host) {
 
 void add_options(const ports::ContainerConfig& config, Json& body) {
   const EngineOptions& options = config.options;
-  add(body, "Domainname", options.domain_name);
+  add_option(body, "Domainname", options.domain_name);
   // Newer versions of the API have it at a network, too, and still take it here.
-  add(body, "MacAddress", options.mac_address);
+  add_option(body, "MacAddress", options.mac_address);
   Json& host = body["HostConfig"];
   for (const auto& [name, limit] : options.ulimits) {
     host["Ulimits"].push_back({{"Name", name}, {"Soft", limit.soft}, {"Hard", limit.hard}});
   }
-  add(host, "Dns", options.dns);
-  add(host, "DnsSearch", options.dns_search);
-  add(host, "DnsOptions", options.dns_options);
+  add_option(host, "Dns", options.dns);
+  add_option(host, "DnsSearch", options.dns_search);
+  add_option(host, "DnsOptions", options.dns_options);
   add_devices(options, host);
   add_security(options, host);
-  add(host, "ShmSize", options.shm_bytes);
-  add(host, "PidMode", options.pid_mode);
-  add(host, "IpcMode", options.ipc_mode);
-  add(host, "UTSMode", options.uts_mode);
-  add(host, "UsernsMode", options.user_mode);
-  add(host, "CgroupnsMode", options.cgroup_mode);
-  add(host, "Runtime", options.runtime);
-  add(host, "MemoryReservation", config.memory_reservation_bytes);
-  add(host, "CpuShares", options.cpu_shares);
-  add(host, "CpusetCpus", options.cpu_set);
-  add(host, "OomScoreAdj", options.oom_score);
+  add_option(host, "ShmSize", options.shm_bytes);
+  add_option(host, "PidMode", options.pid_mode);
+  add_option(host, "IpcMode", options.ipc_mode);
+  add_option(host, "UTSMode", options.uts_mode);
+  add_option(host, "UsernsMode", options.user_mode);
+  add_option(host, "CgroupnsMode", options.cgroup_mode);
+  add_option(host, "Runtime", options.runtime);
+  add_option(host, "MemoryReservation", config.memory_reservation_bytes);
+  add_option(host, "CpuShares", options.cpu_shares);
+  add_option(host, "CpusetCpus", options.cpu_set);
+  add_option(host, "OomScoreAdj", options.oom_score);
   if (options.swappiness) host["MemorySwappiness"] = *options.swappiness;
 }
 

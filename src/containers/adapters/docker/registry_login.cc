@@ -4,6 +4,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/json/json_reader.h"
+#include "base/core/url.h"
 
 namespace adapters {
 namespace {
@@ -14,10 +15,7 @@ constexpr std::string_view kDockerHub = "docker.io";
 
 /// `https://index.docker.io/v1/` and `registry.example` as the name alone.
 std::string name_in(std::string_view key) {
-  if (const std::size_t scheme = key.find("://"); scheme != std::string_view::npos) {
-    key.remove_prefix(scheme + 3);
-  }
-  const std::string_view name = key.substr(0, key.find('/'));
+  const std::string_view name = core::split_url(key).address;
   return std::string(name == "index.docker.io" ? kDockerHub : name);
 }
 

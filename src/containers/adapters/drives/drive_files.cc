@@ -9,10 +9,10 @@
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/shared_folder.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/adapters/process/process.h"
 #include "base/adapters/tls/keys.h"
 #include "base/core/encoding/codec.h"
 #include "containers/adapters/drives/upload_files.h"
-#include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
 namespace {
@@ -26,7 +26,7 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
   TRY(const bool is_there, exists(path));
   if (is_there) return path;
   if (const int error = make_shared_directories(folder); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", folder, error));
+    return disk_failure("cannot create", folder, error);
   }
   TRY_VOID(replace_file(folder, name, content, is_executable ? 0755 : 0644));
   return path;

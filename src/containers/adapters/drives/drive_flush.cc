@@ -9,6 +9,7 @@
 #include <span>
 
 #include "base/adapters/files/file.h"
+#include "base/core/path.h"
 #include "containers/adapters/drives/mount_table.h"
 
 namespace adapters {
@@ -63,7 +64,7 @@ bool is_flushed_by_syncfs(const File& root) {
   const std::string path = std::filesystem::read_symlink(descriptor_path(root), error);
   MountTable mounts;
   for (const MountEntry& entry : mounts.entries()) {
-    if (entry.path.starts_with(path + "/")) return false;
+    if (entry.path != path && core::is_within(entry.path, path)) return false;
   }
   const std::string type = mounts.containing(path).type;
   return type == "ceph" || type == "nfs" || type == "nfs4";

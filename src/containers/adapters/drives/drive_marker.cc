@@ -74,7 +74,7 @@ core::Result<std::string> mark_drive(const std::string& path) {
                                   path));
   }
   if (const int error = make_shared_directories(marker_folder(path)); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", marker_folder(path), error));
+    return disk_failure("cannot create", marker_folder(path), error);
   }
   const std::string id = make_secret().substr(0, kIdDigits);
   const std::string making = "making-" + id;
@@ -85,7 +85,7 @@ core::Result<std::string> mark_drive(const std::string& path) {
   const int error = errno;
   ::unlink(made.c_str());
   if (linked != 0 && error != EEXIST) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", drive_marker_file(path), error));
+    return disk_failure("cannot create", drive_marker_file(path), error);
   }
   sync_directory_or_die(marker_folder(path));
   return read_drive_id(path);

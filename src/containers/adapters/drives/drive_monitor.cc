@@ -62,6 +62,7 @@ void DriveMonitor::follow_mount() {
   for (DriveWorker* worker : {&prober_, &preparer_, &seeder_, &flusher_}) worker->abandon();
   is_probing_ = false;
   latest_ = {};
+  has_timed_out_ = false;
   state_ = is_accessible() ? DriveState::hung : DriveState::unmounted;
   if (is_accessible()) {
     problem_ = fmt::format("the first probe of {} has not finished yet", config_.path);
@@ -99,18 +100,19 @@ ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
   timer->async_wait(
       [this, epoch, running = std::weak_ptr(timer)](const boost::system::error_code&) {
         if (running.expired() || epoch != epoch_) return;
-        set_state(DriveState::hung, not_responding(config_.path));
+        set_state(DriveState::hung, not_responding(config_.path).context);
+        has_timed_out_ = true;
       });
   const auto response = co_await prober_.call(request, std::nullopt);
   follow_mount();
   probed_->notify_all();
   if (epoch != epoch_) co_return;
-  const bool was_hung = problem_ == not_responding(config_.path);
+  const bool was_hung = has_timed_out_ && state_ == DriveState::hung;
   is_probing_ = false;
   if (response) {
     accept(response->probe);
   } else if (was_hung && response.error().code == core::Errc::unknown) {
-    set_state(DriveState::hung, not_responding(config_.path));
+    set_state(DriveState::hung, not_responding(config_.path).context);
   } else if (config_.ceph && response.error().code == core::Errc::fenced) {
     // An evicted client may never receive the OSD map that would show it as blocklisted.
     set_state(DriveState::unmounted,
@@ -119,8 +121,7 @@ ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
     (void)co_await unmount();
   } else if (config_.ceph && response.error().code == core::Errc::unavailable) {
     // The probe's remedies are for a mount that the operator manages.
-    const std::string& error = response.error().context;
-    set_state(DriveState::unmounted, error.substr(0, error.rfind("; ")) +
+    set_state(DriveState::unmounted, response.error().problem() +
                                          "; the daemon replaces a dead or evicted mount; if this "
                                          "persists, check the Ceph user's caps");
   } else {

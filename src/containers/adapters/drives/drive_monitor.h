@@ -89,6 +89,7 @@ class DriveMonitor {
   std::string problem_;
   std::string logged_problem_;
   bool is_probing_ = false;
+  bool has_timed_out_ = false;  // Some probe of this mount took too long.
   std::shared_ptr<ports::Signal> probed_;
 
   // Separate processes, so that a long seeding or flush delays neither probes nor starts.

@@ -28,14 +28,13 @@ tl::unexpected<core::Error> probe_failure(const char* action, const std::string&
     case EIO:
     case ETIMEDOUT:
     case EHOSTDOWN:
-      return core::fail(core::Errc::unknown, cause + "; check the storage and the network to it");
+      return core::fail(core::Errc::unknown, cause, "check the storage and the network to it");
     case ENOTCONN:
     case ECONNABORTED:
     case ESTALE:
     case ESHUTDOWN:
-      return core::fail(
-          core::Errc::unavailable,
-          cause + "; the mount is dead: remove it with `umount -l` and mount it again");
+      return core::fail(core::Errc::unavailable, cause,
+                        "the mount is dead: remove it with `umount -l` and mount it again");
     default: return disk_failure(action, path, error);
   }
 }
@@ -48,13 +47,14 @@ core::Result<DriveMark> read_probed_mark(const std::string& root) {
   const int error = file ? read_at(file.fd(), text.data(), text.size(), 0, size) : errno;
   if (error == 0) return parse_drive_mark(root, text.substr(0, size));
   if (error == EPERM || error == EACCES || error == ESHUTDOWN) {
-    return core::fail(core::Errc::fenced,
-                      probe_failure("cannot read", path, error).value().context);
+    auto refusal = probe_failure("cannot read", path, error);
+    refusal.value().code = core::Errc::fenced;
+    return refusal;
   }
   if (error != ENOENT) return probe_failure("cannot read", path, error);
   if (exists(root).value_or(true)) return parse_drive_mark(root, std::nullopt);
-  return core::fail(core::Errc::unavailable,
-                    root + " does not exist; create it and mount the drive");
+  return core::fail(core::Errc::unavailable, root + " does not exist",
+                    "create it and mount the drive");
 }
 
 /// Returns an errno.

@@ -17,9 +17,9 @@
 #include "base/adapters/await.h"
 #include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/file.h"
+#include "base/adapters/process/process.h"
 #include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
-#include "containers/adapters/process/detached_process.h"
 
 namespace adapters {
 
@@ -77,8 +77,10 @@ core::Result<void> DriveWorker::start() {
   }
   const File child_end(ends[1]);
   process->socket.assign(asio::local::stream_protocol(), ends[0]);
-  TRY(process->pid, start_detached({"/proc/self/exe", kDriveWorkerCommand}, child_end.fd(),
-                                   process->output.fd()));
+  const int output = process->output.fd();
+  const StartOptions options{
+      .input = child_end.fd(), .output = output, .errors = output, .isolation = Isolation::session};
+  TRY(process->pid, start_program({"/proc/self/exe", kDriveWorkerCommand}, options));
   process_ = std::move(process);
   return {};
 }
@@ -124,7 +126,7 @@ ports::Task<core::Result<DriveResponse>> DriveWorker::call(DriveRequest request,
       continue;
     }
     const bool is_in_time = co_await wait_for_signal(process->changed, timers_, deadline);
-    if (!is_in_time) co_return core::fail(core::Errc::unknown, not_responding(request.root));
+    if (!is_in_time) co_return tl::unexpected(not_responding(request.root));
   }
   co_return core::fail(core::Errc::unknown, process->end_reason);
 }
@@ -159,8 +161,10 @@ ports::Task<bool> wait_for_signal(std::shared_ptr<ports::Signal> signal, ports::
   co_return state.cancelled() == asio::cancellation_type::none;
 }
 
-std::string not_responding(const std::string& path) {
-  return path + " is not responding; check the storage and the network to it";
+core::Error not_responding(const std::string& path) {
+  return core::fail(core::Errc::unknown, path + " is not responding",
+                    "check the storage and the network to it")
+      .value();
 }
 
 core::Result<DriveResponse> call_drive_worker(DriveRequest request, core::Time timeout) {

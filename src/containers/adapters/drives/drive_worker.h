@@ -55,7 +55,7 @@ ports::Task<bool> wait_for_signal(std::shared_ptr<ports::Signal> signal, ports::
                                   std::optional<core::Time> deadline);
 
 /// The problem of a path that hangs, with the remedy.
-std::string not_responding(const std::string& path);
+core::Error not_responding(const std::string& path);
 
 /// Runs one request in a new worker, for a command without an event loop. `request.root` may be
 /// relative.

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/adapters/clock/asio_timers.h"
-#include "containers/adapters/process/run_program.h"
+#include "base/adapters/process/process.h"
 
 namespace adapters {
 
@@ -14,8 +14,13 @@ ports::Task<core::Result<void>> FenceCommands::shut_out(std::string drive, ports
   const Words& command = by_drive_.at(drive);
   // The wait for an earlier command counts toward the timeout.
   const core::Time deadline = AsioTimers().now() + patience_;
-  const auto running = [this, &command, deadline, environment = std::move(environment)] {
-    return run_program(command, environment, deadline - AsioTimers().now(), is_ending_);
+  const auto running = [this, &command, deadline,
+                        environment = std::move(environment)]() -> core::Result<void> {
+    TRY_VOID(program_output(command, {.timeout = deadline - AsioTimers().now(),
+                                      .cancel = &is_ending_,
+                                      .variables = environment,
+                                      .error_line = ErrorLine::last}));
+    return {};
   };
   co_return co_await thread_.run(running);
 }

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "base/adapters/files/whole_file.h"
+#include "base/core/path.h"
 
 namespace adapters {
 namespace {
@@ -55,10 +56,9 @@ const std::vector<MountEntry>& MountTable::entries() {
 }
 
 MountEntry MountTable::containing(const std::string& path) {
-  const std::string directory = path + "/";
   MountEntry best;
   for (const MountEntry& entry : entries()) {
-    const bool contains = entry.path == "/" || directory.starts_with(entry.path + "/");
+    const bool contains = core::is_within(path, entry.path);
     if (contains && entry.path.size() >= best.path.size()) best = entry;
   }
   return best;

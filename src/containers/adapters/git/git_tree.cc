@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kMostEntries = 500'000;
 constexpr std::uint64_t kMostFileBytes = 16 << 20;
 constexpr std::uint64_t kMostBytes = 1 << 30;
-constexpr std::size_t kLongestPath = 16'384;
+constexpr std::size_t kMaxTreePathBytes = 16'384;
 
 class TreeReader {
  public:
@@ -52,9 +52,9 @@ class TreeReader {
           Errc::limit,
           fmt::format("{}: the backup has more than {} files and directories", path, kMostEntries));
     }
-    if (path.size() > kLongestPath) {
+    if (path.size() > kMaxTreePathBytes) {
       return core::fail(Errc::limit, fmt::format("{}...: the path is longer than {} bytes",
-                                                 path.substr(0, 80), kLongestPath));
+                                                 path.substr(0, 80), kMaxTreePathBytes));
     }
     const git_oid& id = *git_tree_entry_id(&entry);
     switch (git_tree_entry_filemode(&entry)) {

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 
 #include "base/adapters/await.h"
 #include "base/adapters/files/file.h"
+#include "base/adapters/process/process.h"
 #include "base/core/encoding/codec.h"
 #include "containers/adapters/git/git_branch.h"
 
@@ -37,8 +37,8 @@ namespace {
 using Link = asio::local::stream_protocol::socket;
 
 // What was killed is gone at once, but for what hangs within the kernel.
-constexpr int kLooks = 100;
-constexpr auto kLook = std::chrono::milliseconds(10);
+constexpr int kMaxExitPolls = 100;
+constexpr auto kExitPollInterval = std::chrono::milliseconds(10);
 // A worker whose daemon was killed ends by itself.
 constexpr unsigned kLongestLifeSec = 600;
 
@@ -156,8 +156,8 @@ Task<Result<std::string>> GitWorker::ask(std::string request) {
   limit.cancel();
   if (*is_late && !has_ended()) ::kill(process_, SIGKILL);
   asio::steady_timer pause(executor_);
-  for (int i = 0; i < kLooks && !has_ended(); ++i) {
-    pause.expires_after(kLook);
+  for (int i = 0; i < kMaxExitPolls && !has_ended(); ++i) {
+    pause.expires_after(kExitPollInterval);
     co_await pause.async_wait(kAwait);
   }
   if (*is_late) {
@@ -179,22 +179,12 @@ Result<int> GitWorker::start() {
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return fail(Errc::unavailable, std::strerror(errno));
   }
-  std::vector<char*> words;
-  for (const std::string& word : options_.start) words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  const int refused = ::posix_spawnp(&process_, words[0], &files, nullptr, words.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
+  const auto started = start_program(options_.start, {.input = ends[1], .output = ends[1]});
   ::close(ends[1]);
-  if (refused == 0) return ends[0];
-  process_ = -1;
+  process_ = started.value_or(-1);
+  if (started) return ends[0];
   ::close(ends[0]);
-  return fail(Errc::unavailable,
-              fmt::format("cannot run {}: {}", options_.start[0], std::strerror(refused)));
+  return tl::unexpected(started.error());
 }
 
 /// Also if there was none.

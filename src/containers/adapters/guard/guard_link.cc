@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include <utility>
 
 #include "base/adapters/await.h"
+#include "base/adapters/process/process.h"
 #include "base/ports/concurrency.h"
 
 namespace adapters {
@@ -31,7 +31,7 @@ using ports::Task;
 namespace {
 
 // It answers within a millisecond. One that does not is stuck, and is replaced.
-constexpr core::Time kAnswerLimit = std::chrono::seconds(1);
+constexpr core::Time kGuardResponseTimeout = std::chrono::seconds(1);
 constexpr core::Time kStartLimit = std::chrono::seconds(10);
 
 }  // namespace
@@ -82,7 +82,7 @@ Task<Result<GuardReply>> GuardLink::exchange(const guard::Request& request) {
   if (!socket_) CO_TRY_VOID(co_await connect());
   const std::shared_ptr<Socket> socket = socket_;
   const auto is_late = std::make_shared<bool>(false);
-  asio::steady_timer limit(executor_, kAnswerLimit);
+  asio::steady_timer limit(executor_, kGuardResponseTimeout);
   limit.async_wait([socket, is_late](boost::system::error_code cancelled) {
     if (cancelled) return;
     *is_late = true;
@@ -145,22 +145,11 @@ Task<Result<void>> GuardLink::start_guard() {
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) co_return fail(Errc::unavailable, std::strerror(errno));
   asio::posix::stream_descriptor output(executor_, pipe[0]);
-  std::vector<char*> words;
-  for (const std::string& word : start) words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, pipe[1], 2);
-  // Listeners above all: a guard outlives the daemon, and the next one needs their ports.
-  ::posix_spawn_file_actions_addclosefrom_np(&files, 3);
-  pid_t child = -1;
-  const int refused = ::posix_spawnp(&child, words[0], &files, nullptr, words.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
+  const StartOptions options{.errors = pipe[1]};
+  const auto started = start_program(start, options);
   ::close(pipe[1]);
-  if (refused != 0) {
-    co_return fail(Errc::unavailable,
-                   fmt::format("cannot run {}: {}", start[0], std::strerror(refused)));
-  }
+  if (!started) co_return tl::unexpected(started.error());
+  const pid_t child = *started;
   // Its end is the end of what it says.
   asio::steady_timer limit(executor_, kStartLimit);
   limit.async_wait([child](boost::system::error_code cancelled) {

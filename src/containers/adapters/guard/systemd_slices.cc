@@ -4,7 +4,7 @@
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
-#include "containers/adapters/process/run_program.h"
+#include "base/adapters/process/process.h"
 #include "containers/guard/cgroups.h"
 
 namespace adapters {
@@ -34,7 +34,10 @@ core::Result<bool> write_drop_in(const std::string& unit) {
 
 core::Result<void> SystemdSlices::systemctl(std::vector<std::string> arguments) const {
   arguments.insert(arguments.begin(), "systemctl");
-  return run_program(arguments, {}, kSystemctlTimeout, is_ending_);
+  TRY_VOID(program_output(
+      arguments,
+      {.timeout = kSystemctlTimeout, .cancel = &is_ending_, .error_line = ErrorLine::last}));
+  return {};
 }
 
 ports::Task<core::Result<void>> SystemdSlices::exempt_from_shutdown() {

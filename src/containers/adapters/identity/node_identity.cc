@@ -49,7 +49,7 @@ std::string directory_of(const std::string& data_dir) {
 core::Result<std::string> directory_in(const std::string& data_dir) {
   std::string directory = directory_of(data_dir);
   if (const int error = make_directories(directory); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", directory, error));
+    return disk_failure("cannot create", directory, error);
   }
   return directory;
 }
@@ -67,7 +67,7 @@ core::Result<std::string> read_part(const std::string& directory, const char* na
 }
 
 /// Whether the parts are of one node, and say the same as the node file.
-core::Result<void> check(const std::string& directory, const NodeIdentity& identity) {
+core::Result<void> check_identity(const std::string& directory, const NodeIdentity& identity) {
   const auto wrong = [&](const char* name, const std::string& rule) {
     return core::fail(Errc::corrupt, fmt::format("{}/{}: {}", directory, name, rule));
   };
@@ -111,7 +111,7 @@ core::Result<void> check(const std::string& directory, const NodeIdentity& ident
 }
 
 core::Result<void> write_identity(const std::string& directory, const NodeIdentity& identity) {
-  TRY_VOID(check(directory, identity));
+  TRY_VOID(check_identity(directory, identity));
   TRY_VOID(replace_file(directory, kKeyFile, identity.key, kSecret));
   TRY_VOID(replace_file(directory, kSealingKeyFile, identity.sealing_key, kSecret));
   TRY_VOID(replace_file(directory, kAuthorityFile, identity.authority));
@@ -120,7 +120,7 @@ core::Result<void> write_identity(const std::string& directory, const NodeIdenti
     if (!text->empty()) {
       TRY_VOID(replace_file(directory, name, *text, kSecret));
     } else if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
-      return tl::unexpected<core::Error>(disk_error("cannot remove", path, errno));
+      return disk_failure("cannot remove", path, errno);
     }
   }
   TRY_VOID(replace_file(directory, kCertificateFile, identity.certificate));
@@ -203,7 +203,7 @@ core::Result<NodeIdentity> load_identity(const std::string& data_dir) {
     TRY(const std::optional<std::string> found, read_file(directory + "/" + name));
     *text = found.value_or("");
   }
-  TRY_VOID(check(directory, identity));
+  TRY_VOID(check_identity(directory, identity));
   return identity;
 }
 
@@ -218,11 +218,11 @@ core::Result<void> exchange_identity(const std::string& data_dir, const NodeIden
   std::error_code failed;
   std::filesystem::remove_all(making, failed);  // Of a try that did not get to its end.
   if (const int error = make_directories(making); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", making, error));
+    return disk_failure("cannot create", making, error);
   }
   TRY_VOID(write_identity(making, identity));
   if (::renameat2(AT_FDCWD, making.c_str(), AT_FDCWD, directory.c_str(), RENAME_EXCHANGE) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot replace", directory, errno));
+    return disk_failure("cannot replace", directory, errno);
   }
   sync_directory_or_die(data_dir);
   std::filesystem::remove_all(making, failed);

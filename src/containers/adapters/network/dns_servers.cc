@@ -22,7 +22,7 @@ constexpr std::uint16_t kFirstDnsPort = 28053;
 constexpr std::uint16_t kLastDnsPort = 32767;
 constexpr std::string_view kFolderPrefix = "dns-";
 
-std::string folder_of(std::uint16_t port) {
+std::string dns_folder_of(std::uint16_t port) {
   return fmt::format("{}/{}{}", kRunDirectory, kFolderPrefix, port);
 }
 
@@ -30,22 +30,22 @@ std::string folder_of(std::uint16_t port) {
 bool is_server(pid_t process, std::uint16_t port) {
   return process > 0 &&
          read_text_file(fmt::format("/proc/{}/cmdline", process))
-                 .find("--pid-file=" + folder_of(port) + "/pid") != std::string::npos;
+                 .find("--pid-file=" + dns_folder_of(port) + "/pid") != std::string::npos;
 }
 
 pid_t process_of(std::uint16_t port) {
-  const Words words = split_words(read_text_file(folder_of(port) + "/pid"), "\n");
+  const Words words = split_words(read_text_file(dns_folder_of(port) + "/pid"), "\n");
   return words.empty() ? 0 : core::parse_number<pid_t>(words.front()).value_or(0);
 }
 
 void stop_server(pid_t process, std::uint16_t port) {
   if (is_server(process, port)) ::kill(process, SIGKILL);
   std::error_code ignored;
-  std::filesystem::remove_all(folder_of(port), ignored);
+  std::filesystem::remove_all(dns_folder_of(port), ignored);
 }
 
 Words dnsmasq_command(const NameView& view, std::uint16_t port) {
-  const std::string folder = folder_of(port);
+  const std::string folder = dns_folder_of(port);
   Words command{"dnsmasq",
                 "--conf-file=/dev/null",
                 "--pid-file=" + folder + "/pid",
@@ -73,7 +73,7 @@ Words dnsmasq_command(const NameView& view, std::uint16_t port) {
 }  // namespace
 
 core::Result<void> DnsServers::write(const Files& files, Server& server) {
-  const std::string folder = folder_of(server.port);
+  const std::string folder = dns_folder_of(server.port);
   (void)!::truncate((folder + "/log").c_str(), 0);  // Every reload adds to the log.
   TRY_VOID(replace_text_file(folder + "/hosts", files.hosts));
   TRY_VOID(replace_text_file(folder + "/servers", files.servers));
@@ -88,7 +88,7 @@ void DnsServers::adopt() {
     const auto port = core::parse_number<std::uint16_t>(name.substr(kFolderPrefix.size()));
     if (!port) continue;
     const Server server{.port = *port, .process = process_of(*port)};
-    const std::string key = read_text_file(folder_of(*port) + "/view");
+    const std::string key = read_text_file(dns_folder_of(*port) + "/view");
     if (!servers_.emplace(key, server).second) stop_server(server.process, server.port);
   }
 }
@@ -103,7 +103,7 @@ core::Result<void> DnsServers::start(const NameView& view, const Files& files, S
   };
   std::uint16_t port = kFirstDnsPort;
   while (port < kLastDnsPort && !is_free(port)) ++port;
-  const std::string folder = folder_of(port);
+  const std::string folder = dns_folder_of(port);
   if (const int error = make_directories(folder); error != 0)
     return disk_failure("cannot create", folder, error);
   server.port = port;

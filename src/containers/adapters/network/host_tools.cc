@@ -11,12 +11,12 @@
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
-#include "containers/adapters/process/run_program.h"
+#include "base/adapters/process/process.h"
 
 namespace adapters::network {
 
 core::Result<std::string> run_tool(const Words& command, const std::string& input) {
-  return program_output(command, input, std::chrono::seconds(30));
+  return program_output(command, tool_options(kToolTimeout, input));
 }
 
 core::Result<void> run_ip(const std::string& lines) {

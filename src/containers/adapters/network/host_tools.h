@@ -5,8 +5,11 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/core/time.h"
 
 namespace adapters::network {
+
+inline constexpr core::Time kToolTimeout = std::chrono::seconds(30);
 
 // Small blocking helpers that the parts of the network adapter share.
 

@@ -10,6 +10,7 @@
 #include <array>
 #include <set>
 
+#include "base/adapters/process/process.h"
 #include "base/core/check.h"
 #include "base/core/encoding/base64.h"
 #include "containers/adapters/network/router_namespace.h"
@@ -121,13 +122,14 @@ core::Result<void> sync_tunnel(const container::NetworkPlan& plan, const TunnelK
     TRY_VOID(run_tool({"wg", "set", kTunnelInterface, "peer", peer, "remove"}));
   }
   if (change.config.empty()) return {};
-  auto added = run_tool({"wg", "addconf", kTunnelInterface, "/dev/stdin"}, change.config);
-  if (added) return {};
-  if (added.error().context.find("in use") != std::string::npos) {
-    added.error().context +=
-        fmt::format("; free UDP port {} or change network.tunnel_port", plan.tunnel_port);
-  }
-  return tl::unexpected(added.error());
+  TRY(const ProgramResult added, run_program({"wg", "addconf", kTunnelInterface, "/dev/stdin"},
+                                             tool_options(kToolTimeout, change.config)));
+  if (added.succeeded()) return {};
+  const core::Error error = added.error();
+  if (added.error_line.find("in use") == std::string::npos) return tl::unexpected(error);
+  return core::fail(
+      error.code, error.context,
+      fmt::format("free UDP port {} or change network.tunnel_port", plan.tunnel_port));
 }
 
 void TunnelProbe::open() {

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/adapters/await.h"
+#include "base/core/url.h"
 #include "containers/adapters/peers/frame.h"
 
 namespace adapters {
@@ -110,13 +111,12 @@ core::Error PeerConnection::explain(const boost::system::error_code& error) {
 
 ports::Task<core::Result<void>> PeerConnection::connect(std::string address) {
   const auto self = shared_from_this();
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string::npos || colon == 0) {
+  const core::AddressParts parts = core::split_address(address);
+  if (parts.host.empty() || !parts.port) {
     co_return core::fail(Errc::invalid, fmt::format("`{}` is not HOST:PORT", address));
   }
-  std::string host = address.substr(0, colon);
-  const std::string port = address.substr(colon + 1);
-  if (host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
+  const std::string host(parts.host);
+  const std::string port(*parts.port);
 
   tcp::resolver resolver(stream_.get_executor());
   const auto [unknown, endpoints] = co_await resolver.async_resolve(host, port, kAwait);

@@ -13,7 +13,7 @@ using core::Errc;
 
 namespace {
 
-constexpr std::string_view kMagic = "CLDRPEER";
+constexpr std::string_view kPeerMagic = "CLDRPEER";
 constexpr std::size_t kLongestAddress = 300;
 
 // The numbers that errors have between nodes; never change their meaning.
@@ -57,7 +57,7 @@ core::Result<FrameHead> parse_frame_head(std::string_view bytes, std::size_t mos
 }
 
 std::string encode_hello(const PeerHello& hello) {
-  std::string bytes(kMagic);
+  std::string bytes(kPeerMagic);
   core::put_le(bytes, hello.version);
   core::put_le(bytes, static_cast<std::uint8_t>(hello.wish));
   core::put_le(bytes, hello.lane);
@@ -72,10 +72,10 @@ std::string encode_hello(const PeerHello& hello) {
 }
 
 core::Result<PeerHello> parse_hello(std::string_view bytes) {
-  if (!bytes.starts_with(kMagic)) {
+  if (!bytes.starts_with(kPeerMagic)) {
     return core::fail(Errc::invalid, "the peer did not send a Clouduler handshake");
   }
-  core::ByteReader in(bytes.substr(kMagic.size()));
+  core::ByteReader in(bytes.substr(kPeerMagic.size()));
   PeerHello hello;
   hello.version = in.le<std::uint16_t>();
   const auto wish = in.le<std::uint8_t>();

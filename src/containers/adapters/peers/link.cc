@@ -22,7 +22,7 @@ using asio::ssl::stream_base;
 constexpr core::Time kPatience = std::chrono::seconds(1);
 // Unless a long message before it is on its way.
 constexpr core::Time kBulkPatience = std::chrono::seconds(60);
-constexpr std::size_t kMostQueued = 2 * ports::kLongestPeerMessage;
+constexpr std::size_t kMaxLinkQueue = 2 * ports::kLongestPeerMessage;
 constexpr std::size_t kMostMessages = 10'000;
 constexpr std::size_t kBatch = std::size_t{64} << 10;
 
@@ -59,7 +59,7 @@ bool PeerLink::enqueue(Outgoing outgoing) {
   if (is_closed_) return false;
   drop_old();
   const std::size_t size = outgoing.frame.size();
-  if (queue_.size() >= kMostMessages || queued_bytes_ + size > kMostQueued) return false;
+  if (queue_.size() >= kMostMessages || queued_bytes_ + size > kMaxLinkQueue) return false;
   queued_bytes_ += size;
   queue_.push_back(std::move(outgoing));
   work_.notify_all();

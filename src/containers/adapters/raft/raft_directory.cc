@@ -53,12 +53,12 @@ core::Result<void> make_raft_directory(
   std::error_code failed;
   fs::remove_all(making, failed);  // Of a try that did not get to its end.
   if (const int error = make_directories(making); error != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create directory", making, error));
+    return disk_failure("cannot create directory", making, error);
   }
   TRY_VOID(fill(making));
   TRY_VOID(replace_file(making, "member", encode_owner(options)));
   if (::rename(making.c_str(), options.directory.c_str()) != 0) {
-    return tl::unexpected<core::Error>(disk_error("cannot create", options.directory, errno));
+    return disk_failure("cannot create", options.directory, errno);
   }
   sync_directory_or_die(fs::path(options.directory).parent_path().string());
   return {};

@@ -55,7 +55,7 @@ core::Result<bool> has_open_entries(const std::string& directory) {
     char head[8] = {};
     std::size_t got = 0;
     if (!file || read_at(file.fd(), head, sizeof head, 0, got) != 0) {
-      return tl::unexpected<core::Error>(disk_error("cannot read", path, errno));
+      return disk_failure("cannot read", path, errno);
     }
     if (std::any_of(head, head + got, [](char byte) { return byte != 0; })) return true;
   }

@@ -1,18 +1,13 @@
 #include "containers/cli/daemon/machine_state.h"
 
-#include <array>
-#include <cstdio>
-#include <string_view>
+#include "base/adapters/process/process.h"
 
 namespace app {
 
 bool is_machine_going_off() {
-  std::FILE* answer = ::popen("timeout 2 systemctl is-system-running 2>/dev/null", "re");
-  if (answer == nullptr) return false;
-  std::array<char, 64> word{};
-  const char* line = std::fgets(word.data(), word.size(), answer);
-  ::pclose(answer);
-  return line != nullptr && std::string_view(line) == "stopping\n";
+  const auto state = adapters::run_program({"systemctl", "is-system-running"},
+                                           {.timeout = std::chrono::seconds(2)});
+  return state && state->output.starts_with("stopping\n");
 }
 
 }  // namespace app

@@ -1,20 +1,17 @@
 #include "containers/cli/images/local_docker.h"
 
 #include <fmt/format.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
+#include "base/adapters/process/process.h"
 #include "base/cli/flags.h"
+#include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/images/archive_layout.h"
 #include "containers/adapters/docker/images/docker_archives.h"
-#include "containers/adapters/process/run_program.h"
 
 namespace app {
 namespace {
@@ -36,26 +33,14 @@ Result<void> run_docker(std::vector<std::string> arguments, const std::string& i
     return adapters::disk_failure("cannot write", "a temporary file", error);
   }
   arguments.insert(arguments.begin(), "docker");
-  std::vector<char*> pointers(arguments.size() + 1, nullptr);
-  for (std::size_t i = 0; i < arguments.size(); ++i) pointers[i] = arguments[i].data();
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, input_file.fd(), STDIN_FILENO);
-  ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  ::posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  pid_t process = -1;
-  const int error = ::posix_spawnp(&process, "docker", &files, nullptr, pointers.data(), environ);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (error != 0) {
-    return core::fail(Errc::unavailable,
-                      fmt::format("cannot run docker: {}; install Docker's command line on this "
-                                  "machine, and set DOCKER_HOST if Docker runs elsewhere",
-                                  std::strerror(error)));
+  const auto child =
+      adapters::start_program(arguments, {.input = input_file.fd(), .output = output});
+  if (!child) {
+    return core::fail(Errc::unavailable, child.error().context,
+                      "install Docker's command line on this machine, and set DOCKER_HOST if "
+                      "Docker runs elsewhere");
   }
-  int status = -1;
-  while (::waitpid(process, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+  if (adapters::wait_for_success(*child)) return {};
   return core::fail(Errc::unavailable,
                     fmt::format("`docker {}` failed; see its output above", arguments[1]));
 }
@@ -111,11 +96,12 @@ Result<std::string> build_local_image(const container::compose::BuildSpec& build
 }
 
 Result<std::optional<std::string>> find_local_image(const std::string& name) {
-  const auto output = adapters::program_output(
-      {"docker", "image", "inspect", "--format={{.Id}}", "--", name}, "", kInspectTimeout);
-  if (output) return output->substr(0, output->find('\n'));
-  if (output.error().context.find("No such image") != std::string::npos) return std::nullopt;
-  return tl::unexpected(output.error());
+  TRY(const auto result,
+      adapters::run_program({"docker", "image", "inspect", "--format={{.Id}}", "--", name},
+                            adapters::tool_options(kInspectTimeout)));
+  if (result.succeeded()) return result.output.substr(0, result.output.find('\n'));
+  if (adapters::docker::reports_missing_image(result.error_line)) return std::nullopt;
+  return tl::unexpected(result.error());
 }
 
 Result<SavedImage> save_local_image(const std::string& docker_id) {

@@ -12,7 +12,7 @@ namespace adapters {
 namespace {
 
 constexpr std::string_view kMagic = "CWCO";
-constexpr std::size_t kCrcAt = kChainHeader - 4;
+constexpr std::size_t kChainCrcAt = kChainHeader - 4;
 constexpr std::string_view kOriginMagic = "CWOR";
 constexpr std::size_t kOriginSize = 56;
 
@@ -35,18 +35,18 @@ std::string encode_chain_header(const ChainHeader& header) {
   core::put_le(bytes, header.first);
   core::put_le(bytes, header.owner.cluster.high);
   core::put_le(bytes, header.owner.cluster.low);
-  bytes.resize(kCrcAt, '\0');
+  bytes.resize(kChainCrcAt, '\0');
   core::append_crc32c(bytes);
   return bytes;
 }
 
 std::uint32_t checksum_of(const ChainHeader& header) {
-  return core::load_le<std::uint32_t>(encode_chain_header(header).data() + kCrcAt);
+  return core::load_le<std::uint32_t>(encode_chain_header(header).data() + kChainCrcAt);
 }
 
 std::optional<ChainHeader> decode_chain_header(std::string_view bytes) {
   if (bytes.size() < kChainHeader) return {};
-  const auto checked = core::before_crc32c(bytes.substr(0, kCrcAt + core::kCrc32cSize));
+  const auto checked = core::before_crc32c(bytes.substr(0, kChainCrcAt + core::kCrc32cSize));
   if (!checked) return {};
   core::ByteReader in(*checked);
   if (in.bytes(4) != kMagic || in.le<std::uint16_t>() != kChainVersion) return {};

@@ -64,8 +64,8 @@ ports::Task<core::Result<void>> ChainStore::probe() {
   return probe_store(store_, timers_, random_, patience(), "wal/probe/");
 }
 
-BackoffOptions ChainStore::patience() const {
-  BackoffOptions patience = options_.backoff;
+core::BackoffOptions ChainStore::patience() const {
+  core::BackoffOptions patience = options_.backoff;
   if (options_.is_alone) patience.give_up_after = core::Time::zero();
   return patience;
 }
@@ -73,14 +73,15 @@ BackoffOptions ChainStore::patience() const {
 /// Creates `name` with `content`, which it may have already.
 ports::Task<core::Result<void>> ChainStore::put_until_clear(std::string name, std::string content) {
   const std::vector<core::Bytes> parts = one_part(std::move(content));
-  Backoff backoff(timers_, random_, patience());
+  core::Backoff backoff(patience(), timers_.now());
   for (;;) {
     const auto put = co_await store_.put_if_absent(name, parts);
     if (put || put.error().code == Errc::conflict) co_return core::Result<void>();
     const bool is_passing =
         put.error().code == Errc::unavailable || put.error().code == Errc::unknown;
-    if (!is_passing || backoff.has_given_up()) co_return tl::unexpected<core::Error>(put.error());
-    co_await backoff.pause();
+    if (!is_passing || backoff.has_given_up(timers_.now()))
+      co_return tl::unexpected<core::Error>(put.error());
+    co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }
 
@@ -182,7 +183,7 @@ ports::Task<void> ChainStore::seal_ahead(core::Life ended, const ChainWalk& walk
 ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
                                                                std::uint64_t length) {
   const std::shared_ptr<ChainWalk> walk = take_walk(ended);
-  Backoff backoff(timers_, random_, options_.backoff);
+  core::Backoff backoff(options_.backoff, timers_.now());
   for (;;) {
     auto chain = co_await walk->follow();
     if (chain && chain->length() < length) {
@@ -216,8 +217,8 @@ ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
     if (!is_passing) co_return tl::unexpected<core::Error>(error);
     if (is_overtaken) co_await seal_ahead(ended, *walk);
     if (error.code == Errc::conflict) continue;
-    if (backoff.has_given_up()) co_return tl::unexpected<core::Error>(error);
-    co_await backoff.pause();
+    if (backoff.has_given_up(timers_.now())) co_return tl::unexpected<core::Error>(error);
+    co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }
 

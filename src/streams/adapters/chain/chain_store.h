@@ -62,7 +62,7 @@ class ChainStore final : public ports::SharedWalStore {
   using ChainPtr = std::shared_ptr<const Chain>;
 
   WalOwner owner_of(core::Life life) const { return WalOwner{cluster_, life}; }
-  BackoffOptions patience() const;
+  core::BackoffOptions patience() const;
 
   std::shared_ptr<ChainWalk> take_walk(core::Life life);
   ports::Task<core::Result<Chain>> follow(core::Life life);

@@ -125,7 +125,7 @@ ports::Task<void> ChainWal::await_start() {
 ports::Task<void> ChainWal::store(const Pending& pending) {
   const std::uint64_t sequence = pending.header.sequence;
   bool may_be_there = false;
-  Backoff backoff(timers_, random_, options_.backoff);
+  core::Backoff backoff(options_.backoff, timers_.now());
   while (!has_failed(sequence)) {
     const Outcome put = co_await puts_.put(pending.header.number, pending.name, pending.parts);
     if (put) co_return;
@@ -138,12 +138,13 @@ ports::Task<void> ChainWal::store(const Pending& pending) {
       if (seen) co_return;
     }
     may_be_there = may_be_there || code == Errc::unknown;
-    const bool is_worth_another_try = code == Errc::unavailable && !backoff.has_given_up();
+    const bool is_worth_another_try =
+        code == Errc::unavailable && !backoff.has_given_up(timers_.now());
     if (!may_be_there && !is_worth_another_try) {
       note_failure(sequence, put.error());
       co_return;
     }
-    co_await backoff.pause();
+    co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }
 

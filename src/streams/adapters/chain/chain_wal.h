@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "base/core/backoff.h"
 #include "base/ports/signal.h"
 #include "base/ports/timers.h"
-#include "streams/adapters/chain/backoff.h"
 #include "streams/adapters/chain/chain_object.h"
 #include "streams/adapters/chain/hedged_puts.h"
 #include "streams/ports/object_store.h"
@@ -19,7 +19,7 @@ namespace adapters {
 
 struct ChainOptions {
   std::size_t max_in_flight = 4;
-  BackoffOptions backoff;
+  core::BackoffOptions backoff;
   /// From one object to the next, for stores where each costs. Who appends after a longer silence
   /// does not wait.
   core::Time least_between{0};

@@ -15,7 +15,7 @@
 namespace adapters {
 namespace {
 
-constexpr std::string_view kMagic = "CWFR";
+constexpr std::string_view kFrontMagic = "CWFR";
 constexpr std::uint16_t kVersion = 2;
 constexpr std::size_t kFrontCrcAt = 60;
 constexpr const char* kName = "/front";
@@ -26,7 +26,7 @@ struct OwnedFront {
 };
 
 std::string encode(const WalOwner& owner, const WalFront& front) {
-  std::string bytes(kMagic);
+  std::string bytes(kFrontMagic);
   core::put_le(bytes, kVersion);
   core::put_le(bytes, std::uint16_t{0});
   core::put_le(bytes, static_cast<std::uint32_t>(raw(owner.life.node)));
@@ -46,7 +46,7 @@ std::optional<OwnedFront> decode_copy(std::string_view bytes) {
   const auto checked = core::before_crc32c(bytes.substr(0, kFrontCrcAt + core::kCrc32cSize));
   if (!checked) return {};
   core::ByteReader in(*checked);
-  if (in.bytes(4) != kMagic || in.le<std::uint16_t>() != kVersion) return {};
+  if (in.bytes(4) != kFrontMagic || in.le<std::uint16_t>() != kVersion) return {};
   (void)in.le<std::uint16_t>();
   OwnedFront found;
   found.owner.life.node = core::NodeId{in.le<std::uint32_t>()};
@@ -75,7 +75,7 @@ core::Result<void> write_copies(const File& file, const std::string& path, const
   for (std::size_t at = 0; at < bytes.size(); at += kWalBlock) {
     const auto copy = std::string_view(bytes).substr(at, kWalBlock);
     if (const int error = write_all_at(file.fd(), copy, at); error != 0) {
-      return tl::unexpected<core::Error>(disk_error("cannot write", path, error));
+      return disk_failure("cannot write", path, error);
     }
     sync_or_die(file.fd(), path);
   }
@@ -87,7 +87,7 @@ core::Result<void> write_copies(const File& file, const std::string& path, const
 core::Result<void> create_front(const std::string& directory, const WalOwner& owner) {
   const std::string path = directory + kName;
   const File file = File::open(path, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot create", path, errno));
+  if (!file) return disk_failure("cannot create", path, errno);
   return write_copies(file, path, owner, WalFront{});
 }
 
@@ -95,7 +95,7 @@ core::Result<void> update_front(const std::string& directory, const WalOwner& ow
                                 const WalFront& front) {
   const std::string path = directory + kName;
   const File file = File::open(path, O_WRONLY);
-  if (!file) return tl::unexpected<core::Error>(disk_error("cannot open", path, errno));
+  if (!file) return disk_failure("cannot open", path, errno);
   return write_copies(file, path, owner, front);
 }
 

@@ -28,11 +28,9 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
                                                       std::optional<std::uint64_t> salt,
                                                       bool allows_truncation) {
   File file = File::open(path, O_RDONLY);
-  if (!file) return tl::unexpected(disk_error("cannot open WAL segment", path, errno));
+  if (!file) return disk_failure("cannot open WAL segment", path, errno);
   struct stat status {};
-  if (::fstat(file.fd(), &status) != 0) {
-    return tl::unexpected(disk_error("cannot stat WAL segment", path, errno));
-  }
+  if (::fstat(file.fd(), &status) != 0) return disk_failure("cannot stat WAL segment", path, errno);
   (void)::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_SEQUENTIAL);
   const auto size = static_cast<std::uint64_t>(status.st_size);
   WalSegmentReader reader(path, std::move(file), size);

@@ -44,7 +44,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> WalSegmentWriter::create(
   const std::string name = directory + "/" + segment_name(header.number);
   const std::string making = name + std::string(kMaking);
   const Directory folder(directory);
-  if (!folder) return tl::unexpected<core::Error>(disk_error("cannot open", directory, errno));
+  if (!folder) return disk_failure("cannot open", directory, errno);
   std::unique_ptr<WalSegmentWriter> segment(new WalSegmentWriter(making, header));
   int error = segment->open_and_reserve();
   if (error == 0) {
@@ -60,7 +60,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> WalSegmentWriter::create(
   if (error == 0 && ::rename(making.c_str(), name.c_str()) != 0) error = errno;
   if (error != 0) {
     if (segment->file_) ::unlink(making.c_str());
-    return tl::unexpected<core::Error>(disk_error("cannot create WAL segment", name, error));
+    return disk_failure("cannot create WAL segment", name, error);
   }
   folder.sync_or_die();
   segment->path_ = name;
@@ -167,7 +167,7 @@ core::Result<std::uint64_t> WalSegmentWriter::write(std::uint64_t sequence,
       die_of_disk("cannot truncate", path_, errno);
     }
     sync_or_die(file_.fd(), path_);
-    return tl::unexpected<core::Error>(disk_error("cannot write WAL segment", path_, error));
+    return disk_failure("cannot write WAL segment", path_, error);
   }
   if (error != 0) die_of_disk("cannot write", path_, error);
   const std::uint64_t payload_at = position_ + kRecordHeader;
@@ -184,8 +184,7 @@ core::Result<void> WalSegmentWriter::leave(std::uint64_t next_number, std::uint6
   encode_footer_block(header_, footer).copy(buffer.data(), kWalBlock);
   const int error = write_blocks(buffer.data(), kWalBlock, end_, true);
   if (is_lack_of_space(error)) {
-    return tl::unexpected<core::Error>(
-        disk_error("cannot write the footer of WAL segment", path_, error));
+    return disk_failure("cannot write the footer of WAL segment", path_, error);
   }
   if (error != 0) die_of_disk("cannot write", path_, error);
   return {};

@@ -69,7 +69,7 @@ core::Result<void> WalThread::trim(std::uint64_t first_needed) {
   for (auto range = all.begin(); range != front; ++range) {
     const std::string path = directory_ + "/" + segment_name(range->number);
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
-      return tl::unexpected<core::Error>(disk_error("cannot remove", path, errno));
+      return disk_failure("cannot remove", path, errno);
     }
     const std::lock_guard lock(mutex_);
     ranges_.erase(ranges_.begin());

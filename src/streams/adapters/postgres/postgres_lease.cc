@@ -7,7 +7,7 @@
 namespace adapters {
 namespace {
 
-core::Life life_in(const SqlRows& rows) {
+core::Life holder_in(const SqlRows& rows) {
   return {core::NodeId{static_cast<std::uint32_t>(rows.number(0, 0))},
           core::Epoch{rows.number(0, 1)}};
 }
@@ -50,7 +50,7 @@ Task<core::Result<core::Life>> PostgresLease::acquire(core::Life self, core::Tim
     TRY(const SqlRows rows, run(SqlUse::changes, statement,
                                 {sql_number(raw(self.node)), sql_number(raw(self.epoch)),
                                  sql_number(static_cast<std::uint64_t>(ttl.count()))}));
-    return life_in(rows);
+    return holder_in(rows);
   };
   return thread_.run(std::move(work));
 }
@@ -74,7 +74,7 @@ Task<core::Result<std::optional<core::Life>>> PostgresLease::holder() {
                   session_.place().table("lease"));
   auto work = [this, statement = std::move(statement)]() -> core::Result<Holder> {
     TRY(const SqlRows rows, run(SqlUse::looks, statement, {}));
-    return rows.size() == 0 ? Holder() : Holder(life_in(rows));
+    return rows.size() == 0 ? Holder() : Holder(holder_in(rows));
   };
   return thread_.run(std::move(work));
 }

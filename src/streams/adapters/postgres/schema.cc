@@ -8,7 +8,7 @@ namespace {
 using core::Errc;
 using core::fail;
 
-constexpr int kTries = 3;
+constexpr int kMaxSchemaAttempts = 3;
 
 // As long as the creation of the command log's tables may take.
 constexpr std::chrono::seconds kTableSearchTimeout{30};
@@ -84,11 +84,11 @@ core::Result<void> prepare(const Tables& tables, SqlSession& session) {
   for (int tries = 0; version && *version == 0; ++tries) {
     const auto created = session.run_script(creation(tables, place.schema));
     // The name of a schema may be taken while we look: somebody else makes the tables then.
-    if (!created && (created.error().end != SqlEnd::raced || tries == kTries)) {
+    if (!created && (created.error().end != SqlEnd::raced || tries == kMaxSchemaAttempts)) {
       return tl::unexpected(refusal(tables, created.error(), session));
     }
     version = version_of(tables, session);
-    if (tries > kTries) break;
+    if (tries > kMaxSchemaAttempts) break;
   }
   if (!version) return tl::unexpected(refusal(tables, version.error(), session));
   if (*version != tables.version) {

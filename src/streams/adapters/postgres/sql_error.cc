@@ -17,7 +17,7 @@ SqlEnd end_of(std::string_view sql_state) {
 
 namespace {
 
-core::Errc code_of(SqlEnd end, SqlUse use) {
+core::Errc errc_of_sql(SqlEnd end, SqlUse use) {
   switch (end) {
     case SqlEnd::lost:
       return use == SqlUse::changes ? core::Errc::unknown : core::Errc::unavailable;
@@ -48,7 +48,7 @@ bool refuses_access(const SqlError& error) {
 
 core::Error error_of(const SqlError& error, SqlUse use, const std::string& doing,
                      const std::string& place) {
-  return core::Error{code_of(error.end, use),
+  return core::Error{errc_of_sql(error.end, use),
                      "cannot " + doing + " PostgreSQL " + place + ": " + error.text};
 }
 

@@ -21,7 +21,7 @@ namespace asio = ports::asio;
 constexpr std::chrono::seconds kPatience(5);
 constexpr std::chrono::milliseconds kFirstPause(8);
 constexpr std::chrono::milliseconds kLongestPause(64);
-constexpr std::chrono::seconds kKept(1);
+constexpr std::chrono::seconds kHeldRequestTime(1);
 // Of the length of what is passed on whole: less than a megabyte.
 constexpr std::size_t kShortDigits = 6;
 
@@ -186,7 +186,7 @@ ports::Task<core::Result<void>> HttpRelay::pass_on(ports::HttpExchange& exchange
       co_return core::Result<void>{};
     }
     url = std::string(answer.fields.find("Location").value_or(""));
-    if (Clock::now() - asked > kKept) give_up = Clock::now() + kPatience;
+    if (Clock::now() - asked > kHeldRequestTime) give_up = Clock::now() + kPatience;
     if (pause > pause.zero()) {
       asio::steady_timer timer(co_await asio::this_coro::executor, pause);
       co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));

@@ -45,11 +45,6 @@ bool take_number(std::string_view& text, char after, std::uint64_t& number) {
 
 }  // namespace
 
-std::string Answer::header(const std::string& name) const {
-  const auto found = headers.find(name);
-  return found == headers.end() ? std::string() : found->second;
-}
-
 Meaning meaning_of(const Answer& answer, std::string_view code) {
   const int status = answer.status;
   if (status == 0) return answer.was_sent ? Meaning::unclear : Meaning::later;

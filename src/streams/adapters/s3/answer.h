@@ -1,25 +1,16 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/adapters/curl/curl_client.h"
+
 namespace adapters::s3 {
 
-/// What came back to a request.
-struct Answer {
-  int status = 0;                              // 0: none came.
-  bool was_sent = false;                       // Some of the request left this machine.
-  std::map<std::string, std::string> headers;  // Names in lower case.
-  std::string body;
-  std::string problem;        // Why none came, in words.
-  bool is_untrusted = false;  // The store responded, but its certificate could not be verified.
-
-  /// Empty if there is none.
-  std::string header(const std::string& name) const;
-};
+/// The client sets the status of an incomplete response to 0.
+using Answer = CurlResponse;
 
 enum class Meaning : std::uint8_t {
   done,

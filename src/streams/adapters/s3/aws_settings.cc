@@ -10,6 +10,7 @@
 #include <map>
 #include <mutex>
 
+#include "base/adapters/curl/curl_client.h"
 #include "streams/adapters/s3/credentials/blocking_io.h"
 #include "streams/adapters/s3/credentials/cache.h"
 #include "streams/adapters/s3/credentials/fetch.h"
@@ -67,7 +68,7 @@ core::Result<AwsSettings> settings_of(const LookUp& environment, const Profile& 
 }
 
 core::Result<AwsSettings> read_aws_settings(const std::string& profile) {
-  prepare_blocking_io();
+  initialize_curl();
   static std::mutex mutex;
   static std::map<std::string, AwsSettings> by_profile;
   const std::lock_guard lock(mutex);

@@ -1,13 +1,14 @@
 #include "streams/adapters/s3/client.h"
 
-#include <curl/curl.h>
 #include <fmt/format.h>
 
 #include <utility>
 #include <variant>
 
+#include "base/adapters/files/worker_pool.h"
 #include "base/core/encoding/hex.h"
 #include "base/core/encoding/percent.h"
+#include "base/core/url.h"
 #include "base/ports/concurrency.h"
 #include "streams/adapters/s3/digest.h"
 #include "streams/adapters/s3/signature.h"
@@ -37,9 +38,22 @@ Place completed(Place place, const AwsSettings& settings) {
   return place;
 }
 
-TransportOptions with_bundle(TransportOptions options, const AwsSettings& settings) {
-  if (options.ca_bundle.empty()) options.ca_bundle = settings.ca_bundle;
-  return options;
+/// Fails with `unknown` if the caller is cancelled; the request then continues.
+ports::Task<core::Result<Answer>> send_in_pool(CurlPool& pool, CurlRequest request) {
+  using Sent = core::Result<Answer>;
+  return ports::asio::async_initiate<const ports::asio::use_awaitable_t<>, void(Sent)>(
+      [&pool](auto handler, CurlRequest taken) {
+        auto done = [waiter = Waiter<Sent>::make(std::move(handler))](Sent sent) mutable {
+          // The missing part of a response could contradict its status.
+          if (sent && !sent->problem.empty()) {
+            sent->status = 0;
+            sent->body.clear();
+          }
+          Waiter<Sent>::answer(std::move(waiter), std::move(sent));
+        };
+        pool.send(std::move(taken), std::move(done));
+      },
+      ports::asio::use_awaitable, std::move(request));
 }
 
 bool is_worth_another_try(Meaning meaning) {
@@ -93,8 +107,8 @@ std::string without_userinfo(const std::string& endpoint) {
 }
 
 /// Signs on the transport's thread: hashing a body there keeps nobody waiting.
-void sign(Call& call, Signable signable, const Credentials& credentials, const std::string& region,
-          core::WallMs now) {
+void sign(CurlRequest& call, Signable signable, const Credentials& credentials,
+          const std::string& region, core::WallMs now) {
   const std::string date = amz_date(now);
   signable.sha256 = core::to_hex(sha256(call.body));
   signable.headers.emplace_back("x-amz-content-sha256", signable.sha256);
@@ -123,10 +137,11 @@ Client::Client(Place place, const AwsSettings& settings, ports::Timers& timers, 
       timers_(timers),
       random_(random),
       options_(std::move(options)),
-      transport_(with_bundle(options_.transport, settings)) {}
+      transport_(options_.transport.most_calls) {
+  if (options_.transport.ca_bundle.empty()) options_.transport.ca_bundle = settings.ca_bundle;
+}
 
-Call Client::call_of(const Request& request, const Credentials& credentials) const {
-  const std::string scheme = place_.endpoint.substr(0, place_.endpoint.find("://") + 3);
+CurlRequest Client::call_of(const Request& request, const Credentials& credentials) const {
   std::string host = host_of(place_.endpoint);
   Signable signable;
   signable.method = request.method;
@@ -141,17 +156,20 @@ Call Client::call_of(const Request& request, const Credentials& credentials) con
   signable.headers = request.headers;
   signable.headers.emplace_back("host", host);
 
-  Call call;
+  CurlRequest call;
   call.method = request.method;
-  call.url = scheme + host + signable.path;
+  call.url = fmt::format("{}://{}{}", core::split_url(place_.endpoint).scheme, host, signable.path);
   if (!request.query.empty()) call.url += "?" + canonical_query(request.query);
   call.body = request.body;
-  call.most_answer = request.most_answer;
+  call.max_response_bytes = request.most_answer;
+  call.connect_timeout = options_.transport.connect_timeout;
+  call.ca_bundle = options_.transport.ca_bundle;
+  call.may_use_proxy = true;
   const std::uint64_t bytes = size_of_body(request.body) + request.most_answer;
   call.timeout = options_.timeout + std::chrono::seconds(bytes / options_.slowest_bytes_per_sec);
   const core::WallMs now = timers_.wall_now() + store_ahead_ms_;
-  call.finish = [signable = std::move(signable), credentials, region = place_.region,
-                 now](Call& unsigned_call) {
+  call.sign = [signable = std::move(signable), credentials, region = place_.region,
+               now](CurlRequest& unsigned_call) {
     sign(unsigned_call, signable, credentials, region, now);
   };
   return call;
@@ -159,9 +177,8 @@ Call Client::call_of(const Request& request, const Credentials& credentials) con
 
 /// By the store's own word; a clock here that jumps is corrected again.
 void Client::correct_clock(const Answer& answer) {
-  const std::string date = answer.header("date");
-  const std::time_t there = curl_getdate(date.c_str(), nullptr);
-  if (there > 0) store_ahead_ms_ = std::int64_t{there} * 1000 - timers_.wall_now();
+  const std::int64_t there = answer.date_sec();
+  if (there > 0) store_ahead_ms_ = there * 1000 - timers_.wall_now();
 }
 
 void Client::count(const Request& request, const Reply& reply) {
@@ -174,7 +191,7 @@ void Client::count(const Request& request, const Reply& reply) {
 }
 
 ports::Task<core::Result<Reply>> Client::send(Request request) {
-  Backoff backoff(timers_, random_, options_.backoff);
+  core::Backoff backoff(options_.backoff, timers_.now());
   int corrections_left = kMostClockCorrections;
   int changes_left = kMaxCredentialChanges;
   bool is_ambiguous = false;
@@ -182,8 +199,8 @@ ports::Task<core::Result<Reply>> Client::send(Request request) {
   for (int tries_left = options_.most_tries - 1;; --tries_left) {
     // This can fail only before the first try, so the request has had no effect.
     CO_TRY(const Credentials credentials, co_await credentials_.get());
-    Call call = call_of(request, credentials);
-    CO_TRY(Answer answer, co_await transport_.send(std::move(call)));
+    CurlRequest call = call_of(request, credentials);
+    CO_TRY(Answer answer, co_await send_in_pool(transport_, std::move(call)));
     Reply reply = reply_to(request, std::move(answer));
     is_ambiguous = is_ambiguous || reply.meaning == Meaning::unclear;
     reply.is_ambiguous = is_ambiguous;
@@ -197,13 +214,13 @@ ports::Task<core::Result<Reply>> Client::send(Request request) {
     }
     const bool is_skewed = reply.meaning == Meaning::skewed;
     if (is_skewed) correct_clock(reply.answer);
-    const bool is_last = tries_left <= 0 || backoff.has_given_up() ||
+    const bool is_last = tries_left <= 0 || backoff.has_given_up(timers_.now()) ||
                          !is_worth_another_try(reply.meaning) ||
                          (request.is_completion && reply.answer.status == 409) ||
                          (is_skewed && corrections_left-- == 0);
     if (is_last) co_return reply;
     counters_.retries += 1;
-    if (!is_skewed) co_await backoff.pause();
+    if (!is_skewed) co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }
 

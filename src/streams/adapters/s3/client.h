@@ -7,15 +7,21 @@
 #include <string>
 #include <vector>
 
-#include "streams/adapters/chain/backoff.h"
+#include "base/core/backoff.h"
+#include "base/ports/timers.h"
 #include "streams/adapters/s3/answer.h"
 #include "streams/adapters/s3/aws_settings.h"
 #include "streams/adapters/s3/credential_supply.h"
 #include "streams/adapters/s3/place.h"
-#include "streams/adapters/s3/transport.h"
 #include "streams/adapters/s3/xml.h"
 
 namespace adapters::s3 {
+
+struct TransportOptions {
+  std::size_t most_calls = 16;  // Concurrent requests, each of which needs a descriptor.
+  core::Time connect_timeout = std::chrono::seconds(5);
+  std::string ca_bundle;  // Empty: the system's.
+};
 
 /// What requests are counted by; each costs differently.
 enum class RequestKind : std::uint8_t { put, get, head, list, remove, multipart, other };
@@ -39,9 +45,9 @@ struct Options {
   core::Time timeout = std::chrono::seconds(15);
   std::uint64_t slowest_bytes_per_sec = 256 << 10;
   /// Of all tries together; a caller that must not give up tries again itself.
-  BackoffOptions backoff{.first = std::chrono::milliseconds(50),
-                         .longest = std::chrono::seconds(2),
-                         .give_up_after = std::chrono::seconds(10)};
+  core::BackoffOptions backoff{.first = std::chrono::milliseconds(50),
+                               .longest = std::chrono::seconds(2),
+                               .give_up_after = std::chrono::seconds(10)};
   int most_tries = 8;
   /// A small read that has no answer by then is asked for once more, beside the first: of some
   /// hundred requests a store answers one after a second, and a takeover waits for each of
@@ -101,7 +107,7 @@ class Client {
 
  private:
   ports::Task<core::Result<Reply>> send_later(Request request);
-  Call call_of(const Request& request, const Credentials& credentials) const;
+  CurlRequest call_of(const Request& request, const Credentials& credentials) const;
   void correct_clock(const Answer& answer);
   void count(const Request& request, const Reply& reply);
 
@@ -109,10 +115,10 @@ class Client {
   CredentialSupply credentials_;
   ports::Timers& timers_;
   core::Random random_;
-  const Options options_;
+  Options options_;
   std::int64_t store_ahead_ms_ = 0;  // Of our wall clock, as answers said.
   Counters counters_;
-  Transport transport_;
+  CurlPool transport_;
 };
 
 }  // namespace adapters::s3

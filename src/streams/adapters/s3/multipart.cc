@@ -1,6 +1,5 @@
 #include "streams/adapters/s3/multipart.h"
 
-#include <curl/curl.h>
 #include <time.h>
 
 #include <algorithm>
@@ -137,7 +136,7 @@ ports::Task<core::Result<Reply>> upload_once(Client& client, std::string key, Fi
 
 ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, Fields headers,
                                               std::vector<core::Bytes> parts) {
-  Backoff backoff(client.timers(), client.random(), client.options().backoff);
+  core::Backoff backoff(client.options().backoff, client.timers().now());
   bool is_ambiguous = false;
   for (int uploads = 1;; ++uploads) {
     CO_TRY(Reply reply, co_await upload_once(client, key, headers, parts));
@@ -146,7 +145,7 @@ ports::Task<core::Result<Reply>> put_in_parts(Client& client, std::string key, F
     // After a conflict with a concurrent request, S3 requires a new upload.
     const bool is_conflict = reply.meaning == Meaning::later && reply.answer.status == 409;
     if (!is_conflict || uploads == kMaxUploads) co_return reply;
-    co_await backoff.pause();
+    co_await client.timers().sleep_until(client.timers().now() + backoff.next(client.random()));
   }
 }
 
@@ -160,7 +159,7 @@ ports::Task<core::Result<std::size_t>> abort_abandoned(Client& client, std::stri
     co_return tl::unexpected<core::Error>(client.error_of(reply, prefix));
   }
   CO_TRY(const auto uploads, parse_started_uploads(reply.answer.body));
-  const std::time_t now = curl_getdate(reply.answer.header("date").c_str(), nullptr);
+  const std::time_t now = reply.answer.date_sec();
   std::size_t aborted = 0;
   for (const StartedUpload& upload : uploads) {
     const bool is_ours = upload.key.starts_with(prefix) &&

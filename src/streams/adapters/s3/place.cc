@@ -6,6 +6,7 @@
 
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/percent.h"
+#include "base/core/url.h"
 #include "streams/ports/object_name.h"
 
 namespace adapters::s3 {
@@ -29,10 +30,9 @@ bool is_bucket_name(std::string_view name) {
 }
 
 bool is_endpoint(std::string_view url) {
-  const std::string_view scheme = url.starts_with("https://") ? "https://" : "http://";
-  if (!url.starts_with(scheme)) return false;
-  const std::string_view host = url.substr(scheme.size());
-  return !host.empty() && host.find_first_of("/?#@ \t\r\n") == std::string_view::npos;
+  const core::UrlParts parts = core::split_url(url);
+  return (parts.scheme == "http" || parts.scheme == "https") && !parts.address.empty() &&
+         parts.path.empty() && url.find_first_of("?#@ \t\r\n") == std::string_view::npos;
 }
 
 core::Result<void> set_option(Place& place, std::string_view name, const std::string& value) {
@@ -159,10 +159,12 @@ std::string aws_endpoint(std::string_view service, std::string_view region) {
 }
 
 std::string host_of(std::string_view endpoint) {
-  const std::size_t start = endpoint.find("://");
-  std::string host(endpoint.substr(start == std::string_view::npos ? 0 : start + 3));
+  const core::UrlParts parts = core::split_url(endpoint);
+  // An endpoint from the environment or a profile may have a user name or a path.
+  std::string host = parts.user ? fmt::format("{}@", *parts.user) : "";
+  host.append(parts.address).append(parts.path);
   // libcurl leaves the scheme's own port out of the header.
-  const std::string_view own_port = endpoint.starts_with("https://") ? ":443" : ":80";
+  const std::string_view own_port = parts.scheme == "https" ? ":443" : ":80";
   if (host.ends_with(own_port)) host.resize(host.size() - own_port.size());
   return host;
 }

@@ -43,7 +43,7 @@ ports::Task<core::Result<BucketSupport>> probe_bucket(s3::Place place, s3::AwsSe
   s3::Options always_in_parts;
   always_in_parts.most_in_one = 0;
   S3Store in_parts(place, settings, timers, core::Random(random.next()), always_in_parts);
-  BackoffOptions briefly = usual.backoff;
+  core::BackoffOptions briefly = usual.backoff;
   briefly.give_up_after = kMultipartProbeTime;
   const auto probed = co_await probe_store(in_parts, timers, random, briefly, kFolder);
   BucketSupport support;

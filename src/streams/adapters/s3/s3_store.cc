@@ -21,7 +21,7 @@ using s3::Request;
 using s3::RequestKind;
 
 constexpr std::uint64_t kLargestText = 8 << 20;  // Of a page of a thousand names.
-constexpr std::size_t kRemovedAtOnce = 1000;     // By the protocol.
+constexpr std::size_t kMaxKeysPerDelete = 1000;  // By the protocol.
 constexpr std::string_view kToken = "x-amz-meta-clouduler-put";
 
 Request request_of(RequestKind kind, const char* method, std::string key) {
@@ -290,9 +290,9 @@ ports::Task<core::Result<void>> S3Store::remove_all(std::vector<std::string> nam
     CO_TRY_VOID(ports::check_object_name(name));
   }
   if (names.size() == 1) co_return co_await remove(std::move(names.front()));
-  for (std::size_t from = 0; from < names.size(); from += kRemovedAtOnce) {
+  for (std::size_t from = 0; from < names.size(); from += kMaxKeysPerDelete) {
     std::vector<std::string> keys;
-    for (std::size_t i = from; i < std::min(names.size(), from + kRemovedAtOnce); ++i) {
+    for (std::size_t i = from; i < std::min(names.size(), from + kMaxKeysPerDelete); ++i) {
       keys.push_back(key_of(names[i]));
     }
     CO_TRY_VOID(co_await remove_some(std::move(keys)));

@@ -96,7 +96,7 @@ std::optional<int> format_of_log_file(const std::string& path) {
 core::Result<void> sync_log_file(const std::string& path) {
   for (const std::string& name : {journal_of(path), path}) {
     const File file = File::open(name, O_RDONLY);
-    if (!file && errno != ENOENT) return tl::unexpected(disk_error("cannot open", name, errno));
+    if (!file && errno != ENOENT) return disk_failure("cannot open", name, errno);
     if (file) sync_or_die(file.fd(), name);
   }
   return {};

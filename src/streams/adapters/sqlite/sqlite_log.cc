@@ -11,7 +11,7 @@ namespace adapters {
 namespace {
 
 // Dropped a piece at a time, so that appends get their turn in between.
-constexpr std::size_t kDroppedAtOnce = 5'000;
+constexpr std::size_t kMaxRowsPerDelete = 5'000;
 
 /// SQLite makes a file that everybody may read, and others beside it with the mode that it has.
 /// Nothing is in it yet; if it cannot be made, SQLite says why.
@@ -70,7 +70,7 @@ Task<core::Result<void>> SqliteLog::store_snapshot(ports::LogSnapshot snapshot) 
 
 Task<core::Result<void>> SqliteLog::truncate(core::Index upto) {
   for (;;) {
-    auto work = [this, upto] { return table_.truncate(upto, kDroppedAtOnce); };
+    auto work = [this, upto] { return table_.truncate(upto, kMaxRowsPerDelete); };
     CO_TRY(const bool done, co_await worker_.run(std::move(work)));
     if (done) co_return core::Result<void>();
   }

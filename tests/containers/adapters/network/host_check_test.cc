@@ -5,8 +5,8 @@
 
 #include <chrono>
 
+#include "base/adapters/process/process.h"
 #include "containers/adapters/network/firewall.h"
-#include "containers/adapters/process/run_program.h"
 
 namespace adapters::network {
 namespace {
@@ -73,7 +73,8 @@ TEST(ProgramOutputTest, AFailureNamesTheProgramAndItsFirstErrorLine) {
 }
 
 TEST(ProgramOutputTest, AProgramThatHangsIsKilledAndItsOutcomeIsUnknown) {
-  const auto late = program_output({"tail", "-f", "/dev/null"}, "", std::chrono::milliseconds(1));
+  const auto late =
+      program_output({"tail", "-f", "/dev/null"}, tool_options(std::chrono::milliseconds(1)));
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, core::Errc::unknown);
 }

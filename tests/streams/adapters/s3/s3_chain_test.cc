@@ -16,7 +16,7 @@ namespace {
 using core::Errc;
 using tests::SeenRequest;
 
-constexpr core::Life kLife{core::NodeId{1}, core::Epoch{1}};
+constexpr core::Life kS3Life{core::NodeId{1}, core::Epoch{1}};
 
 /// A writer behind a proxy that is cut off now and then, and another node that is not.
 class S3ChainTest : public testing::Test {
@@ -25,7 +25,7 @@ class S3ChainTest : public testing::Test {
     for (ChainStore* logs : {&cut_off_, &other_}) {
       CHECK(run(logs->claim(tests::kCluster, core::StoreId{1, 2}, true)));
     }
-    wal_ = std::move(*run(cut_off_.create(ports::WalOrigin{tests::kCluster, kLife, {}, 0})));
+    wal_ = std::move(*run(cut_off_.create(ports::WalOrigin{tests::kCluster, kS3Life, {}, 0})));
   }
   template <class T>
   T run(ports::Task<T> task) {
@@ -53,7 +53,7 @@ class S3ChainTest : public testing::Test {
   }
   std::string content() {
     std::string text;
-    const auto records = run(other_.replay(kLife, 0, 1 << 20));
+    const auto records = run(other_.replay(kS3Life, 0, 1 << 20));
     for (const ports::WalRecord& record : *records)
       text += std::string(record.payload.view()) + " ";
     return text;
@@ -85,7 +85,7 @@ TEST_F(S3ChainTest, AnAppendWhoseAnswerWasLostIsThereOnce) {
   const auto answer = append("one");
   ASSERT_TRUE(place_.run_until([&] { return answer->has_value(); }));
   EXPECT_TRUE(**answer);
-  ASSERT_TRUE(run(other_.take_over(kLife)));
+  ASSERT_TRUE(run(other_.take_over(kS3Life)));
   EXPECT_EQ(content(), "one ");
 }
 
@@ -94,7 +94,7 @@ TEST_F(S3ChainTest, AWriterThatWasCutOffIsFencedThoughItsPutArrivesLate) {
   cut_off();
   const auto answer = append("late");
   ASSERT_TRUE(wait_for_requests(1));
-  ASSERT_TRUE(run(other_.take_over(kLife)));
+  ASSERT_TRUE(run(other_.take_over(kS3Life)));
   EXPECT_EQ(content(), "one ");
   proxy_.release();
   EXPECT_FALSE(answer->has_value());  // As long as nobody tells it, it acknowledges nothing.
@@ -109,7 +109,7 @@ TEST_F(S3ChainTest, APutThatArrivesBeforeTheTakeoverIsPartOfTheLogAndMayBeAcknow
   const auto answer = append("in time");
   ASSERT_TRUE(wait_for_requests(1));
   proxy_.release();
-  ASSERT_TRUE(run(other_.take_over(kLife)));
+  ASSERT_TRUE(run(other_.take_over(kS3Life)));
   EXPECT_EQ(content(), "in time ");
   proxy_.set_script(nullptr);
   ASSERT_TRUE(place_.run_until([&] { return answer->has_value(); }));

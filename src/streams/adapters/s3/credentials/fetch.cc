@@ -26,8 +26,10 @@ core::Result<std::string> read_token(const std::string& path) {
               fmt::format("the token file {} is missing, empty, unreadable or too large", path));
 }
 
-core::Result<std::string> header_line(std::string_view name, std::string_view token) {
-  if (!core::has_controls(token)) return fmt::format("{}: {}", name, token);
+core::Result<void> add_token_header(CurlRequest& request, const char* name,
+                                    const std::string& token) {
+  request.headers.emplace_back(name, token);
+  if (!core::has_controls(token)) return {};
   return fail(Errc::unavailable, fmt::format("the {} value has a control character", name));
 }
 
@@ -49,19 +51,19 @@ struct Fetcher {
 
   Fetched operator()(const WebIdentity& source) const {
     TRY(const std::string token, read_token(source.token_file));
-    BlockingRequest request;
+    CurlRequest request;
     request.method = "POST";
     request.url = source.sts_url;
-    request.body = canonical_query({{"Action", "AssumeRoleWithWebIdentity"},
-                                    {"Version", "2011-06-15"},
-                                    {"RoleArn", source.role_arn},
-                                    {"RoleSessionName", source.session_name},
-                                    {"WebIdentityToken", token}});
+    request.headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
+    request.body.emplace_back(canonical_query({{"Action", "AssumeRoleWithWebIdentity"},
+                                               {"Version", "2011-06-15"},
+                                               {"RoleArn", source.role_arn},
+                                               {"RoleSessionName", source.session_name},
+                                               {"WebIdentityToken", token}}));
     request.timeout = kStsTimeout;
-    request.attempts = kServiceAttempts;
     request.may_use_proxy = true;
     request.ca_bundle = source.ca_bundle;
-    const auto response = send_blocking(request, cancel);
+    const auto response = send_credential_request(request, kServiceAttempts, cancel);
     if (response && response->status == 200) return parse_sts_credentials(response->body);
     // The message of an STS error is left out, because it may quote the token.
     const std::string reason = response ? fmt::format("HTTP status {} {}", response->status,
@@ -71,45 +73,46 @@ struct Fetcher {
   }
 
   Fetched operator()(const ContainerEndpoint& source) const {
-    BlockingRequest request;
+    CurlRequest request;
     request.url = source.url;
-    request.headers.emplace_back("Accept: application/json");
+    request.headers.emplace_back("Accept", "application/json");
     request.timeout = kContainerTimeout;
-    request.attempts = kServiceAttempts;
     request.ca_bundle = source.ca_bundle;
     std::string token = source.token;
     if (!source.token_file.empty()) {
       TRY(token, read_token(source.token_file));
     }
     if (!token.empty()) {
-      TRY(std::string line, header_line("Authorization", token));
-      request.headers.push_back(std::move(line));
+      TRY_VOID(add_token_header(request, "Authorization", token));
     }
-    TRY(const std::string body, body_of(request, "the request"));
+    TRY(const std::string body, body_of(request, kServiceAttempts, "the request"));
     return parse_role_credentials(body);
   }
 
   /// IMDSv2 only: without a session token, nothing else is requested.
   Fetched operator()(const InstanceMetadata& source) const {
-    BlockingRequest request;
+    CurlRequest request;
     request.timeout = source.timeout;
-    request.attempts = source.attempts;
     request.method = "PUT";
     request.url = source.url + "/latest/api/token";
-    request.headers = {"X-aws-ec2-metadata-token-ttl-seconds: 21600"};
-    TRY(const std::string token, body_of(request, "the request for an IMDSv2 token"));
-    TRY(const std::string line, header_line("X-aws-ec2-metadata-token", token));
+    request.headers.emplace_back("X-aws-ec2-metadata-token-ttl-seconds", "21600");
+    TRY(const std::string token,
+        body_of(request, source.attempts, "the request for an IMDSv2 token"));
+    request.headers.clear();
+    TRY_VOID(add_token_header(request, "X-aws-ec2-metadata-token", token));
     request.method = "GET";
     request.url = source.url + "/latest/meta-data/iam/security-credentials/";
-    request.headers = {line};
-    TRY(const std::string roles, body_of(request, "the request for the instance's IAM role"));
+    TRY(const std::string roles,
+        body_of(request, source.attempts, "the request for the instance's IAM role"));
     request.url += core::percent_encode(roles.substr(0, roles.find_first_of("\r\n")), "+=,@");
-    TRY(const std::string body, body_of(request, "the request for the role's credentials"));
+    TRY(const std::string body,
+        body_of(request, source.attempts, "the request for the role's credentials"));
     return parse_role_credentials(body);
   }
 
-  core::Result<std::string> body_of(const BlockingRequest& request, std::string_view step) const {
-    const auto response = send_blocking(request, cancel);
+  core::Result<std::string> body_of(const CurlRequest& request, int attempts,
+                                    std::string_view step) const {
+    const auto response = send_credential_request(request, attempts, cancel);
     if (!response) {
       return fail(Errc::unavailable, fmt::format("{} failed: {}", step, response.error().context));
     }

@@ -1,12 +1,11 @@
 #include "streams/adapters/s3/credentials/source.h"
 
 #include <arpa/inet.h>
-#include <curl/curl.h>
 #include <fmt/format.h>
 
-#include <memory>
 #include <optional>
 
+#include "base/adapters/curl/curl_client.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
 #include "streams/adapters/s3/place.h"
@@ -32,30 +31,8 @@ Choice not_configured() {
   return std::optional<CredentialSource>();
 }
 
-struct Origin {
-  std::string scheme;
-  std::string host;
-};
-
-/// Uses libcurl's parser, so that the host that is checked is the host that is contacted. Returns
-/// nothing unless the URL is HTTP or HTTPS and has no user name.
-std::optional<Origin> origin_of(const std::string& url) {
-  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
-  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) return {};
-  const auto part = [&parsed](CURLUPart which) -> std::optional<std::string> {
-    char* text = nullptr;
-    if (curl_url_get(parsed.get(), which, &text, 0) != CURLUE_OK) return {};
-    std::string value = core::lower_case(text);
-    curl_free(text);
-    return value;
-  };
-  Origin origin{part(CURLUPART_SCHEME).value_or(""), part(CURLUPART_HOST).value_or("")};
-  if (part(CURLUPART_USER) || (origin.scheme != "http" && origin.scheme != "https")) return {};
-  return origin;
-}
-
-core::Result<Origin> check_url(const std::string& url, std::string_view setting) {
-  if (const auto origin = origin_of(url)) return *origin;
+core::Result<CurlOrigin> check_url(const std::string& url, std::string_view setting) {
+  if (const auto origin = curl_origin(url)) return *origin;
   return fail(Errc::invalid,
               fmt::format("{} must be an http:// or https:// URL without a user name", setting));
 }
@@ -177,7 +154,7 @@ class Chain {
       source.url = fmt::format("http://{}{}", kEcsHost, relative);
     }
     if (source.url.empty()) return not_configured();
-    TRY(const Origin origin, check_url(source.url, "the container credentials URI"));
+    TRY(const CurlOrigin origin, check_url(source.url, "the container credentials URI"));
     if (origin.scheme == "https" || is_local_credential_host(origin.host)) return chosen(source);
     return fail(Errc::invalid,
                 fmt::format("AWS_CONTAINER_CREDENTIALS_FULL_URI has the host {}; use https://, a "
@@ -278,7 +255,7 @@ struct SourceName {
   }
   // The path of the URL is the secret that identifies an ECS task.
   std::string operator()(const ContainerEndpoint& source) const {
-    return "the container endpoint at " + origin_of(source.url).value_or(Origin()).host;
+    return "the container endpoint at " + curl_origin(source.url).value_or(CurlOrigin()).host;
   }
   std::string operator()(const InstanceMetadata& source) const {
     return "instance metadata at " + source.url;
