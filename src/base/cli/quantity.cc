@@ -10,6 +10,7 @@
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
 #include "base/core/encoding/size_unit.h"
+#include "base/core/url.h"
 
 namespace app {
 namespace {
@@ -23,19 +24,6 @@ core::Result<std::uint16_t> parse_port(std::string_view text) {
     return fail(Errc::invalid, "the port must be a number from 0 to 65535");
   }
   return static_cast<std::uint16_t>(*port);
-}
-
-/// Splits `host:port` and `[v6]:port`; the port is empty if there is none.
-std::pair<std::string_view, std::string_view> split_port(std::string_view text) {
-  if (text.starts_with('[')) {
-    const auto close = text.find(']');
-    if (close == std::string_view::npos) return {text, {}};
-    const auto rest = text.substr(close + 1);
-    return {text.substr(1, close - 1), rest.starts_with(':') ? rest.substr(1) : rest};
-  }
-  const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos) return {text, {}};
-  return {text.substr(0, colon), text.substr(colon + 1)};
 }
 
 std::string join_port(const std::string& host, std::uint16_t port) {
@@ -83,11 +71,11 @@ std::string HostPort::text() const {
 }
 
 core::Result<HostPort> parse_listener(std::string_view text) {
-  const auto [host, port_text] = split_port(text);
-  if (host.empty() || port_text.empty()) {
+  const auto [host, port_text] = core::split_address(text);
+  if (host.empty() || port_text.value_or("").empty()) {
     return fail(Errc::invalid, "must be ADDRESS:PORT such as 127.0.0.1:4437 or [::1]:4437");
   }
-  TRY(const auto port, parse_port(port_text));
+  TRY(const auto port, parse_port(port_text.value_or("")));
   boost::system::error_code error;
   boost::asio::ip::make_address(std::string(host), error);
   if (error && host != "localhost") {
@@ -105,13 +93,12 @@ std::string HttpUrl::text() const {
 
 core::Result<HttpUrl> parse_http_url(std::string_view text) {
   const auto rule = "must be a URL of the form http://HOST:PORT or https://HOST:PORT";
-  const std::string scheme = core::lower_case(text.substr(0, text.find("//")));
-  if (scheme != "http:" && scheme != "https:") return fail(Errc::invalid, rule);
-  text.remove_prefix(std::min(scheme.size() + 2, text.size()));
-  const auto slash = text.find('/');
-  std::string_view path = slash == std::string_view::npos ? "" : text.substr(slash);
+  const core::UrlParts parts = core::split_url(text);
+  const std::string scheme = core::lower_case(parts.scheme);
+  if (scheme != "http" && scheme != "https") return fail(Errc::invalid, rule);
+  std::string_view path = parts.path;
   while (path.ends_with('/')) path.remove_suffix(1);
-  const auto [host, port_text] = split_port(text.substr(0, slash));
+  const auto [host, port_text] = core::split_address(parts.address);
   const auto is_odd = [](unsigned char c) {
     return std::isspace(c) != 0 || std::iscntrl(c) != 0 || c == '?' || c == '#' || c == '@';
   };
@@ -119,10 +106,10 @@ core::Result<HttpUrl> parse_http_url(std::string_view text) {
     return fail(Errc::invalid, rule);
   }
   HttpUrl url{.host = std::string(host), .path = std::string(path)};
-  url.is_secure = scheme == "https:";
+  url.is_secure = scheme == "https";
   if (url.is_secure) url.port = 443;
-  if (!port_text.empty()) {
-    TRY(url.port, parse_port(port_text));
+  if (!port_text.value_or("").empty()) {
+    TRY(url.port, parse_port(port_text.value_or("")));
     if (url.port == 0) return fail(Errc::invalid, "the port must not be 0");
   }
   return url;

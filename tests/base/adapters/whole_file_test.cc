@@ -55,5 +55,11 @@ TEST(WholeFileTest, APipeIsReadToItsEnd) {
   EXPECT_EQ(got.value(), sent);
 }
 
+TEST(DiskErrorTest, OnlyAPermissionErrorIsAnAccessRefusal) {
+  EXPECT_EQ(disk_error("cannot open", "/x", EACCES).cause, core::Cause::access_refused);
+  EXPECT_EQ(disk_error("cannot open", "/x", EPERM).cause, core::Cause::access_refused);
+  EXPECT_EQ(disk_error("cannot open", "/x", ENOENT).cause, core::Cause::unspecified);
+}
+
 }  // namespace
 }  // namespace adapters

@@ -202,7 +202,8 @@ TEST(RegistryLoginTest, TheRegistryIsTheFirstPartThatLooksLikeAHost) {
 
 TEST(DockerErrorTest, KnownMessagesGetATypedCause) {
   const auto cause = [](const std::string& message) {
-    return adapters::docker::error_of({.status = 500, .body = R"({"message":")" + message + "\"}"})
+    return adapters::docker::error_of(
+               {.status = 500, .fields = {}, .body = R"({"message":")" + message + "\"}"})
         .cause;
   };
   EXPECT_EQ(cause("lchown /x: operation not permitted"), core::Cause::ownership_refused);

@@ -145,7 +145,7 @@ struct HttpServer::State {
         thread.io, [this, &listener, &thread, is_full, socket = std::move(socket)]() mutable {
           auto connection =
               std::make_shared<Connection>(std::move(socket), thread, listener, shared, is_full);
-          ports::spawn(thread.io, Connection::run(std::move(connection)));
+          ports::spawn(thread.io.get_executor(), Connection::run(std::move(connection)));
         });
   }
 };
@@ -231,7 +231,7 @@ core::Result<std::uint16_t> HttpServer::listen(const std::string& host, std::uin
   state_->listeners.push_back(std::move(listener));
   asio::post(io, [state = state_.get(), raw = listening.release()] {
     state->listening.emplace_back(raw);
-    ports::spawn(state->threads[0]->io, state->accept_loop(*raw));
+    ports::spawn(state->threads[0]->io.get_executor(), state->accept_loop(*raw));
   });
   return bound;
 }

@@ -27,7 +27,7 @@ std::string url_of(const std::string& url) {
 }
 
 /// As `ssh-keygen -l` prints it.
-std::string fingerprint_of(const git_cert_hostkey& key) {
+std::string host_key_fingerprint(const git_cert_hostkey& key) {
   const std::string_view hash(reinterpret_cast<const char*>(key.hash_sha256),
                               sizeof key.hash_sha256);
   std::string text = "SHA256:";
@@ -119,7 +119,7 @@ int GitRemote::on_certificate(git_cert* certificate, int is_valid, const char* h
 
 int GitRemote::check_host_key(const git_cert_hostkey& key, const std::string& host) {
   const std::string shown =
-      (key.type & GIT_CERT_SSH_SHA256) != 0 ? fingerprint_of(key) : std::string("unknown");
+      (key.type & GIT_CERT_SSH_SHA256) != 0 ? host_key_fingerprint(key) : std::string("unknown");
   if (lists(branch_.host_key, shown)) return 0;
   return refuse(GIT_ECERTIFICATE,
                 fmt::format("{} presented the SSH host key {}, but {} is expected; the key has "

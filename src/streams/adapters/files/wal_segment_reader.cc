@@ -139,8 +139,7 @@ core::Result<void> WalSegmentReader::move_window(std::uint64_t position, std::ui
 }
 
 /// The first record that starts at or after `from`, by either of its headers.
-core::Result<std::optional<WalSegmentReader::Hit>> WalSegmentReader::find_record(
-    std::uint64_t from) const {
+core::Result<std::optional<RecordHeader>> WalSegmentReader::find_record(std::uint64_t from) const {
   for (std::uint64_t at = from; at < size_;) {
     // What was only reserved is zeros; a file system that knows of it need not be asked for them.
     const off_t data = ::lseek(file_.fd(), static_cast<off_t>(at), SEEK_DATA);
@@ -152,15 +151,15 @@ core::Result<std::optional<WalSegmentReader::Hit>> WalSegmentReader::find_record
       const std::string_view block = chunk.view().substr(i, kWalBlock);
       if (is_zero(block)) continue;
       const auto first = decode_record_header(block, header_, HeaderCopy::first);
-      if (first && first->position == at + i) return Hit{*first, false};
+      if (first && first->position == at + i) return first;
       const auto last =
           decode_record_header(block.substr(kWalBlock - kRecordHeader), header_, HeaderCopy::last);
       if (!last || last->position < from) continue;
-      if (last->position + record_size(last->length) == at + i + kWalBlock) return Hit{*last, true};
+      if (last->position + record_size(last->length) == at + i + kWalBlock) return last;
     }
     at += chunk.size() / kWalBlock * kWalBlock;
   }
-  return std::optional<Hit>();
+  return std::optional<RecordHeader>();
 }
 
 core::Result<std::optional<std::uint64_t>> WalSegmentReader::first_sequence() {
@@ -169,8 +168,8 @@ core::Result<std::optional<std::uint64_t>> WalSegmentReader::first_sequence() {
   TRY(const auto hit, find_record(kWalBlock));
   if (!hit) return std::optional<std::uint64_t>();
   // One that is gone before it is still the first; see step_over_damage.
-  const bool is_second = hit->record.position != kWalBlock && hit->record.sequence > 0;
-  return std::optional(hit->record.sequence - (is_second ? 1 : 0));
+  const bool is_second = hit->position != kWalBlock && hit->sequence > 0;
+  return std::optional(hit->sequence - (is_second ? 1 : 0));
 }
 
 core::Result<std::optional<RecordHeader>> WalSegmentReader::header_at(std::uint64_t position) {
@@ -261,7 +260,7 @@ core::Result<std::optional<WalSegmentReader::Stop>> WalSegmentReader::step_over_
     const bool was_begun = is_zero(there.view().substr(0, kSector));
     return std::optional(!is_followed && was_begun ? Stop::torn : Stop::lost);
   }
-  const RecordHeader& next = hit->record;
+  const RecordHeader& next = *hit;
   if (next.position == position_ && (!expected_ || next.sequence == *expected_)) {
     return take(next, is_followed, found);
   }

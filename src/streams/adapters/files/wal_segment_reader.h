@@ -65,18 +65,13 @@ class WalSegmentReader {
 
   core::Result<void> check_header(const WalOwner& owner, std::uint64_t number) const;
 
-  struct Hit {
-    RecordHeader record;
-    bool is_by_last = false;  // The header at the record's start is damaged.
-  };
-
   /// Of the room for records alone; load_at: of the file.
   tl::unexpected<core::Error> without_header() const;
   tl::unexpected<core::Error> cut_short(std::uint64_t at) const;
   core::Result<core::Bytes> load(std::uint64_t position, std::uint64_t length) const;
   core::Result<core::Bytes> load_at(std::uint64_t position, std::uint64_t length) const;
   core::Result<void> move_window(std::uint64_t position, std::uint64_t needed);
-  core::Result<std::optional<Hit>> find_record(std::uint64_t from) const;
+  core::Result<std::optional<RecordHeader>> find_record(std::uint64_t from) const;
   core::Result<std::optional<RecordHeader>> header_at(std::uint64_t position);
   core::Result<std::optional<Stop>> step_over_damage(bool is_followed,
                                                      std::vector<ports::WalRecord>& found);

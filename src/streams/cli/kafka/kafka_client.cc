@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/cli/client/client_loop.h"
+#include "base/core/url.h"
 #include "base/permit/token.h"
 #include "streams/protocol/kafka/client/cluster.h"
 #include "streams/protocol/kafka/client/groups.h"
@@ -21,14 +22,11 @@ core::Result<HostPort> parse_server(std::string_view text) {
   const auto rule = [] {
     return core::fail(core::Errc::invalid, "must be HOST:PORT such as 127.0.0.1:9092");
   };
-  const std::size_t colon = text.rfind(':');
-  const bool has_port = colon != std::string_view::npos && !text.ends_with(']');
-  std::string_view host = text.substr(0, has_port ? colon : text.size());
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const auto [host, port_text] = core::split_address(text);
   if (host.empty() || host.find('/') != std::string_view::npos) return rule();
   HostPort server{std::string(host), kUsualPort};
-  if (has_port) {
-    const auto port = parse_count(text.substr(colon + 1));
+  if (port_text) {
+    const auto port = parse_count(*port_text);
     if (!port || *port == 0 || *port > 65535) return rule();
     server.port = static_cast<std::uint16_t>(*port);
   }

@@ -4,6 +4,8 @@
 #include <string>
 
 #include "base/adapters/tls/trust.h"
+#include "base/core/encoding/number.h"
+#include "base/core/url.h"
 #include "streams/cli/server/kafka/kafka_timeout_flags.h"
 #include "streams/protocol/http/target.h"
 
@@ -12,12 +14,9 @@ namespace {
 
 /// What stands before the last colon, and a port behind it.
 bool is_host_and_port(const std::string& text) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string::npos || colon == 0 || text.size() - colon > 6) return false;
-  const std::string port = text.substr(colon + 1);
-  return !port.empty() &&
-         std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; }) &&
-         std::stoul(port) > 0 && std::stoul(port) <= 65'535;
+  const core::AddressParts parts = core::split_address(text);
+  return !parts.host.empty() && core::parse_number<std::uint16_t>(parts.port.value_or("")) > 0 &&
+         text.ends_with(":" + std::string(parts.port.value_or("")));
 }
 
 core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
