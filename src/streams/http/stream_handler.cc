@@ -337,7 +337,7 @@ RouteSection<ServeThread> stream_section() {
         closed:bool, ttl?:int, expires_at?:str, path?:str}], next_start_after?:str})"}},
     {http::kAnyMethod, durable::kStreamRoot, Grant(see), http::kNoBody, refuse_method},
     {http::kPut, kStream, Grant(manage), http::kListenerLimit, named<create_stream>,
-     "Creates a stream, with the body as its first content. A fork also needs `read` on its source.",
+     "Creates a stream, with the body as its first content. A fork needs `read` on its source.",
      {.headers = R"({Stream-TTL?:uint, Stream-Expires-At?:str, Stream-Closed?:str,
         Stream-Forked-From?:str, Stream-Fork-Offset?:str, Stream-Fork-Sub-Offset?:uint})",
       .request = "@*/*", .statuses = "200 201 409 410 415"}},
