@@ -1,7 +1,10 @@
 #include <gtest/gtest.h>
 
 #include "streams/kafka/api/special_rules.h"
+#include "streams/protocol/kafka/groups/group_members.h"
+#include "streams/protocol/kafka/list_offsets.h"
 #include "streams/protocol/kafka/sasl.h"
+#include "streams/protocol/kafka/topics.h"
 #include "streams/protocol/kafka/transactions/transaction_admin.h"
 
 namespace drivers {

@@ -71,7 +71,7 @@ class GroupRun {
   };
 
   bool has_progressed() const {
-    return std::all_of(groups_.begin(), groups_.janitor.end(), [](const Group& group) {
+    return std::all_of(groups_.begin(), groups_.end(), [](const Group& group) {
       return std::all_of(group.partitions.begin(), group.partitions.end(),
                          [](const Partition& one) { return one.committed > one.at_recovery; });
     });
