@@ -6,6 +6,7 @@
 
 #include "base/cli/client/admin_table.h"
 #include "base/cli/printable.h"
+#include "base/core/encoding/size_unit.h"
 
 namespace app {
 namespace {
@@ -35,9 +36,7 @@ std::string indented_output(std::string_view output) {
 
 ApiJson size_cell(const ApiJson& bytes) {
   if (!bytes.is_number()) return nullptr;
-  const double mebibytes = bytes.get<double>() / (1 << 20);
-  if (mebibytes < 1024) return fmt::format("{:.1f}MiB", mebibytes);
-  return fmt::format("{:.1f}GiB", mebibytes / 1024);
+  return core::size_text(bytes.get<std::uint64_t>(), core::SizeStyle::column);
 }
 
 std::string stack_stats_table(const ApiJson& response) {

@@ -19,13 +19,13 @@ using State = drivers::WalLook::State;
 constexpr std::string_view kSegments = "file://";
 constexpr std::string_view kChainDirectory = "chain+file://";
 
-struct Opened {
+struct InspectedWals {
   std::unique_ptr<ports::ObjectStore> objects;  // Of `wals`, if they are chains.
   std::unique_ptr<ports::WalStore> wals;
 };
 
-core::Result<Opened> open_as_found(const std::string& url, ports::Timers& timers) {
-  Opened opened;
+core::Result<InspectedWals> open_as_found(const std::string& url, ports::Timers& timers) {
+  InspectedWals opened;
   const core::Random random(0);  // Nothing is drawn by who only reads.
   if (url.starts_with(kSegments)) {
     adapters::FileWalOptions options;

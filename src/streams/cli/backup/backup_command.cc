@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/cli/client/admin_call.h"
+#include "base/core/encoding/size_unit.h"
 #include "base/ports/concurrency.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"
@@ -29,8 +30,8 @@ int print_written_backup(const RepositoryCall& call, const drivers::WrittenBacku
       "backup {} is {}: {} streams, {} in {}\n"
       "copied {} of {} data objects ({}); the repository already had {}\n",
       backup.id, backup.is_partial ? "partial" : "complete", backup.streams,
-      binary_size_text(backup.bytes), call.location, written.copied_objects, written.objects,
-      binary_size_text(written.copied_bytes), written.reused_objects);
+      core::size_text(backup.bytes), call.location, written.copied_objects, written.objects,
+      core::size_text(written.copied_bytes), written.reused_objects);
   const int status = call.print(json, text + repository_problems_text(written.damaged) +
                                           missing_records_text("missing", written.missing));
   if (!backup.is_partial) return status;

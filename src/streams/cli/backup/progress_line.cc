@@ -7,6 +7,7 @@
 
 #include "base/cli/tell.h"
 #include "base/core/encoding/duration.h"
+#include "base/core/encoding/size_unit.h"
 
 namespace app {
 namespace {
@@ -19,15 +20,6 @@ bool is_stderr_a_terminal() {
 }
 
 }  // namespace
-
-std::string binary_size_text(std::uint64_t bytes) {
-  if (bytes < 1024) return fmt::format("{} B", bytes);
-  constexpr std::array<const char*, 5> kUnits{"KiB", "MiB", "GiB", "TiB", "PiB"};
-  double value = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; value >= 1024 && unit + 1 < kUnits.size(); ++unit) value /= 1024;
-  return fmt::format("{:.1f} {}", value, kUnits[unit]);
-}
 
 void ProgressLine::clear() {
   if (is_stderr_a_terminal()) tell_raw("\r\033[K");
@@ -46,7 +38,7 @@ void ProgressLine::operator()(const drivers::TransferProgress& progress) {
   shown_ = now;
   std::string line =
       fmt::format("{} {} of {} objects, {} of {}", verb_, progress.objects_done, progress.objects,
-                  binary_size_text(progress.bytes_done), binary_size_text(progress.bytes));
+                  core::size_text(progress.bytes_done), core::size_text(progress.bytes));
   if (progress.bytes_done > 0 && !is_last) {
     const double elapsed_ms = std::chrono::duration<double, std::milli>(now - began_).count();
     const double left_ms = elapsed_ms * static_cast<double>(progress.bytes - progress.bytes_done) /

@@ -9,9 +9,6 @@
 
 namespace app {
 
-/// `512 B`, `1.5 MiB`
-std::string binary_size_text(std::uint64_t bytes);
-
 /// Shows a transfer's progress on stderr: on a terminal in one line that is redrawn, and otherwise
 /// in one line every few seconds.
 class ProgressLine {

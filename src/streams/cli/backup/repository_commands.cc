@@ -5,6 +5,7 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/core/encoding/duration.h"
+#include "base/core/encoding/size_unit.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
@@ -32,7 +33,7 @@ int print_backup_catalog(const stream::BackupCatalog& catalog, const RepositoryC
     json[list].push_back(backup_json(backup));
     Json row = backup_json(backup);
     row["state"] = state;
-    row["size"] = binary_size_text(backup.bytes);
+    row["size"] = core::size_text(backup.bytes);
     rows.push_back(std::move(row));
   };
   for (const auto& backup : catalog.backups) {
@@ -59,7 +60,7 @@ std::string recorded_backups_text(Json body) {
   if (body["age_ms"].is_number_unsigned() && body["completed"].is_array()) {
     for (Json& row : body["completed"]) {
       if (!row.is_object() || !row["bytes"].is_number_unsigned()) continue;
-      row["size"] = binary_size_text(row["bytes"].get<std::uint64_t>());
+      row["size"] = core::size_text(row["bytes"].get<std::uint64_t>());
     }
     text = table_of(body["completed"], {"id", "streams", "size", "location"}) +
            fmt::format("the newest backup is {} old\n",
@@ -103,7 +104,7 @@ int print_verification(const drivers::BackupVerification& result, const Reposito
     text += fmt::format("backup {} cannot be restored\n", id);
   }
   text += fmt::format("checked {} data objects ({}); problems: {}\n", result.objects,
-                      binary_size_text(result.bytes), result.problems.size());
+                      core::size_text(result.bytes), result.problems.size());
   const int status = call.print(json, text);
   return is_good ? status : kFailed;
 }
@@ -178,7 +179,7 @@ int print_prune_result(const drivers::PruneResult& result, bool is_dry_run,
     text += fmt::format("{} unfinished backup {}\n", verb, id);
   }
   text += fmt::format("{} {} data objects ({}); backups kept: {}\n", verb, result.objects,
-                      binary_size_text(result.bytes), result.kept);
+                      core::size_text(result.bytes), result.kept);
   return call.print(json, text);
 }
 

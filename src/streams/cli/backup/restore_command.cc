@@ -8,6 +8,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/core/encoding/size_unit.h"
 #include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
@@ -123,7 +124,7 @@ int print_restore_result(const RepositoryCall& call, const RestoreOptions& optio
                                        {"missing", missing_records_json(missing)}};
   std::string text = fmt::format(
       "restored backup {}: {} streams, {}, as of {}\nthe new cluster's identity is {}\n", backup.id,
-      backup.streams, binary_size_text(backup.bytes), stream::utc_text(backup.began_ms),
+      backup.streams, core::size_text(backup.bytes), stream::utc_text(backup.began_ms),
       core::text_of(result.cluster));
   text += missing_records_text("lost", missing);
   if (destination.meta.postgres) {

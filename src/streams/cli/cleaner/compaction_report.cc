@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/cli/client/admin_table.h"
+#include "base/core/encoding/size_unit.h"
 #include "streams/cli/backup/progress_line.h"
 
 namespace app {
@@ -151,8 +152,8 @@ std::string compaction_text(const std::vector<TopicCompaction>& topics) {
                       {"compaction", partition_state(status, one)},
                       {"compacted_to", one.compacted},
                       {"end", one.end},
-                      {"stored", binary_size_text(one.stored_bytes)},
-                      {"backlog", binary_size_text(one.backlog_bytes)}});
+                      {"stored", core::size_text(one.stored_bytes)},
+                      {"backlog", core::size_text(one.backlog_bytes)}});
       if (one.error.empty()) continue;
       problems += fmt::format("{}: partition {} failed: {}\n", status.topic, index, one.error);
     }
@@ -165,12 +166,12 @@ std::string compaction_text(const std::vector<TopicCompaction>& topics) {
 
 std::string compaction_text(const CompactionRun& run) {
   const std::string& topic = run.before.topic;
-  const std::string before = binary_size_text(stored_bytes_of(run.before));
+  const std::string before = core::size_text(stored_bytes_of(run.before));
   if (run.result == "failed") return "";
   if (run.result == "skipped") return fmt::format("{}: skipped: {}\n", topic, run.error);
   if (!run.after) return fmt::format("{}: compaction requested; {} stored\n", topic, before);
   std::string text = fmt::format("{}: compacted from {} to {}\n", topic, before,
-                                 binary_size_text(stored_bytes_of(*run.after)));
+                                 core::size_text(stored_bytes_of(*run.after)));
   for (const std::string& note : uncompacted_notes(run.before, *run.after)) {
     text += fmt::format("  {}\n", note);
   }

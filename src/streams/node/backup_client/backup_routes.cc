@@ -18,14 +18,15 @@ constexpr core::Time kMaxBackupPollPause = std::chrono::seconds(5);
 
 core::Error backup_route_error(const AdminClient& client, core::Error error) {
   // Nodes of earlier releases return 410 for this reason too.
-  if (error.context.ends_with(stream::kBackupSuperseded)) {
+  if (stream::decode_backup_failure(error.context) == stream::BackupFailure::superseded) {
     return {
         Errc::conflict,
         fmt::format("this backup has stopped because {}; the newer one reuses the copied objects",
                     stream::kBackupSuperseded)};
   }
   if (error.status == 404) return client.unsupported(error.problem()).value();
-  const bool is_refusal = error.status != 503 && error.status != 429 && error.code != Errc::fenced && error.code != Errc::corrupt;
+  const bool is_refusal = error.status != 503 && error.status != 429 &&
+                          error.code != Errc::fenced && error.code != Errc::corrupt;
   if (!is_refusal) return error;
   return {Errc::conflict, fmt::format("the node returned {}: {}", error.status, error.context)};
 }
