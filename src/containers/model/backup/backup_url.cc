@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/core/url.h"
+
 namespace container {
 namespace {
 
@@ -18,18 +20,13 @@ bool has_controls(std::string_view text) {
                      [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == '\x7f'; });
 }
 
-/// `rest`: what follows scheme://.
-core::Result<RemoteKind> check_authority(std::string_view rest, RemoteKind kind) {
-  const std::string_view authority = rest.substr(0, rest.find('/'));
-  const std::size_t at = authority.rfind('@');
-  const std::string_view user = at == std::string_view::npos ? "" : authority.substr(0, at);
-  if (user.find(':') != std::string_view::npos) {
+core::Result<RemoteKind> check_authority(const core::UrlParts& url, RemoteKind kind) {
+  if (url.user && url.user->find(':') != std::string_view::npos) {
     return fail(Errc::invalid,
                 "the URL must not contain a password, because the backup status shows the URL; "
                 "pass the password separately (--password-file)");
   }
-  const std::string_view host = at == std::string_view::npos ? authority : authority.substr(at + 1);
-  if (host.empty() || authority.size() == rest.size()) {
+  if (url.address.empty() || url.path.empty()) {
     return fail(Errc::invalid, "the URL must have a host and a path");
   }
   return kind;
@@ -49,16 +46,15 @@ bool is_good_part(std::string_view part) {
 }  // namespace
 
 core::Result<RemoteKind> check_backup_url(std::string_view url) {
-  constexpr std::string_view kSsh = "ssh://";
-  constexpr std::string_view kHttps = "https://";
   if (has_controls(url) || url.size() > kLongestUrl) {
     return fail(
         Errc::invalid,
         fmt::format("the URL must not contain spaces or be longer than {} bytes", kLongestUrl));
   }
   if (url.starts_with('/')) return RemoteKind::path;
-  if (url.starts_with(kSsh)) return check_authority(url.substr(kSsh.size()), RemoteKind::ssh);
-  if (url.starts_with(kHttps)) return check_authority(url.substr(kHttps.size()), RemoteKind::https);
+  const core::UrlParts parts = core::split_url(url);
+  if (parts.scheme == "ssh") return check_authority(parts, RemoteKind::ssh);
+  if (parts.scheme == "https") return check_authority(parts, RemoteKind::https);
   // git@host:path
   const std::size_t colon = url.find(':');
   const bool has_host = colon != std::string_view::npos && colon > 0 && colon + 1 < url.size() &&

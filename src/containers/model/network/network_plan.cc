@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/core/url.h"
 #include "containers/model/network/backends.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/network/network_settings.h"
@@ -121,9 +122,7 @@ std::vector<Ipv4> routed_addresses(const NetworkPlan& plan) {
 }
 
 std::string host_of_address(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
-  return has_brackets ? host.substr(1, host.size() - 2) : host;
+  return std::string(core::split_address(address).host);
 }
 
 }  // namespace container
