@@ -14,7 +14,6 @@ namespace sim {
 
 using container::Ipv4;
 using container::ipv4_text;
-using container::State;
 
 namespace {
 
@@ -68,7 +67,7 @@ std::string find_two_holders(const Tenures& tenures) {
 }
 
 /// Deliberately does not use NetworkHealth, which is under test.
-bool must_be_fenced(const State& view, ContainerHost& host) {
+bool must_be_fenced(const container::State& view, ContainerHost& host) {
   const auto row = view.nodes.find(host.id());
   if (row == view.nodes.end()) return true;
   if (!row->second.is_reachable) return !view.network.stopping.contains(host.id());
@@ -169,7 +168,8 @@ void NetworkJudge::look_at_view(const container::StatePtr& view) {
   }
 }
 
-void NetworkJudge::check_virtual_ips(const State& before, const State& after) {
+void NetworkJudge::check_virtual_ips(const container::State& before,
+                                     const container::State& after) {
   const auto is_new_deploy = [&before](const container::EventRow& event) {
     return event.index > before.applied && event.what.starts_with("stack-");
   };
