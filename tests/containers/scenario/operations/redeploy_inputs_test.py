@@ -233,3 +233,15 @@ def test_the_time_for_variables_is_linear(tmp_path):
         return used
     (tmp_path / "compose.yaml").write_text(many_services(1))
     assert seconds(50_000) < 20 * seconds(5_000) + 0.5
+
+
+def test_a_deploy_returns_diagnostics_and_records_an_event_with_fields(project):
+    refused = requests.put(project.node.url + project.path, json={"compose": "services:\n  db: {image: x, prots: []}"},
+                           timeout=PATIENCE_SEC)
+    assert refused.status_code == 400
+    [error] = refused.json()["diagnostics"]
+    assert (error["severity"], error["line"], error["formatted"]) == ("error", 2, refused.json()["message"])
+    deployed = project.node.put(project.path, {"compose": compose({"version": "3"})})
+    assert [one["formatted"] in deployed["warnings"] for one in deployed["diagnostics"] if one["path"] == "version"] == [True]
+    events = project.node.get("/v1/events")["events"]
+    assert {"stack": project.name} in [event["fields"] for event in events if event["what"] == "stack-deployed"]
