@@ -1,10 +1,7 @@
-"""A cluster goes from an earlier release to this build and back, node by node, under load.
+"""A cluster goes from release 0.2 to this build and back, node by node, under load.
 
-CLOUDULER_EARLIER_BINARY names the earlier release's program. It has another raft library, so both log formats and both sides
-of every message are exercised."""
+That release has another raft library, so both log formats and both sides of every message are exercised."""
 import base64
-import os
-import pathlib
 import threading
 
 import pytest
@@ -14,11 +11,16 @@ from conftest import BINARY, wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster
 from docker_host import docker_network  # noqa: F401 (a fixture)
 from network_lab import NetworkCluster, fetch, web
+from released_binaries import may_build_a_release, releases
 
-EARLIER = os.environ.get("CLOUDULER_EARLIER_BINARY")
 PATIENT = {"node_timeout": "10m", "fence_timeout": "5m"}
 # A member that lacks two snapshot intervals of 1,024 entries gets a snapshot instead of entries.
 BEYOND_THE_LOG = 2_300
+
+
+@pytest.fixture
+def earlier():
+    return releases.binary_of(releases.find_release("0.2.0"))
 
 
 class ApiWriter(threading.Thread):
@@ -76,9 +78,9 @@ def replace_programs(cluster, writer, binary):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not EARLIER, reason="set CLOUDULER_EARLIER_BINARY to the program of an earlier release")
-def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_network, tmp_path, request):  # Q18
-    cluster = ContainerCluster(docker_network, tmp_path / "shared", settings=PATIENT, binary=pathlib.Path(EARLIER))
+@may_build_a_release
+def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(earlier, docker_network, tmp_path, request):  # Q18
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", settings=PATIENT, binary=earlier)
     request.node.nodes = nodes = list(cluster.nodes.values())
     cluster.deploy_writer("steady")
     cluster.wait_at_rest()
@@ -87,7 +89,7 @@ def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_netw
     writer.start()
     try:
         writer.wait_for_writes(1_100)  # Each node has a snapshot in the earlier library's format.
-        for binary in BINARY, pathlib.Path(EARLIER), BINARY:
+        for binary in BINARY, earlier, BINARY:
             replace_programs(cluster, writer, binary)
     finally:
         writer.is_stopping = True
@@ -102,9 +104,9 @@ def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(docker_netw
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not EARLIER, reason="set CLOUDULER_EARLIER_BINARY to the program of an earlier release")
-def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_stack_is_deployed(docker_network, tmp_path, request):
-    cluster = NetworkCluster(docker_network, tmp_path / "shared", "ab", settings=PATIENT, binary=pathlib.Path(EARLIER))
+@may_build_a_release
+def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_stack_is_deployed(earlier, docker_network, tmp_path, request):
+    cluster = NetworkCluster(docker_network, tmp_path / "shared", "ab", settings=PATIENT, binary=earlier)
     request.node.nodes = a, b = list(cluster.nodes.values())
     shop = {"proxy": web(ports=["8080:80"]), "db": web()}
     cluster.up("shop", shop)

@@ -4,8 +4,9 @@ import subprocess
 
 from cluster import cluster  # noqa: F401
 from conftest import wait_for
+from released_binaries import releases
 
-NEXT = 12
+NEXT = releases.CURRENT.stream_levels[1] + 1
 
 
 def finalize(node):
