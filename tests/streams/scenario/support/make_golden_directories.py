@@ -1,7 +1,7 @@
 """Writes the golden data directories of a release with that release's binary.
 
     PYTHONPATH=tests CLOUDULER_BINARY=/path/to/binary \\
-        .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b
+        .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b|004ce64
 
 The expected responses are those of the same binary after a restart on a copy of the directory.
 """
@@ -20,6 +20,8 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from conftest import Node, free_port, wait_for
 from golden_directories import FOLDER, respond, send, unpack
+from kafka_group_configs_test import SESSION, configure
+from topic_contents import compact_now
 
 TEXT, JSON = {"Content-Type": "text/plain"}, {"Content-Type": "application/json"}
 CLOSE = {"Stream-Closed": "true"}
@@ -264,6 +266,41 @@ def make_a12c56b(work):
         del clients
 
 
+def levels_8_to_10(history, servers):
+    """Adds segment objects, a compacted topic, a group configuration, a token, balancing and snapshots."""
+    node = history.node.restart(wal_segment_bytes="1MiB", upload_bytes="1MiB", snapshot_entries=20, sweep_interval_sec=0.05)
+    history.do("PUT", "large", TEXT)
+    for number in range(30):
+        history.do("POST", "large", TEXT, f"{number:04}," * 20_000)
+    history.offsets["large"] = history.offsets["large"][::10]
+    wait_for("a segment object", lambda: node.metric("clouduler_upload_linked_bytes_total"))
+    node.cli("topic", "create", "prices", "--config", "cleanup.policy=compact", "--kafka-endpoint", servers)
+    producer = Producer({"bootstrap.servers": servers})
+    for number in range(30):
+        producer.produce("prices", f"price {number}", f"key {number % 3}")
+    assert producer.flush(30) == 0
+    compact_now(node, "prices")
+    configure(AdminClient({"bootstrap.servers": servers}), "consumer", {SESSION: "55000"})
+    node.env["CLOUDULER_ADMIN_ENDPOINT"] = node.admin_url
+    (node.dir / "data/token").write_bytes(node.cli("token", "create", "ops", "--grant", "viewer"))
+    node.cli("admin", "rebalance", "--auto", "on")
+    node.cli("admin", "transfer", "orders", "--to-node", 1)
+    node.restart(**KEEP_IN_WAL)
+
+
+def make_004ce64(work):
+    """The directories also contain an access token and a backup repository."""
+    for name, end in (("stopped", Node.terminate), ("killed", Node.kill9)):
+        servers = f"127.0.0.1:{free_port()}"
+        history = small_history(Node(work / name, no_kafka=None, kafka_listen=servers))
+        levels_8_to_10(history, servers)
+        history.node.cli("admin", "backup", "--to", "data/backup")
+        every_feature(history, "after-backup")
+        clients = kafka_history(servers)
+        save(f"004ce64-{name}", history, {}, end)
+        del clients
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
-        {"61fb52e": make_61fb52e, "a12c56b": make_a12c56b}[sys.argv[1]](pathlib.Path(folder))
+        {"61fb52e": make_61fb52e, "a12c56b": make_a12c56b, "004ce64": make_004ce64}[sys.argv[1]](pathlib.Path(folder))
