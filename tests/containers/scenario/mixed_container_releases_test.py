@@ -1,0 +1,171 @@
+"""A container cluster runs the previous release and this build together."""
+import itertools
+import json
+
+import pytest
+import requests
+
+from conftest import BINARY, wait_for
+from container_golden import content
+from docker_host import docker_network  # noqa: F401
+from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, NetworkCluster, web
+from released_binaries import may_build_a_release, previous_binary, releases  # noqa: F401
+
+pytestmark = may_build_a_release
+OLD_LEVEL, NEW_LEVEL = releases.PREVIOUS.container_levels[1], releases.CURRENT.container_levels[1]
+NO_FAILOVER = SETTINGS | {"node_timeout": "10m", "fence_timeout": "5m"}
+# One instance on each node.
+SHOP = json.dumps({
+    "services": {"web": web(replicas=None, command=["sh", "-c", "echo started $$HOSTNAME; " + WEB_COMMAND], ports=["8080:80"],
+                            healthcheck=HEALTHCHECK | {"interval": "3s", "retries": 10}, environment={"MODE": "live"},
+                            secrets=["password"], volumes=["data:/data"])},
+    "secrets": {"password": {"external": True}}, "volumes": {"data": {}}})
+
+
+class MixedCluster(NetworkCluster):
+    """Three nodes that start with the previous release."""
+
+    def __init__(self, network, shared, previous_binary):
+        super().__init__(network, shared, settings=NO_FAILOVER, binary=previous_binary)
+        self.acknowledged = []
+
+    def install(self, binary, *nodes):
+        for node in nodes:
+            assert node.terminate() == 0
+            node.binary = binary
+            node.start()
+            self.wait_healthy()
+            self.check_writes()
+
+    def check_writes(self):
+        """Writes through every running node. Each of them must then have all acknowledged writes."""
+        running = [node for node in self.nodes.values() if node.daemon]
+        for node in running:
+            path = f"/v1/configs/c{len(self.acknowledged)}"
+            # 409 means that an earlier attempt with an unknown outcome took effect.
+            wait_for(f"a write through {node.name}", lambda node=node, path=path:
+                     requests.post(node.url + path, json=content(path), timeout=60).status_code in (200, 409))
+            self.acknowledged.append(path)
+        for node in running:
+            wait_for(f"{node.name} to catch up", lambda node=node: len(node.get("/v1/configs")["configs"]) == len(self.acknowledged))
+            assert all(node.get(path)["base64"] == content(path)["base64"] for path in self.acknowledged)
+
+    def processes(self):
+        """The result changes when a container is recreated or restarted."""
+        return [node.host.docker("inspect", "-f", "{{.Id}} {{.State.StartedAt}}", *sorted(node.containers()))
+                for node in self.nodes.values()]
+
+    def levels(self):
+        return {node.get("/v1/cluster")["format_level"] for node in self.nodes.values()}
+
+
+@pytest.fixture
+def mixed(previous_binary, docker_network, tmp_path, request):
+    cluster = MixedCluster(docker_network, tmp_path / "shared", previous_binary)
+    request.node.nodes = list(cluster.nodes.values())
+    return cluster
+
+
+def check_operations(cluster, client, entry, target):
+    """The command line `client` reaches the container on the node `target` through the node `entry`."""
+    def cli(group, command, *words, **options):
+        return entry.host.run(client, group, command, "--api", entry.url, *words, timeout=90, **options)
+
+    [id] = [one["id"] for one in cluster.instances("shop") if one["node"] == target.name]
+    hostname = cluster.container(id).hostname
+    assert f"started {hostname}\n" in requests.get(f"{entry.url}/v1/instances/{id}/logs?lines=10", timeout=60).text
+    for group, name in (("instance", id), ("service", "shop.web"), ("stack", "shop")):
+        assert f"started {hostname}\n" in cli(group, "logs", name)
+    with requests.get(f"{entry.url}/v1/instances/{id}/logs?follow=1&tail=1", stream=True, timeout=60) as followed:
+        lines = (json.loads(line)["text"] for line in followed.iter_lines() if line)
+        next(lines)
+        script = "echo followed >/proc/1/fd/1; echo $HOSTNAME $MODE $(cat /run/secrets/password -)"
+        assert cli("instance", "exec", "-i", id, "--", "sh", "-c", script, input=" stdin") == f"{hostname} live hunter2 stdin\n"
+        assert next(lines) == "followed"
+    assert entry.get(f"/v1/instances/{id}/health")["status"] == "healthy"
+    # CPU and memory are null on hosts without those cgroup controllers. `restarts` is null if the node does not respond.
+    stats = json.loads(cli("stack", "stats", "shop", "--json"))
+    assert [row["restarts"] for row in stats["instances"]] == [0, 0, 0], stats
+    assert target.name in [row["name"] for row in entry.get("/v1/stats")["nodes"] if row["containers"]]
+    assert target.name in [row["node"] for row in entry.get("/v1/volumes")["volumes"]]
+
+
+def check_events(cluster):
+    """All nodes report the same events, although a newer release may add fields."""
+    def events_of(node):
+        return [(one["index"], one["at"], one["what"], one["text"]) for one in node.get("/v1/events?limit=1000")["events"]]
+    expected = events_of(cluster.first)
+    assert expected
+    for node in cluster.nodes.values():
+        wait_for(f"{node.name} to catch up", lambda node=node: events_of(node)[-1][0] >= expected[-1][0])
+        assert events_of(node)[:len(expected)] == expected
+
+
+def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_binary):
+    a, b, c = mixed.nodes.values()
+    a.post("/v1/secrets/password", content("hunter2"))
+    version = mixed.deploy("shop", SHOP)["version"]
+    wait_for("an instance on each node", lambda: len(mixed.instances("shop")) == 3)
+    mixed.wait_stack("shop")
+
+    processes = mixed.processes()
+    mixed.install(BINARY, a)
+    for client, (entry, target) in itertools.product((previous_binary, BINARY), ((a, b), (b, a))):
+        check_operations(mixed, client, entry, target)
+    for one, other in itertools.permutations(mixed.containers("shop"), 2):
+        assert one.get(other.addresses["shop_default"], 30) == other.hostname
+    assert [mixed.deploy("shop", SHOP, at=node)["version"] for node in (a, b)] == [version] * 2
+    if NEW_LEVEL > OLD_LEVEL:
+        a.post("/v1/cluster/finalize-upgrade", {}, status=409)
+    b.post("/v1/cluster/finalize-upgrade", {})  # An old node knows no higher level.
+    check_events(mixed)
+
+    mixed.install(BINARY, b, c)
+    assert mixed.processes() == processes
+    mixed.up("late", {"web": web(on="a", environment={"MODE": "late"})})  # The old release must adopt this build's container.
+    processes = mixed.processes()
+    mixed.install(previous_binary, a, b, c)
+    mixed.wait_at_rest()
+    assert (mixed.levels(), mixed.processes()) == ({OLD_LEVEL}, processes)
+
+    mixed.install(BINARY, a, b, c)
+    a.run("node", "finalize-upgrade", "--api", a.url)
+    mixed.check_writes()
+    assert mixed.levels() == {NEW_LEVEL}
+    assert mixed.deploy("shop", SHOP)["version"] == version
+    check_operations(mixed, BINARY, a, b)
+    assert mixed.processes() == processes
+    if NEW_LEVEL > OLD_LEVEL:
+        assert c.terminate() == 0
+        c.binary = previous_binary
+        assert c.start().daemon.wait(90) != 0
+        assert "newer" in c.output()[-2000:]
+
+
+def test_each_release_takes_over_a_writer_from_the_other(mixed):
+    a, b, c = mixed.nodes.values()
+    mixed.install(BINARY, a)
+    id = mixed.deploy_writer_on(a, "steady")
+
+    def fail_over(victim):
+        """Both survivors run the other release, so that release leads the failover and starts the writer."""
+        survivors = {node.name: node for node in (a, b, c) if node is not victim}
+        watcher, copies = next(iter(survivors.values())), mixed.check_one_writer("steady")
+        watcher.put("/v1/settings/failover", SETTINGS)
+        mixed.check_writes()
+        victim.power_off()
+        successor = survivors[mixed.wait_running(id, on=survivors, at=watcher)]
+        wait_for("the new copy to write", lambda: mixed.check_one_writer("steady") > copies)
+        mixed.check_writes()
+        watcher.put("/v1/settings/failover", NO_FAILOVER)
+        victim.power_on()
+        mixed.wait_healthy()
+        mixed.check_writes()
+        check_events(mixed)
+        return successor
+
+    old = fail_over(a)
+    mixed.install(BINARY, c if old is b else b)
+    fail_over(old)
+    mixed.wait_at_rest()
+    assert mixed.check_one_writer("steady") >= 3
