@@ -24,24 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 namespace yaml = container::compose;
 
-/// The file while it is read: what it says, as text.
-struct Written {
-  std::string name;
-  HostPort address{"127.0.0.1", 8421};
-  std::string data_dir = "data";
-  std::optional<container::NodeRole> role;
-  container::Texts labels;
-  HostPort api_listen{"127.0.0.1", 8420};
-  std::string api_certificate;
-  std::string api_key;
-  LoopbackAccess loopback = LoopbackAccess::open;
-  std::string docker_socket = "/var/run/docker.sock";
-  std::string watchdog;
-  std::map<std::string, DriveConfig> drives;
-  container::CleanupPolicy image_cleanup;
-};
-
-void read_name(const yaml::Place& place, Written& into) {
+void read_name(const yaml::Place& place, NodeConfig& into) {
   into.name = yaml::read_text_or_number(place);
   if (!container::is_node_name(into.name)) {
     place.refuse(yaml::shown(into.name) +
@@ -89,7 +72,7 @@ HostPort read_address(const yaml::Place& place, std::string_view example, bool a
   return {};
 }
 
-void read_node_address(const yaml::Place& place, Written& into) {
+void read_node_address(const yaml::Place& place, NodeConfig& into) {
   into.address = read_address(place, "10.0.0.1:8421", true);
   if (into.address.port == 0) {
     place.refuse("the port must not be 0, because other nodes need a fixed port to connect to");
@@ -101,12 +84,12 @@ void read_node_address(const yaml::Place& place, Written& into) {
   }
 }
 
-void read_node_labels(const yaml::Place& place, Written& into) {
+void read_node_labels(const yaml::Place& place, NodeConfig& into) {
   into.labels = yaml::read_labels(place);
   for (const auto& [name, value] : into.labels) check_no_variable(place, value);
 }
 
-void read_role(const yaml::Place& place, Written& into) {
+void read_role(const yaml::Place& place, NodeConfig& into) {
   const std::string text = yaml::read_text(place);
   into.role = container::parse_node_role(text);
   if (!into.role) place.refuse(yaml::shown(text) + " must be voter or learner");
@@ -123,15 +106,16 @@ std::string read_path(const yaml::Place& place) {
   return path;
 }
 
-constexpr yaml::Key<Written> kNodeKeys[] = {
+constexpr yaml::Key<NodeConfig> kNodeKeys[] = {
     {"name", read_name},
     {"address", read_node_address},
-    {"data_dir", [](const yaml::Place& place, Written& into) { into.data_dir = read_path(place); }},
+    {"data_dir",
+     [](const yaml::Place& place, NodeConfig& into) { into.data_dir = read_path(place); }},
     {"role", read_role},
     {"labels", read_node_labels},
 };
 
-void read_loopback(const yaml::Place& place, Written& into) {
+void read_loopback(const yaml::Place& place, NodeConfig& into) {
   const std::string text = yaml::read_text(place);
   if (text == "docker-users") {
     into.loopback = LoopbackAccess::docker_users;
@@ -142,43 +126,45 @@ void read_loopback(const yaml::Place& place, Written& into) {
   }
 }
 
-constexpr yaml::Key<Written> kApiKeys[] = {
+constexpr yaml::Key<NodeConfig> kApiKeys[] = {
     {"listen",
-     [](const yaml::Place& place, Written& into) {
+     [](const yaml::Place& place, NodeConfig& into) {
        into.api_listen = read_address(place, "127.0.0.1:8420", false);
      }},
     {"tls_cert",
-     [](const yaml::Place& place, Written& into) { into.api_certificate = read_path(place); }},
-    {"tls_key", [](const yaml::Place& place, Written& into) { into.api_key = read_path(place); }},
+     [](const yaml::Place& place, NodeConfig& into) { into.api_certificate = read_path(place); }},
+    {"tls_key",
+     [](const yaml::Place& place, NodeConfig& into) { into.api_key = read_path(place); }},
     {"loopback", read_loopback},
 };
 
 /// A certificate that nobody would see is a mistake, and may be believed to protect something.
-void check_api(const yaml::Place& place, const Written& written) {
-  if (written.api_certificate.empty() != written.api_key.empty()) {
+void check_api(const yaml::Place& place, const NodeConfig& config) {
+  if (config.api_certificate.empty() != config.api_key.empty()) {
     place.refuse("tls_cert and tls_key must be set together");
-  } else if (!written.api_key.empty() && written.api_listen.is_loopback()) {
+  } else if (!config.api_key.empty() && config.api_listen.is_loopback()) {
     place.refuse(
         "TLS is not used on a loopback address; remove tls_cert and tls_key, or set `listen: "
         "0.0.0.0:8420` to accept other machines");
   }
 }
 
-void read_api(const yaml::Place& place, Written& into) {
+void read_api(const yaml::Place& place, NodeConfig& into) {
   yaml::read_map(place, kApiKeys, into);
   check_api(place, into);
 }
 
-constexpr yaml::Key<Written> kDockerKeys[] = {
+constexpr yaml::Key<NodeConfig> kDockerKeys[] = {
     {"socket",
-     [](const yaml::Place& place, Written& into) { into.docker_socket = read_path(place); }},
+     [](const yaml::Place& place, NodeConfig& into) { into.docker_socket = read_path(place); }},
 };
 
-constexpr yaml::Key<Written> kFenceKeys[] = {
-    {"watchdog", [](const yaml::Place& place, Written& into) { into.watchdog = read_path(place); }},
+constexpr yaml::Key<NodeConfig> kFenceKeys[] = {
+    {"watchdog",
+     [](const yaml::Place& place, NodeConfig& into) { into.watchdog = read_path(place); }},
 };
 
-void read_cleanup_threshold(const yaml::Place& place, Written& into) {
+void read_cleanup_threshold(const yaml::Place& place, NodeConfig& into) {
   const std::string text = yaml::read_text_or_number(place);
   std::optional<std::uint32_t> percent;
   if (text.ends_with('%')) {
@@ -190,7 +176,7 @@ void read_cleanup_threshold(const yaml::Place& place, Written& into) {
   into.image_cleanup.threshold_percent = percent;
 }
 
-void read_cleanup_min_age(const yaml::Place& place, Written& into) {
+void read_cleanup_min_age(const yaml::Place& place, NodeConfig& into) {
   constexpr std::uint64_t kYearMs = std::uint64_t{365} * 24 * 3'600'000;
   const std::string text = yaml::read_text_or_number(place);
   const std::uint64_t ms = core::parse_duration_ms(text).value_or(0);
@@ -200,19 +186,22 @@ void read_cleanup_min_age(const yaml::Place& place, Written& into) {
   into.image_cleanup.min_age_ms = ms;
 }
 
-constexpr yaml::Key<Written> kImageKeys[] = {
+constexpr yaml::Key<NodeConfig> kImageKeys[] = {
     {"cleanup_threshold", read_cleanup_threshold},
     {"cleanup_min_age", read_cleanup_min_age},
 };
 
-constexpr yaml::Key<Written> kKeys[] = {
-    {"node", [](const yaml::Place& place, Written& into) { read_map(place, kNodeKeys, into); }},
+constexpr yaml::Key<NodeConfig> kKeys[] = {
+    {"node", [](const yaml::Place& place, NodeConfig& into) { read_map(place, kNodeKeys, into); }},
     {"api", read_api},
-    {"docker", [](const yaml::Place& place, Written& into) { read_map(place, kDockerKeys, into); }},
-    {"fence", [](const yaml::Place& place, Written& into) { read_map(place, kFenceKeys, into); }},
+    {"docker",
+     [](const yaml::Place& place, NodeConfig& into) { read_map(place, kDockerKeys, into); }},
+    {"fence",
+     [](const yaml::Place& place, NodeConfig& into) { read_map(place, kFenceKeys, into); }},
     {"drives",
-     [](const yaml::Place& place, Written& into) { into.drives = read_drive_configs(place); }},
-    {"images", [](const yaml::Place& place, Written& into) { read_map(place, kImageKeys, into); }},
+     [](const yaml::Place& place, NodeConfig& into) { into.drives = read_drive_configs(place); }},
+    {"images",
+     [](const yaml::Place& place, NodeConfig& into) { read_map(place, kImageKeys, into); }},
 };
 
 /// Generated text has no file name, and its line numbers are omitted.
@@ -254,15 +243,14 @@ std::string read_config_path(const yaml::Place& place) {
 core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file) {
   const auto root = yaml::read_yaml(text);
   if (!root) return refuse(file, text, root.error());
-  Written written;
+  NodeConfig config;
   yaml::Reading reading;
-  yaml::read_map(yaml::Place(*root, reading), kKeys, written);
-  std::vector<std::string> mistakes;
+  yaml::read_map(yaml::Place(*root, reading), kKeys, config);
   for (const yaml::Message& message : reading.messages) {
     if (message.severity == yaml::Severity::error) return refuse(file, text, message);
-    mistakes.push_back(line_of(file, message));
+    config.mistakes.push_back(line_of(file, message));
   }
-  if (written.name.empty()) {
+  if (config.name.empty()) {
     return core::fail(core::Errc::invalid,
                       file + ": node.name is missing; set it to this node's name in the cluster");
   }
@@ -270,20 +258,8 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
   const auto beside = [&](const std::string& path) {
     return (folder / path).lexically_normal().string();  // An absolute path stays as it is.
   };
-  NodeConfig config{.name = written.name,
-                    .address = written.address,
-                    .data_dir = beside(written.data_dir),
-                    .role = written.role,
-                    .labels = written.labels,
-                    .api_listen = written.api_listen,
-                    .api_certificate = written.api_certificate,
-                    .api_key = written.api_key,
-                    .loopback = written.loopback,
-                    .docker_socket = beside(written.docker_socket),
-                    .watchdog = written.watchdog,
-                    .drives = written.drives,
-                    .mistakes = std::move(mistakes),
-                    .image_cleanup = written.image_cleanup};
+  config.data_dir = beside(config.data_dir);
+  config.docker_socket = beside(config.docker_socket);
   for (std::string* path : {&config.api_certificate, &config.api_key, &config.watchdog}) {
     if (!path->empty()) *path = beside(*path);
   }

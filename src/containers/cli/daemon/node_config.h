@@ -34,15 +34,15 @@ constexpr const char* kOpenLoopbackRemedy = "set api.loopback to docker-users";
 /// process was started.
 struct NodeConfig {
   std::string name;
-  HostPort address;  // Where the other nodes reach it.
-  std::string data_dir;
+  HostPort address{"127.0.0.1", 8421};  // Where the other nodes reach it.
+  std::string data_dir = "data";
   std::optional<container::NodeRole> role;  // None: as the token says; a voter for the first node.
   container::Texts labels;
-  HostPort api_listen;
+  HostPort api_listen{"127.0.0.1", 8420};
   std::string api_certificate;  // PEM files, for who comes from elsewhere. Empty: no TLS.
   std::string api_key;
   LoopbackAccess loopback = LoopbackAccess::open;
-  std::string docker_socket;
+  std::string docker_socket = "/var/run/docker.sock";
   std::string watchdog;  // The machine's, for the guard; empty: none.
   std::map<std::string, DriveConfig> drives;
   /// Values that are almost certainly mistakes, one line each with file and line number. A new node

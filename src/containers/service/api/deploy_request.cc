@@ -20,6 +20,7 @@
 #include "containers/model/state/features.h"
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
+#include "containers/service/api/asked.h"
 #include "containers/service/api/deploy/deploy_options.h"
 #include "containers/service/api/deploy/request_inputs.h"
 #include "containers/service/api/discovery/discovery.h"
@@ -130,9 +131,7 @@ core::Result<NetworkOverrides> network_overrides_in(const ApiJson& asked) {
   }
   const auto ports = asked.find("ingress_ports");
   if (ports == asked.end()) return overrides;
-  const auto is_text = [](const ApiJson& port) { return port.is_string(); };
-  if (!ports->is_array() || ports->size() > container::compose::kMostPorts ||
-      !std::all_of(ports->begin(), ports->end(), is_text)) {
+  if (!is_text_list(*ports) || ports->size() > container::compose::kMostPorts) {
     return fail(
         Errc::invalid,
         fmt::format("'ingress_ports' must be a list of at most {} strings such as \"80/tcp\"",

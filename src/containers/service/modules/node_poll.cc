@@ -1,30 +1,10 @@
 #include "containers/service/modules/node_poll.h"
 
-#include <memory>
 #include <utility>
 
-#include "base/ports/concurrency.h"
-#include "base/ports/signal.h"
+#include "containers/service/task_group.h"
 
 namespace drivers {
-namespace {
-
-/// Shared, because the requests may outlive a caller that is cancelled.
-struct NodePoll {
-  explicit NodePoll(const ports::asio::any_io_executor& executor) : arrived(executor) {}
-
-  NodeResponses responses;
-  ports::Signal arrived;
-};
-
-ports::Task<void> collect_response(std::shared_ptr<NodePoll> round, core::NodeId node,
-                                   ports::Task<core::Result<std::string>> request) {
-  auto response = co_await std::move(request);
-  round->responses.emplace(node, std::move(response));
-  round->arrived.notify_all();
-}
-
-}  // namespace
 
 ports::Task<core::Result<std::string>> request_if_reachable(const ModuleContext& context,
                                                             core::NodeId node, NodeRequest kind,
@@ -41,13 +21,12 @@ ports::Task<core::Result<std::string>> request_if_reachable(const ModuleContext&
 
 ports::Task<NodeResponses> poll_nodes(const ModuleContext& context, std::set<core::NodeId> nodes,
                                       NodeRequest kind, std::string body, core::Time timeout) {
-  const auto round = std::make_shared<NodePoll>(context.logic);
+  TaskGroup<core::NodeId, core::Result<std::string>> requests(context.logic);
   for (const core::NodeId node : nodes) {
-    auto request = request_if_reachable(context, node, kind, body, timeout);
-    ports::spawn(context.logic, collect_response(round, node, std::move(request)));
+    requests.start(node, request_if_reachable(context, node, kind, body, timeout));
   }
-  while (round->responses.size() < nodes.size()) co_await round->arrived.wait();
-  co_return std::move(round->responses);
+  const auto responses = co_await requests.results();
+  co_return NodeResponses(responses.begin(), responses.end());
 }
 
 std::set<core::NodeId> member_ids(const container::State& state) {

@@ -15,8 +15,8 @@
 #include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/deploy_request.h"
-#include "containers/service/api/image_pins.h"
-#include "containers/service/api/image_pulls.h"
+#include "containers/service/api/releases/image_pins.h"
+#include "containers/service/api/releases/image_pulls.h"
 #include "containers/service/api/releases/release_json.h"
 #include "containers/service/api/releases/release_requests.h"
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/core/encoding/codec.h"
-#include "base/ports/concurrency.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
+#include "containers/service/task_group.h"
 
 namespace drivers {
 
@@ -34,13 +34,6 @@ constexpr core::Time kFetchWait = std::chrono::hours(6);
 
 }  // namespace
 
-struct ImageExchange::Survey {
-  explicit Survey(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
-  std::vector<NodeId> holders;
-  std::size_t awaited = 0;
-  ports::Signal done;
-};
-
 ImageExchange::ImageExchange(const ModuleContext& context, ports::ImageArchives& archives,
                              ImageLedger& ledger)
     : context_(context),
@@ -59,23 +52,18 @@ Task<Result<ImageExchange::Response>> ImageExchange::request(NodeId node, Reques
   co_return core::decoded<Response>(bytes);
 }
 
-Task<void> ImageExchange::check_node(NodeId node, std::string id, std::shared_ptr<Survey> survey) {
-  const Request message{.id = std::move(id)};
-  const auto response = co_await request(node, message);
-  if (response && response->has_image) survey->holders.push_back(node);
-  survey->awaited -= 1;
-  survey->done.notify_all();
-}
-
 Task<std::vector<NodeId>> ImageExchange::holders(std::string id) {
-  const auto survey = std::make_shared<Survey>(context_.logic);
-  const std::vector<NodeId> hosts = container::image_hosts(*context_.service.view());
-  survey->awaited = hosts.size();
-  for (const NodeId node : hosts) {
-    ports::spawn(context_.logic, check_node(node, id, survey));
+  const Request message{.id = std::move(id)};
+  TaskGroup<NodeId, Result<Response>> checks(context_.logic);
+  for (const NodeId node : container::image_hosts(*context_.service.view())) {
+    checks.start(node, request(node, message));
   }
-  while (survey->awaited > 0) co_await survey->done.wait();
-  co_return survey->holders;
+  const auto responses = co_await checks.results();
+  std::vector<NodeId> found;
+  for (const auto& [node, response] : responses) {
+    if (response && response->has_image) found.push_back(node);
+  }
+  co_return found;
 }
 
 Task<Result<void>> ImageExchange::fetch(std::string id) {

@@ -49,10 +49,8 @@ class ImageExchange {
     ports::ImageArchivePtr archive;
     core::Time read_at{};
   };
-  struct Survey;
 
   ports::Task<core::Result<Response>> request(core::NodeId node, Request message);
-  ports::Task<void> check_node(core::NodeId node, std::string id, std::shared_ptr<Survey> survey);
   ports::Task<core::Result<void>> fetch_from_any(std::string id);
   ports::Task<core::Result<void>> fetch_from(core::NodeId node, std::string id);
   ports::Task<core::Result<Response>> read_chunk(core::NodeId node, Request message);

@@ -1,15 +1,13 @@
-#include "containers/service/api/image_pins.h"
+#include "containers/service/api/releases/image_pins.h"
 
 #include <fmt/format.h>
 
 #include <boost/asio/this_coro.hpp>
 #include <map>
-#include <memory>
 #include <string>
 #include <utility>
 
-#include "base/ports/concurrency.h"
-#include "base/ports/signal.h"
+#include "containers/service/task_group.h"
 
 namespace drivers {
 namespace {
@@ -17,26 +15,6 @@ namespace {
 using container::ServiceSpec;
 using container::StackSpec;
 using ports::Task;
-
-/// Of questions that are asked side by side.
-struct Answers {
-  explicit Answers(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
-  std::map<std::string, std::string> digests;  // By the image's name.
-  std::map<std::string, std::string> errors;   // By the image's name.
-  std::size_t awaited = 0;
-  ports::Signal done;
-};
-
-Task<void> ask(ContainerService& service, std::string image, std::shared_ptr<Answers> answers) {
-  const auto digest = co_await service.digest(image);
-  if (digest) {
-    answers->digests[image] = *digest;
-  } else {
-    answers->errors[image] = digest.error().context;
-  }
-  answers->awaited -= 1;
-  answers->done.notify_all();
-}
 
 bool needs_pin(const ServiceSpec& service) {
   return service.image_id.empty() && service.pull_policy != "never" &&
@@ -61,24 +39,23 @@ std::string unresolved_warning(const ServiceSpec& service, const std::string& er
 
 Task<PinnedStack> pin_images(ContainerService& service, StackSpec spec, StackSpec before) {
   const ports::asio::any_io_executor executor = co_await ports::asio::this_coro::executor;
-  const auto answers = std::make_shared<Answers>(executor);
+  std::map<std::string, core::Result<std::string>> digests;  // By the image's name.
   for (const auto& [name, one] : spec.services) {
-    if (needs_pin(one)) answers->digests[one.image];
+    if (needs_pin(one)) digests[one.image];
   }
-  answers->awaited = answers->digests.size();
-  std::vector<std::string> images;
-  for (const auto& [image, digest] : answers->digests) images.push_back(image);
-  for (const std::string& image : images) {
-    ports::spawn(executor, ask(service, image, answers));
-  }
-  while (answers->awaited > 0) co_await answers->done.wait();
+  TaskGroup<std::string, core::Result<std::string>> lookups(executor);
+  for (const auto& [image, digest] : digests) lookups.start(image, service.digest(image));
+  const auto found = co_await lookups.results();
+  for (const auto& [image, digest] : found) digests[image] = digest;
+
   PinnedStack pinned;
   for (auto& [name, one] : spec.services) {
     if (!needs_pin(one)) continue;
-    one.digest = answers->digests.at(one.image);
+    const auto& digest = digests.at(one.image);
+    one.digest = digest.value_or("");
     if (!one.digest.empty()) continue;
     one.digest = digest_before(before, one);
-    pinned.warnings.push_back(unresolved_warning(one, answers->errors[one.image]));
+    pinned.warnings.push_back(unresolved_warning(one, digest ? "" : digest.error().context));
   }
   pinned.spec = std::move(spec);
   co_return pinned;

@@ -1,18 +1,16 @@
-#include "containers/service/api/image_pulls.h"
+#include "containers/service/api/releases/image_pulls.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 
-#include "base/ports/concurrency.h"
-#include "base/ports/signal.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
+#include "containers/service/task_group.h"
 
 namespace drivers {
 namespace {
@@ -23,26 +21,13 @@ using ports::Task;
 using PullState = PullStatus::State;
 using Target = std::pair<container::ImageRequest, core::NodeId>;
 
-/// The latest response of each node, shared by the concurrent requests.
-struct Responses {
-  explicit Responses(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
-  std::map<Target, Result<PullStatus>> by_target;
-  std::size_t awaited = 0;
-  ports::Signal done;
-};
-
-Task<void> poll(ContainerService& service, Target target, std::shared_ptr<Responses> responses) {
-  auto status = co_await service.pull(target.second, target.first);
-  responses->by_target.insert_or_assign(target, std::move(status));
-  responses->awaited -= 1;
-  responses->done.notify_all();
-}
+using Responses = std::map<Target, Result<PullStatus>>;  // The latest of each node.
 
 /// The first node of the need that last reported `state`. None for `state`: that was not reached.
 std::optional<core::NodeId> find_node_in(const Responses& responses, const ImageNeed& need,
                                          std::optional<PullState> state) {
   for (const core::NodeId node : need.nodes) {
-    const Result<PullStatus>& status = responses.by_target.at(Target(need.request, node));
+    const Result<PullStatus>& status = responses.at(Target(need.request, node));
     if (status ? state == status->state : !state) return node;
   }
   return std::nullopt;
@@ -66,7 +51,7 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
     if (const auto pulling = find_node_in(responses, need, PullState::pulling)) {
       outcome.pending.push_back({.image = image, .node = node_name(state, *pulling)});
     } else if (const auto unknown = find_node_in(responses, need, std::nullopt)) {
-      const core::Error& error = responses.by_target.at(Target(need.request, *unknown)).error();
+      const core::Error& error = responses.at(Target(need.request, *unknown)).error();
       outcome.warnings.push_back(fmt::format(
           "warning: cannot check that node {} has image {} before containers are stopped: {}",
           node_name(state, *unknown), image,
@@ -78,8 +63,7 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
           core::Errc::conflict,
           fmt::format("the stack was not changed, because node {} cannot get image {}: {}{}",
                       node_name(state, node), image,
-                      responses.by_target.at(Target(need.request, node))->error,
-                      remedy_for(image)));
+                      responses.at(Target(need.request, node))->error, remedy_for(image)));
     }
   }
   return outcome;
@@ -90,20 +74,21 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
 Task<Result<PullOutcome>> pull_images(ContainerService& service, const ports::Timers& timers,
                                       std::vector<ImageNeed> needs, core::Time deadline) {
   const ports::asio::any_io_executor executor = co_await ports::asio::this_coro::executor;
-  const auto responses = std::make_shared<Responses>(executor);
+  Responses responses;
   for (const ImageNeed& need : needs) {
     for (const core::NodeId node : need.nodes) {
-      responses->by_target.emplace(Target(need.request, node), PullStatus());
+      responses.emplace(Target(need.request, node), PullStatus());
     }
   }
   for (;;) {
-    for (const auto& [target, status] : responses->by_target) {
+    TaskGroup<Target, Result<PullStatus>> polls(executor);
+    for (const auto& [target, status] : responses) {
       if (!status || status->state != PullState::pulling) continue;
-      responses->awaited += 1;
-      ports::spawn(executor, poll(service, target, responses));
+      polls.start(target, service.pull(target.second, target.first));
     }
-    while (responses->awaited > 0) co_await responses->done.wait();
-    auto outcome = evaluate(*service.view(), *responses, needs);
+    const auto polled = co_await polls.results();
+    for (const auto& [target, status] : polled) responses[target] = status;
+    auto outcome = evaluate(*service.view(), responses, needs);
     if (!outcome || outcome->pending.empty() || timers.now() >= deadline) co_return outcome;
   }
 }
