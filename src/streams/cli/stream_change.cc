@@ -22,7 +22,8 @@ struct Change {
 
 using Report = std::string (*)(const Change& change, const adapters::HttpAnswer& answer);
 
-ports::Task<int> run_change(ports::asio::any_io_executor executor, Change change, Report report) {
+ports::Task<int> request_change(ports::asio::any_io_executor executor, Change change,
+                                Report report) {
   StreamClient client(executor, change.endpoints);
   const auto answer = co_await client.call(change.method, stream_target(change.name) + change.query,
                                            change.headers);
@@ -46,7 +47,7 @@ core::Result<Change> change_of(const Invocation& invocation, const std::string& 
 
 int send_change(const core::Result<Change>& change, const std::string& command, Report report) {
   if (!change) return complain(command, change.error());
-  return run_client([&](auto executor) { return run_change(executor, *change, report); });
+  return run_client([&](auto executor) { return request_change(executor, *change, report); });
 }
 
 core::Result<std::uint64_t> ttl_seconds(const Flags& flags) {

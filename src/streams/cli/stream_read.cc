@@ -65,10 +65,6 @@ bool is_json(const std::string& content_type) {
                                   "application/json");
 }
 
-bool may_pass(const core::Error& error) {
-  return error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
-}
-
 /// With where to go on, if something was printed before.
 core::Error rest_lacks(core::Error error, const StreamReader& reader, const std::string& from) {
   if (reader.offset() == from) return error;

@@ -24,6 +24,10 @@ int run_client(const std::function<ports::Task<int>(asio::any_io_executor)>& bod
   return status;
 }
 
+bool may_pass(const core::Error& error) {
+  return error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
+}
+
 ports::Task<void> pause_for(std::chrono::microseconds time) {
   asio::steady_timer timer(co_await asio::this_coro::executor, time);
   co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));

@@ -14,20 +14,20 @@ namespace {
 using Json = nlohmann::ordered_json;
 using kafka::ErrorCode;
 
-ErrorCode error_of(ErrorCode error) {
+ErrorCode group_error(ErrorCode error) {
   return error;
 }
-ErrorCode error_of(const kafka::DescribedGroup& group) {
+ErrorCode group_error(const kafka::DescribedGroup& group) {
   return group.error;
 }
-ErrorCode error_of(const kafka::DescribedConsumerGroup& group) {
+ErrorCode group_error(const kafka::DescribedConsumerGroup& group) {
   return group.error;
 }
-ErrorCode error_of(const kafka::OffsetFetchAnswer::Group& group) {
+ErrorCode group_error(const kafka::OffsetFetchAnswer::Group& group) {
   return group.error;
 }
 /// The first one: an operator's commit is of partitions that are all right, or none is.
-ErrorCode error_of(const kafka::OffsetCommitAnswer& answer) {
+ErrorCode group_error(const kafka::OffsetCommitAnswer& answer) {
   for (const auto& topic : answer.topics) {
     for (const auto& [partition, error] : topic.partitions) {
       if (error != ErrorCode::none) return error;
@@ -48,7 +48,7 @@ ports::Task<core::Result<Answer>> ask_of_group(KafkaClient& client, std::string 
     CO_TRY(const kafka::Broker broker, co_await client.coordinator(group));
     CO_TRY(const std::string body, co_await client.ask(broker, question));
     CO_TRY(Answer answer, hear(body));
-    const ErrorCode error = error_of(answer);
+    const ErrorCode error = group_error(answer);
     if (error == ErrorCode::none) co_return answer;
     if (!kafka::may_pass(error) || !co_await patience.wait()) {
       co_return tl::unexpected<core::Error>(kafka::refusal(error));

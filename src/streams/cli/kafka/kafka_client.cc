@@ -51,10 +51,6 @@ core::WallMs wall_now() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
 }
 
-bool may_pass(const core::Error& error) {
-  return error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
-}
-
 Patience::Patience(core::Time patience) : until_(std::chrono::steady_clock::now() + patience) {}
 
 ports::Task<bool> Patience::wait() {

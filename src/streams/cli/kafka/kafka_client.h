@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
 #include "base/cli/quantity.h"
 #include "streams/adapters/frames/frame_client.h"
@@ -68,9 +69,6 @@ class KafkaClient {
 
 /// The time of records that are made now.
 core::WallMs wall_now();
-
-/// Whether something that failed may work a moment later.
-bool may_pass(const core::Error& error);
 
 /// Waits a moment before the next try; false once `patience` is over.
 class Patience {

@@ -166,7 +166,7 @@ core::Result<Json> configs_in(std::string_view body) {
   return configs;
 }
 
-ports::Task<core::Result<Json>> describe(KafkaClient& client, std::string name) {
+ports::Task<core::Result<Json>> describe_topic(KafkaClient& client, std::string name) {
   CO_TRY(const kafka::MetadataAnswer metadata, co_await client.topic(name));
   CO_TRY(const auto starts, co_await offsets_at(client, name, kafka::kEarliest));
   CO_TRY(const auto ends, co_await offsets_at(client, name, kafka::kLatest));
@@ -190,7 +190,7 @@ ports::Task<core::Result<Json>> describe(KafkaClient& client, std::string name) 
 }
 
 int topic_describe(const Invocation& invocation) {
-  return run_look("topic describe", invocation, describe);
+  return run_look("topic describe", invocation, describe_topic);
 }
 
 }  // namespace

@@ -92,7 +92,7 @@ Json clusters_json(const FoundClusters& clusters) {
   return list;
 }
 
-Json missing_records_json(const RecoveryReport& report) {
+Json unrecovered_records_json(const RecoveryReport& report) {
   Json list = Json::array();
   for (const stream::LostRange& range : report.missing_records) {
     list.push_back({{"stream", range.stream}, {"start", range.base}, {"end", range.end}});
@@ -176,7 +176,7 @@ std::string recovery_json(const RecoveryReport& report, const FoundClusters& clu
       {"may_be_lost", std::vector<std::string>(kAlwaysAtRisk.begin(), kAlwaysAtRisk.end())},
       {"clusters", clusters_json(clusters)},
       {"missing_objects", report.missing_objects},
-      {"missing_records", missing_records_json(report)}};
+      {"missing_records", unrecovered_records_json(report)}};
   return findings_json_line(json);
 }
 

@@ -60,7 +60,7 @@ core::Result<std::unique_ptr<ports::WalStore>> open_wals(const WalUrl& url, bool
 }
 
 /// For people, so without credentials.
-std::string place_of(const WalUrl& url) {
+std::string wal_location(const WalUrl& url) {
   return is_postgres(url.path) ? chain_url(url.path) : url.path;
 }
 
@@ -91,11 +91,11 @@ ports::Task<core::Result<void>> check_places(drivers::Checker& checker, drivers:
     places.wals = std::move(*wals);
     CO_TRY_VOID(co_await checker.check_wals(*places.wals));
   } else {
-    add_unopened(sink, !view->nodes.lives.empty(), "write-ahead logs", place_of(options.wal),
+    add_unopened(sink, !view->nodes.lives.empty(), "write-ahead logs", wal_location(options.wal),
                  wals.error());
   }
   for (const std::string& line : lines.take()) {
-    sink.add(drivers::Finding{false, "write-ahead log", place_of(options.wal), line, {}});
+    sink.add(drivers::Finding{false, "write-ahead log", wal_location(options.wal), line, {}});
   }
   auto objects = open_objects_as_found(options.storage_path, timers);
   if (objects) {
