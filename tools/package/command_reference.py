@@ -16,9 +16,12 @@ INTRODUCTION = """\
 
 `clouduler COMMAND --help` prints the same text, with examples. These rules apply to all commands:
 
-- Every option has an environment variable: `--meta-url` is `CLOUDULER_META_URL`. An option overrides its variable, and
-  an empty variable counts as unset. The variable of a switch takes `true` or `false`.
-- Durations in seconds accept fractions (`0.5`), and sizes accept units (`64k`, `10MiB`).
+- Options have environment variables: `--meta-url` is `CLOUDULER_META_URL`. The tables note the exceptions. An option
+  overrides its variable, and an empty variable counts as unset. The variable of a switch takes `true` or `false`.
+- Durations accept the units `ms`, `s`, `m`, `h`, `d` and `w`, as in `1.5s` or `1h30m`. A number alone means seconds, or
+  milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit, as does a period for `--since`.
+- Sizes accept units (`64k`, `10MiB`).
+- A command whose work continues in the cluster takes `--wait` and its opposite, `--detach`.
 - Data goes to stdout, and all other output to stderr.
 - The exit status is 0 on success, 1 if the operation failed, and 2 if the request or configuration is invalid.
 - Pass secrets in files, because other users can see arguments. The file name `-` means stdin. Set a PostgreSQL password
@@ -34,11 +37,18 @@ def escaped(text: str) -> str:
     return "`".join(part if number % 2 else re.sub(r"([<*\\])", r"\\\1", part) for number, part in enumerate(text.split("`")))
 
 
+def long_name(name: str) -> str:
+    return next(word for word in name.split() if word.startswith("--"))
+
+
 def table(heading: str, options: list[Option]) -> str:
     lines = [f"| {heading} | Description |", "|---|---|"]
     for name, about in options:
-        text, _, default = about.rpartition(" (CLOUDULER_")[0].partition(" [default: ")
+        described, _, variable = about.removesuffix(")").rpartition(" (")
+        text, _, default = described.partition(" [default: ")
         cells = [f"`{name}`", escaped(text) + (f". Default: `{default[:-1]}`" if default else "")]
+        if variable != "CLOUDULER_" + long_name(name)[2:].upper().replace("-", "_"):
+            cells[1] += ". No variable" if variable == "no variable" else f". Variable: `{variable}`"
         lines.append("| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |")
     return "\n".join(lines) + "\n"
 
@@ -51,7 +61,7 @@ def command(page: Page, common: list[Option]) -> Iterator[str]:
     yield f"### {' '.join(page.path)}\n"
     yield f"    {page.usage}\n"
     text = escaped(f"{page.summary}. {page.details}".strip())
-    if shared := [f"`{name.split()[0]}`" for name, about in page.rows().items() if (name, about) in common]:
+    if shared := [f"`{long_name(name)}`" for name, about in page.rows().items() if (name, about) in common]:
         text += f" Common options: {', '.join(shared)}."
     yield paragraph(text)
     for heading, rows in page.sections.items():
@@ -63,7 +73,9 @@ def reference(help_of: Help) -> str:
     parts = {heading: [page for name in rows for page in command_pages(help_of, [name])]
              for heading, rows in parse(help_of, []).sections.items() if heading != "Options"}
     counts = Counter(option for pages in parts.values() for page in pages for option in page.rows().items())
-    common = sorted(option for option, count in counts.items() if count >= COMMON_FROM)
+    # The default and the variable for waiting differ between commands.
+    common = sorted(option for option, count in counts.items()
+                    if count >= COMMON_FROM and long_name(option[0]) not in ("--wait", "--detach"))
     blocks = [INTRODUCTION, "## Common options\n", table("Option", common)]
     for heading, pages in parts.items():
         blocks.append(f"## {heading}\n")

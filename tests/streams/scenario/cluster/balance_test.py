@@ -122,7 +122,8 @@ def test_a_node_is_drained_and_removed_under_load_and_can_join_again(cluster):
         assert create(third, f"new{number}") == 201
         assert wait_for("the new stream", lambda n=number: cluster.place(third, f"new{n}").get("owner")) != 3
     assert "node 3 is draining" in refusal(first, "transfer", "fork", "--to-node", 3)
-    admin(second, "drain", 2)
+    assert admin(second, "drain", 2, "--detach") == "Node 2 is draining.\n"
+    admin(second, "drain", 2, "--timeout", "2m")
     assert "no other node is running and active" in refusal(first, "drain", 1)
     admin(first, "drain", 2, "--undo")
 

@@ -118,3 +118,25 @@ def test_commands_find_the_leaders_of_a_cluster(cluster):
     assert {one["leader"] for one in partitions} == {1, 2, 3}
     run(servers, "produce", "spread", "--keys", input="".join(f"{number}\tx{number}\n" for number in range(100)))
     assert len(run(servers, "consume", "spread", "--offset", "earliest", "--until-end").splitlines()) == 100
+
+
+def test_topic_create_tells_a_setting_from_the_daemons_file_in_the_shared_variable(node, monkeypatch):
+    cases = {"/etc/clouduler/clouduler.yaml": {}, "clouduler.yaml": {}, "/srv/a=b/c.yaml": {}, "retention.ms=5": {"retention.ms": "5"}}
+    for value, configs in cases.items():
+        monkeypatch.setenv("CLOUDULER_CONFIG", value)
+        run(node.kafka, "topic", "create", "t")
+        assert json.loads(run(node.kafka, "topic", "describe", "t", "--json"))["configs"] == configs
+        run(node.kafka, "topic", "rm", "t")
+    for value, status in ("=5", 2), ("retention.ms=soon", 1):
+        monkeypatch.setenv("CLOUDULER_CONFIG", value)
+        assert "CLOUDULER_CONFIG" in run(node.kafka, "topic", "create", "t", status=status)
+
+
+def test_consume_starts_at_the_beginning_or_some_time_ago(node, monkeypatch):
+    monkeypatch.setenv("CLOUDULER_FROM_BEGINNING", "true")  # For `stream tail`.
+    run(node.kafka, "topic", "create", "t")
+    run(node.kafka, "produce", "t", input="one\n")
+    consume = node.kafka, "consume", "t", "--until-end"
+    assert run(*consume) == run(*consume, "--ago", "0ms") == ""
+    assert run(*consume, "--from-beginning") == run(*consume, "--ago", "1h") == "one\n"
+    assert "cannot be combined with --offset" in run(*consume, "--from-beginning", "--offset", "3", status=2)

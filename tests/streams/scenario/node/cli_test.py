@@ -8,6 +8,7 @@ import threading
 import time
 
 import pytest
+import requests
 
 from conftest import BINARY, free_port, wait_for
 
@@ -393,3 +394,24 @@ def test_bench_measures_and_cleans_up(node, words):
     assert latency["p50"] <= latency["p99"] <= latency["max"]
     assert b"records/s" in done.stderr
     assert node.cli("stream", "ls", "--prefix", "bench/") == b""
+
+
+def test_a_ttl_is_seconds_unless_it_has_a_unit(node):
+    for ttl, seconds in ("90", "90"), ("90m", "5400"), ("400d", "34560000"):
+        node.cli("stream", "create", "s", "--ttl", ttl)
+        assert requests.head(node.stream("s"), timeout=30).headers["Stream-TTL"] == seconds
+        node.cli("stream", "rm", "s")
+    create = "stream", "create", "s", "--endpoint", node.url
+    refused(run(*create, "--ttl", "500ms"), "--ttl 500ms", "whole number of seconds")
+    assert "CLOUDULER_TTL is set" in run(*create, env={"CLOUDULER_TTL": "1h"}).stderr
+
+
+def test_an_age_that_deletes_backups_needs_a_unit(tmp_path):
+    refused(run("admin", "prune-backups", "--from", tmp_path, "--older-than", "30"), "--older-than 30", "must be a duration")
+
+
+def test_admin_commands_name_the_flag_if_the_listener_lacks_their_route(node, tmp_path):
+    for words in (["admin", "nodes"], ["admin", "drain", "1"], ["topic", "compact", "t"], ["admin", "backup", "--to", tmp_path / "b"]):
+        done = run(*words, "--admin-endpoint", node.url)
+        refused(done, status=1)
+        assert done.stderr.count("check that --admin-endpoint") == 1, done.stderr
