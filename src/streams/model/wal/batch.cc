@@ -20,12 +20,12 @@ constexpr std::uint8_t kWalBatchVersion = 2;
 constexpr std::size_t kVersionAt = 4;
 constexpr std::size_t kRowBytesAt = 8;
 constexpr std::size_t kCountAt = 12;
-constexpr std::size_t kCrcAt = 16;
+constexpr std::size_t kWalBatchCrcAt = 16;
 constexpr std::size_t kTableHeaderSize = 20;
 constexpr std::size_t kTrailerSize = 4;  // Size of the second copy, to find it from the end.
 
 std::uint32_t table_crc(std::string_view header, std::string_view rows) {
-  return core::extend_crc32c(core::crc32c(header.substr(0, kCrcAt)), rows);
+  return core::extend_crc32c(core::crc32c(header.substr(0, kWalBatchCrcAt)), rows);
 }
 
 // What a row says of the identity.
@@ -47,7 +47,7 @@ std::optional<Table> read_table(std::string_view bytes) {
   const auto row_bytes = core::load_le<std::uint32_t>(bytes.data() + kRowBytesAt);
   if (row_bytes > bytes.size() - kTableHeaderSize) return std::nullopt;
   const std::string_view rows = bytes.substr(kTableHeaderSize, row_bytes);
-  if (core::load_le<std::uint32_t>(bytes.data() + kCrcAt) != table_crc(bytes, rows)) {
+  if (core::load_le<std::uint32_t>(bytes.data() + kWalBatchCrcAt) != table_crc(bytes, rows)) {
     return std::nullopt;
   }
   return Table{.version = core::load_le<std::uint8_t>(bytes.data() + kVersionAt),
@@ -136,7 +136,7 @@ WalPayload WalBatchBuilder::finish() {
   core::store_le(table.data() + kVersionAt, kWalBatchVersion);
   core::store_le(table.data() + kRowBytesAt, static_cast<std::uint32_t>(table_.size()));
   core::store_le(table.data() + kCountAt, static_cast<std::uint32_t>(batches_.size()));
-  core::store_le(table.data() + kCrcAt, table_crc(table, table_));
+  core::store_le(table.data() + kWalBatchCrcAt, table_crc(table, table_));
   table += table_;
   const std::size_t table_size = table.size();
   core::put_le(table, static_cast<std::uint32_t>(table_size));
