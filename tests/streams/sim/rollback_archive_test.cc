@@ -2,6 +2,7 @@
 
 #include "streams/engine/log/archive_store.h"
 #include "streams/model/features.h"
+#include "streams/model/state/rollback_audit.h"
 #include "streams/node/fsck/checker.h"
 #include "streams/ports/generation.h"
 #include "tests/streams/sim/rollback_world.h"
