@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/core/encoding/number.h"
+#include "base/core/url.h"
 #include "streams/kafka/leader_epochs.h"
 #include "streams/model/leadership/leaders.h"
 #include "streams/model/topic.h"
@@ -13,13 +14,10 @@ namespace {
 
 /// Parses HOST:PORT, where the host may be in brackets.
 std::optional<kafka::Broker> broker_at(core::NodeId id, std::string_view address) {
-  const std::size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos) return std::nullopt;
-  std::string_view host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const auto port = core::parse_number<std::int32_t>(address.substr(colon + 1));
+  const core::AddressParts parts = core::split_address(address);
+  const auto port = core::parse_number<std::int32_t>(parts.port.value_or(""));
   if (!port) return std::nullopt;
-  return kafka::Broker{static_cast<std::int32_t>(raw(id)), std::string(host), *port};
+  return kafka::Broker{static_cast<std::int32_t>(raw(id)), std::string(parts.host), *port};
 }
 
 }  // namespace
