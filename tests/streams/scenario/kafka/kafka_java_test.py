@@ -4,8 +4,8 @@ import time
 
 import pytest
 import requests
-from confluent_kafka import Producer
-from confluent_kafka.admin import AdminClient
+from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from cluster import cluster  # noqa: F401
 from conftest import complete_lines, free_port, wait_for
@@ -217,20 +217,49 @@ def everything(servers, topic):
                    message.value() is None, message.headers()) for message in consume(servers, topic, 400, 2))
 
 
+def start_mirror_maker(start_java, folder, source, target):  # noqa: F811
+    """Starts MirrorMaker 2, which copies the topic `orders` and the offsets of its groups."""
+    settings = folder / "mm2.properties"
+    settings.write_text(f"""
+clusters=source,target
+source.bootstrap.servers={source}
+target.bootstrap.servers={target}
+source->target.enabled=true
+source->target.topics=orders
+replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy
+sync.topic.acls.enabled=false
+sync.group.offsets.enabled=true
+sync.group.offsets.interval.seconds=1
+emit.checkpoints.interval.seconds=1
+offset.lag.max=0
+offset.flush.interval.ms=500
+offset-syncs.topic.replication.factor=1
+target.plugin.discovery=service_load
+""")
+    return start_java("org.apache.kafka.connect.mirror.MirrorMaker", settings, "--clusters", "target", jars=[HOME / "mirror/*"])
+
+
 @pytest.mark.parametrize("source", ["clouduler", pytest.param("kafka", marks=long)])
 def test_a_topic_is_mirrored_from_another_cluster_byte_for_byte(new_kafka_node, start_java, tmp_path, source):  # noqa: F811
     there = start_broker(start_java, tmp_path) if source == "kafka" else new_kafka_node("there").start().kafka
     here = new_kafka_node("here").start().kafka
-    for servers in (there, here):
-        make_topic(servers, "orders", 2)
+    source_admin = AdminClient({"bootstrap.servers": there})
+    source_admin.create_topics([NewTopic("orders", 2, config={"retention.ms": "123456789"})])["orders"].result(60)
     headers = [("h", b"\x00\xff"), ("h", None), ("h", b""), ("\u00fc", bytes(range(256)))]
     producer, now = Producer({"bootstrap.servers": there}), int(time.time() * 1000)
     for number in range(400):
         producer.produce("orders", partition=number % 2, key=[None, b"", b"\xc3("][number % 3], timestamp=now + number,
                          value=[None, b"", b"\xff" * number, b"%d" % number][number % 4], headers=headers[:number % 5])
     assert producer.flush(60) == 0
-    binary = "org.apache.kafka.connect.converters.ByteArrayConverter"
-    connect = Connect(start_java, here, tmp_path)
-    connect.add("mirror", connector_class="Mirror", servers=there, topic="orders", key_converter=binary, value_converter=binary,
-                header_converter=binary)
+    old_group, new_group = (Consumer({"bootstrap.servers": servers, "group.id": "g"}) for servers in (there, here))
+    old_group.commit(offsets=[TopicPartition("orders", index, 200) for index in range(2)], asynchronous=False)
+
+    mirror = start_mirror_maker(start_java, tmp_path, there, here)
+    admin = AdminClient({"bootstrap.servers": here})
+    mirror.wait("the topic to be created", lambda: "orders" in admin.list_topics(timeout=60).topics, 300)
+    partitions = [TopicPartition("orders", index) for index in range(2)]
+    mirror.wait("the group's offsets", lambda: [one.offset for one in new_group.committed(partitions, 60)] == [200, 200])
+    old_group.close()
+    new_group.close()
     assert everything(here, "orders") == everything(there, "orders")
+    assert settings_of(admin, "orders")["retention.ms"] == "123456789"
