@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace core {
 
@@ -42,5 +43,11 @@ class Bytes {
   std::shared_ptr<const void> owner_;
   std::string_view view_;
 };
+
+inline std::size_t total_size(const std::vector<Bytes>& parts) {
+  std::size_t size = 0;
+  for (const Bytes& part : parts) size += part.size();
+  return size;
+}
 
 }  // namespace core

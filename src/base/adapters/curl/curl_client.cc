@@ -110,8 +110,7 @@ class CurlTransfer {
       set(CURLOPT_CUSTOMREQUEST, method.c_str());
     }
     if (method == "PUT" || method == "POST") {
-      curl_off_t length = 0;
-      for (const core::Bytes& part : request_.body) length += static_cast<curl_off_t>(part.size());
+      const auto length = static_cast<curl_off_t>(core::total_size(request_.body));
       set(CURLOPT_UPLOAD, 1L);
       if (!request_.produce) set(CURLOPT_INFILESIZE_LARGE, length);
       set(CURLOPT_READFUNCTION, &call<&CurlTransfer::send_body>);

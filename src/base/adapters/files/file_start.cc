@@ -11,9 +11,7 @@
 #include "base/adapters/files/file.h"
 
 namespace adapters {
-namespace {
 
-/// Ignores the reported size, which is 0 for pipes and files in /proc.
 core::Result<std::string> read_up_to(int fd, const std::string& name, std::size_t max_bytes) {
   std::array<char, 16 << 10> buffer{};
   std::string bytes;
@@ -27,8 +25,6 @@ core::Result<std::string> read_up_to(int fd, const std::string& name, std::size_
   }
   return bytes;
 }
-
-}  // namespace
 
 core::Result<std::optional<std::string>> read_file_start(const std::string& path,
                                                          std::size_t max_bytes) {

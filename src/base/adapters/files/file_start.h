@@ -8,6 +8,9 @@
 
 namespace adapters {
 
+/// Ignores the reported size, which is 0 for pipes and files in /proc. `name` is for errors.
+core::Result<std::string> read_up_to(int fd, const std::string& name, std::size_t max_bytes);
+
 /// Reads the first `max_bytes` of a file or pipe; none if the file does not exist. To enforce a
 /// limit, read one byte more than the limit.
 core::Result<std::optional<std::string>> read_file_start(const std::string& path,

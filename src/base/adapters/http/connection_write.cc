@@ -20,8 +20,7 @@ bool has_no_body(unsigned status) {
 }
 
 std::size_t total(const std::vector<core::Bytes>& parts) {
-  std::size_t size = 0;
-  for (const core::Bytes& part : parts) size += part.size();
+  const std::size_t size = core::total_size(parts);
   return size;
 }
 

@@ -20,6 +20,7 @@
 
 #include "base/adapters/await.h"
 #include "base/adapters/files/file.h"
+#include "base/adapters/files/file_start.h"
 #include "base/adapters/process/process.h"
 #include "base/core/encoding/codec.h"
 #include "containers/adapters/git/git_branch.h"
@@ -71,17 +72,6 @@ Answer answer_to(const Request& request) {
   return {.commit = std::move(*read), .failed = {}, .why = {}};
 }
 
-Result<std::string> read_all(int fd) {
-  std::string bytes;
-  std::array<char, 65536> some{};
-  for (;;) {
-    const ssize_t count = ::read(fd, some.data(), some.size());
-    if (count == 0) return bytes;
-    if (count > 0) bytes.append(some.data(), static_cast<std::size_t>(count));
-    if (count < 0 && errno != EINTR) return fail(Errc::unavailable, std::strerror(errno));
-  }
-}
-
 Result<std::optional<ports::GitCommit>> commit_in(const Result<std::string>& text) {
   if (!text) return tl::unexpected(text.error());
   TRY(Answer answer, core::decoded<Answer>(*text));
@@ -98,7 +88,7 @@ int run_git_worker(int input, int output) {
   ::sigprocmask(SIG_UNBLOCK, &alarm,
                 nullptr);  // The daemon hears its signals on a thread of its own.
   ::alarm(kLongestLifeSec);
-  const auto bytes = read_all(input);
+  const auto bytes = read_up_to(input, "the request", SIZE_MAX);
   if (!bytes) return 1;
   const auto request = core::decoded<Request>(*bytes);
   if (!request) return 1;

@@ -59,8 +59,7 @@ std::optional<std::uint64_t> HedgedPuts::lowest_in_flight() const {
 
 ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
   const std::shared_ptr<Race>& race = *entry;
-  std::uint64_t bytes = 0;
-  for (const core::Bytes& part : race->parts) bytes += part.size();
+  const std::uint64_t bytes = core::total_size(race->parts);
   const std::optional<core::Time> delay = shared_->policy.begin(bytes);
   start_attempt(race);
   const auto is_waiting = [&race] { return !race->decided && !race->failure; };

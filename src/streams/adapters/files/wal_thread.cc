@@ -150,8 +150,7 @@ core::Result<void> WalThread::rotate(std::uint64_t payload) {
 }
 
 core::Result<ports::WalRecord> WalThread::write(const std::vector<core::Bytes>& parts) {
-  std::uint64_t length = 0;
-  for (const core::Bytes& part : parts) length += part.size();
+  const std::uint64_t length = core::total_size(parts);
   if (!current_->has_room(length)) TRY_VOID(rotate(length));
   ports::WalRecord record;
   record.sequence = next_sequence_;

@@ -279,8 +279,7 @@ ports::Task<void> FrameConnection::write_all() {
 }
 
 ports::Task<bool> FrameConnection::write(const ports::FrameReply& reply) {
-  std::size_t size = 0;
-  for (const core::Bytes& part : reply.parts) size += part.size();
+  const std::size_t size = core::total_size(reply.parts);
   std::array<char, kFrameLengthBytes> head{};
   core::store_be(head.data(), static_cast<std::int32_t>(size));
   std::vector<iovec> parts;

@@ -22,12 +22,6 @@ using core::Errc;
 constexpr int kMostClockCorrections = 2;
 constexpr int kMaxCredentialChanges = 2;  // Of one request.
 
-std::uint64_t size_of_body(const std::vector<core::Bytes>& parts) {
-  std::uint64_t size = 0;
-  for (const core::Bytes& part : parts) size += part.size();
-  return size;
-}
-
 Place completed(Place place, const AwsSettings& settings) {
   if (place.region.empty()) place.region = settings.region;
   if (place.region.empty()) place.region = "us-east-1";
@@ -165,7 +159,7 @@ CurlRequest Client::call_of(const Request& request, const Credentials& credentia
   call.connect_timeout = options_.transport.connect_timeout;
   call.ca_bundle = options_.transport.ca_bundle;
   call.may_use_proxy = true;
-  const std::uint64_t bytes = size_of_body(request.body) + request.most_answer;
+  const std::uint64_t bytes = core::total_size(request.body) + request.most_answer;
   call.timeout = options_.timeout + std::chrono::seconds(bytes / options_.slowest_bytes_per_sec);
   const core::WallMs now = timers_.wall_now() + store_ahead_ms_;
   call.sign = [signable = std::move(signable), credentials, region = place_.region,
@@ -183,7 +177,7 @@ void Client::correct_clock(const Answer& answer) {
 
 void Client::count(const Request& request, const Reply& reply) {
   counters_.requests[static_cast<std::size_t>(request.kind)] += 1;
-  counters_.bytes_sent += size_of_body(request.body);
+  counters_.bytes_sent += core::total_size(request.body);
   counters_.bytes_received += reply.answer.body.size();
   const bool is_failure = is_worth_another_try(reply.meaning) ||
                           reply.meaning == Meaning::refused || reply.meaning == Meaning::full;

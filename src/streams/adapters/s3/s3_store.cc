@@ -32,12 +32,6 @@ Request request_of(RequestKind kind, const char* method, std::string key) {
   return request;
 }
 
-std::uint64_t size_of(const std::vector<core::Bytes>& parts) {
-  std::uint64_t size = 0;
-  for (const core::Bytes& part : parts) size += part.size();
-  return size;
-}
-
 }  // namespace
 
 S3Store::S3Store(s3::Place place, const s3::AwsSettings& settings, ports::Timers& timers,
@@ -105,7 +99,7 @@ ports::Task<core::Result<void>> S3Store::put_if_absent(std::string name,
   const std::string token = fmt::format("{:016x}{:016x}", random.next(), random.next());
   s3::Fields headers{{std::string(kToken), token}};
   const s3::Options& options = client_.options();
-  const std::uint64_t size = size_of(parts);
+  const std::uint64_t size = core::total_size(parts);
   const bool has_multipart = !options.is_multipart_proven || options.is_multipart_proven->load();
   if (!has_multipart && size > options.max_whole_bytes) {
     co_return fail(Errc::limit,

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <cstring>
-#include <fstream>
 #include <thread>
 
+#include "base/adapters/files/file_start.h"
 #include "base/adapters/process/process.h"
 
 namespace adapters::s3 {
@@ -58,14 +57,8 @@ core::Result<std::string> run_credential_program(const std::vector<std::string>&
 }
 
 std::optional<std::string> read_aws_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string content;
-  std::array<char, 4096> buffer{};
-  while (file && content.size() <= kMaxAwsFileBytes) {
-    file.read(buffer.data(), buffer.size());
-    content.append(buffer.data(), static_cast<std::size_t>(file.gcount()));
-  }
-  if (!file.eof() || content.size() > kMaxAwsFileBytes) return {};
+  auto content = read_file_start(path, kMaxAwsFileBytes + 1).value_or(std::nullopt);
+  if (content && content->size() > kMaxAwsFileBytes) return {};
   return content;
 }
 
