@@ -19,11 +19,6 @@ bool has_no_body(unsigned status) {
   return status == 204 || status == 304 || status < 200;
 }
 
-std::size_t total(const std::vector<core::Bytes>& parts) {
-  const std::size_t size = core::total_size(parts);
-  return size;
-}
-
 ssize_t send_plain(int socket, std::span<iovec> pieces) {
   constexpr int kFlags = MSG_DONTWAIT | MSG_NOSIGNAL;
   if (pieces.size() == 1) return ::send(socket, pieces[0].iov_base, pieces[0].iov_len, kFlags);
@@ -48,7 +43,7 @@ void Connection::begin(ports::HttpResponse head) {
 }
 
 ports::Task<bool> Connection::write(std::vector<core::Bytes> parts) {
-  const std::size_t size = total(parts);
+  const std::size_t size = core::total_size(parts);
   if (broken_) co_return false;
   if (size == 0 || to_head_) co_return true;
   parts_ = std::move(parts);
@@ -101,7 +96,7 @@ void Connection::compose_head(const ports::HttpResponse& response, bool streamed
   if (streamed) {
     if (!http_1_0_) head_ += "Transfer-Encoding: chunked\r\n";
   } else if (!has_no_body(response.status) && !to_head_) {
-    fmt::format_to(out, "Content-Length: {}\r\n", total(response.body));
+    fmt::format_to(out, "Content-Length: {}\r\n", core::total_size(response.body));
   }
   if (close_) {
     head_ += "Connection: close\r\n";

@@ -10,8 +10,7 @@ constexpr std::chrono::milliseconds kSlowSync{10};
 }  // namespace
 
 WriteSteps::WriteSteps(const std::vector<core::Bytes>& parts) : left_(parts.begin(), parts.end()) {
-  const std::size_t size = core::total_size(parts);
-  if (size <= kWhole) step_ = kWhole;
+  if (core::total_size(parts) <= kWhole) step_ = kWhole;
 }
 
 std::vector<core::Bytes> WriteSteps::next() {
