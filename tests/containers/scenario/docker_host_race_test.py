@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import ROOT, wait_for
+from conftest import ROOT, need_test_hosts, wait_for
 
 SCRIPT = ROOT / "tests/containers/support/docker_host.sh"
 
@@ -27,6 +27,7 @@ def boot_and_stop(name, folder):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="namespaces and cgroups need root")
 def test_a_host_boots_while_another_one_is_removed(tmp_path):
+    need_test_hosts()
     done = threading.Event()
 
     def clear_another():

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from conftest import SANITIZED
+from conftest import SANITIZED, need_test_hosts
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORDS = {"sync", "hang", "write", "full", "read-only"}
@@ -38,6 +38,7 @@ class FaultyDisk:
 @contextlib.contextmanager
 def small_disk(directory, megabytes, kind="ext4"):
     """Mounts a file system of that size at `directory`: tmpfs, or ext4 over a loop device."""
+    need_test_hosts()
     directory = pathlib.Path(directory)
     if kind == "ext4":
         image = image_of(directory)
@@ -64,6 +65,7 @@ def image_of(directory):
 @contextlib.contextmanager
 def mounted(image, directory):
     """Mounts the file system in `image` at `directory`; the image goes with it."""
+    need_test_hosts()
     directory.mkdir(parents=True)
     try:
         subprocess.run(["mount", "-o", "loop", image, directory], check=True)

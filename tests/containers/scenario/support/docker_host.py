@@ -13,7 +13,7 @@ import tempfile
 
 import pytest
 
-from conftest import ROOT, _end_with_parent, stands_still, wait_for
+from conftest import ROOT, _end_with_parent, need_test_hosts, stands_still, wait_for
 
 SCRIPT = str(ROOT / "tests/containers/support/docker_host.sh")
 GROUPS = pathlib.Path("/sys/fs/cgroup")
@@ -32,6 +32,7 @@ class Network:
     """A switch in a namespace of its own. Hosts are at .2, .3 and so on, the test itself is at .1."""
 
     def __init__(self):
+        need_test_hosts()
         if os.geteuid() != 0:
             pytest.fail("hosts with their own dockerd need root")
         taken = run("ip", "-o", "address")

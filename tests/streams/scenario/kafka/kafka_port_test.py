@@ -4,13 +4,14 @@ import subprocess
 
 import pytest
 
-from conftest import wait_for
+from conftest import need_test_hosts, wait_for
 
 
 @pytest.fixture
 def start_node(new_node):
     """Starts a node without --no-kafka in the test's namespace, and returns when it is ready or has exited."""
     script = "ip link set lo up && echo up && exec cat"
+    need_test_hosts()
     with subprocess.Popen(["unshare", "--net", "sh", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
         assert holder.stdout.readline() == b"up\n"
         enter = ["nsenter", f"--net=/proc/{holder.pid}/ns/net"]
