@@ -6,7 +6,7 @@ import pytest
 from conftest import ROOT
 
 sys.path.append(str(ROOT / "tools"))
-import releases  # noqa: E402
+import releases
 
 # A fixture may have to build a release, so only the test's body counts toward its timeout.
 may_build_a_release = pytest.mark.timeout(600, func_only=True)

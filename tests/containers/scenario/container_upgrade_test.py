@@ -105,7 +105,8 @@ def test_three_nodes_are_upgraded_and_downgraded_while_a_writer_runs(earlier, do
 
 @pytest.mark.long
 @may_build_a_release
-def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_stack_is_deployed(earlier, docker_network, tmp_path, request):
+def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_stack_is_deployed(
+        earlier, docker_network, tmp_path, request):
     cluster = NetworkCluster(docker_network, tmp_path / "shared", "ab", settings=PATIENT, binary=earlier)
     request.node.nodes = a, b = list(cluster.nodes.values())
     shop = {"proxy": web(ports=["8080:80"]), "db": web()}

@@ -7,7 +7,7 @@ import sys
 from conftest import BINARY, ROOT
 
 sys.path.append(str(ROOT / "tools/package"))
-import help_text  # noqa: E402
+import help_text
 
 # The maps of a compose file that have fixed keys. `*` is a name, and `[]` a list item.
 SERVICE_MAPS = """build configs.[] secrets.[] depends_on.* deploy deploy.placement deploy.placement.preferences.[] deploy.resources

@@ -62,6 +62,7 @@ def use_backups(probe):
     backup = f"/admin/backups/{{{number}}}"
     wait_for("the backup to be ready", lambda: probe.call("POST", f"{backup}/renew", {})["state"] == "ready")
     probe.read("/admin/backups")
+    probe.metrics()
     probe.call("POST", f"{backup}/snapshot", {"part": 0})
     probe.call("POST", f"{backup}/object", {}, status=400)
     probe.call("POST", f"{backup}/end", {})
@@ -90,7 +91,7 @@ def stream_entries(cluster):
     probe.call("POST", "/admin/tokens", {}, status=400)
     probe.call("DELETE", "/admin/tokens/{spare}")
     probe.read("""/ /health /ready /admin/cluster /admin/nodes /admin/streams/{orders} /admin/failovers /admin/fsck /admin/tokens
-               /admin/topics /admin/compaction /admin/compaction?topic={prices}""")
+               /admin/topics /admin/topics?limit={1} /v1/stream/?limit={1} /admin/compaction /admin/compaction?topic={prices}""")
     for name in ("admin cluster", "admin nodes", "admin failovers", "admin finalize-upgrade", "admin abandon-objects", "stream ls",
                  "topic ls", "group ls", "token ls"):
         probe.command(name)
