@@ -41,6 +41,18 @@ PARSERS = [
     (r"(\.|->)(load_(buffer\w*|string|file)|append_buffer)\(", {"streams/adapters/s3/xml_reader.cc"}, "s3::read_xml"),
     (r"#include <boost/(json|property_tree)", set(), "core::read_json or s3::read_xml"),
 ]
+# The same for other jobs that have one implementation.
+SINGLE_MECHANISMS = [
+    (r"\b(posix_spawnp?|popen)\(|::system\(", {"base/adapters/process/process.cc"}, "adapters::run_program or start_program"),
+    (r"#include <curl/", {"base/adapters/curl/curl_client.cc"}, "base/adapters/curl/curl_client.h"),
+    (r"\b(class|struct) \w*Backoff\b", {"base/core/backoff.h"}, "core::Backoff"),
+    (r"awaitable_operators", {"base/ports/concurrency.cc"}, "ports::first_of or both_of"),
+    (r'find\("://"\)(?! [!=]=)',  # These two files remove passwords, also from malformed URLs.
+     {"base/cli/argument_secrets.cc", "streams/adapters/s3/client.cc"}, "core::split_url"),
+    (r'(error\(\)|\berror|\bwhy)\.context(\.(r?find|starts_with|ends_with)\(| [=!]= ")',
+     # The first file replaces a temporary path. The second reads a reason that older nodes send only as text.
+     {"streams/cli/server/log_location.cc", "streams/node/backup_client/backup_routes.cc"}, "the typed members of core::Error"),
+]
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|(?i:\bfor now\b|not implemented|unimplemented)")
 WAIT_HELPER = pathlib.Path("tests/base/support/wait_until.h")
 
@@ -90,6 +102,13 @@ def direct_parser_calls(name, code):
                        f"parse input with {remedy}, which limits size and depth ({hit[0]})")
 
 
+def second_mechanisms(name: pathlib.Path, code: str) -> list[str]:
+    return [f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: use {remedy} ({hit[0]})"
+            for pattern, owners, remedy in SINGLE_MECHANISMS
+            if name.parts[0] == "src" and str(name.relative_to("src")) not in owners
+            for hit in re.finditer(pattern, code)]
+
+
 def breaches_of_code(name, text):
     layer = layout.layer_of(name)
     code = without_comments(text)
@@ -108,6 +127,7 @@ def breaches_of_code(name, text):
             for hit in re.finditer(pattern, code if pattern.startswith("#include") else without_literals(code)):
                 yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {reason} ({hit[0]})"
     yield from direct_parser_calls(name, code)
+    yield from second_mechanisms(name, code)
     for at in coroutine_traps(code):
         yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
                "temporary of a co_await twice: name it first")

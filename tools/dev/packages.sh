@@ -170,6 +170,7 @@ need_kafka_java() {
   mkdir -p build/tools
   made=$(mktemp -d build/tools/new-XXXXXX)
   mvn -q -B -f tests/streams/kafka-java/pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/$made/lib"
+  mvn -q -B -f tests/streams/kafka-java/mirror-pom.xml dependency:copy-dependencies -DoutputDirectory="$PWD/$made/mirror"
   mvn -q -B dependency:copy -Dartifact=org.apache.kafka:kafka-clients:$OLD_KAFKA_CLIENTS -DoutputDirectory="$PWD/$made/old"
   javac -cp "$made/lib/*" -d "$made/classes" tests/streams/kafka-java/*.java
   rm -rf build/tools/kafka-java-*

@@ -28,6 +28,12 @@ need_linters() {
   configure_tests release  # clang-tidy takes its flags from there.
 }
 
+# need_release [VERSION]: may compile that release, which must not happen while scenarios run.
+need_release() {
+  need python3 git
+  python3 tools/releases.py "$@" >/dev/null || tally 0 0 1 "the binary of an earlier release"
+}
+
 run_linters() { .venv/bin/python tools/lint.py; }
 compile_unit_tests() { compile release "${ALL_SERVICES[@]/%/_tests}"; }
 
@@ -239,7 +245,7 @@ long_part() {
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
     docker-*) test_docker "${1#docker-}" ;;
-    upgrade) scenarios release tests/containers/scenario/container_upgrade_test.py -m long ;;
+    upgrade) need libraft2; need_release 0.2.0; scenarios release tests/containers/scenario/container_upgrade_test.py -m long ;;
     arm64) test_arm64 ;;
     fuzz) fuzzers 180 ;;
     seeds-*) SIM_SEEDS=${SIM_SEEDS:-3000} SIM_CRASHES=${SIM_CRASHES:-500} unit_tests release 'model|sim' "${1#seeds-}" ;;
@@ -275,9 +281,11 @@ run_tests() {
       finish_background "compiling the unit tests"
       unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;
     remaining)
+      need_release
       MEANWHILE=run_linters parallel_scenarios release -m "not core and not long"
       finish_background "format, linters and tidy" ;;
     streams | containers)
+      need_release
       unit_tests release '[a-z]+' base "$1"
       parallel_scenarios release "tests/$1" tests/main ;;
     unit) unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;

@@ -140,6 +140,13 @@ def test_only_the_readers_may_call_a_parser(code):
     assert list(tidy.breaches_of_code(Path("tests/streams/http/a_test.cc"), code)) == []
 
 
+@pytest.mark.parametrize("code", ["::popen(line, mode);", "#include <curl/curl.h>", "class RetryBackoff {};", 'at = url.find("://");',
+                                  "using namespace asio::experimental::awaitable_operators;", 'got.error().context.find("gone");'])
+def test_a_second_mechanism_is_reported(code):
+    [found] = tidy.breaches_of_code(Path("src/streams/http/a.cc"), code)
+    assert ":1: use " in found
+
+
 def test_the_flags_in_the_lint_cache_key_do_not_name_the_clone():
     assert [flag for flag in clang_tidy.compiler_flags() if str(ROOT) in flag] == []
 
@@ -196,6 +203,7 @@ def test_the_summary_names_the_steps_that_failed(tmp_path):
         source "$0"
         say() { :; }
         why_no_test_hosts() { :; }
+        need_release() { :; }
         run_linters() { echo a finding; return 1; }
         parallel_scenarios() { start_background "$MEANWHILE"; tally 7 1 1 scenarios; }
         run_tests remaining"""
