@@ -11,7 +11,7 @@ namespace app {
 namespace {
 
 /// One request about one stream.
-struct Change {
+struct StreamChange {
   std::string command;  // "stream create", for messages.
   Endpoints endpoints;
   std::string name;
@@ -20,9 +20,9 @@ struct Change {
   HeaderList headers;
 };
 
-using Report = std::string (*)(const Change& change, const adapters::HttpAnswer& answer);
+using Report = std::string (*)(const StreamChange& change, const adapters::HttpAnswer& answer);
 
-ports::Task<int> request_change(ports::asio::any_io_executor executor, Change change,
+ports::Task<int> request_change(ports::asio::any_io_executor executor, StreamChange change,
                                 Report report) {
   StreamClient client(executor, change.endpoints);
   const auto answer = co_await client.call(change.method, stream_target(change.name) + change.query,
@@ -35,9 +35,9 @@ ports::Task<int> request_change(ports::asio::any_io_executor executor, Change ch
   co_return kDone;
 }
 
-core::Result<Change> change_of(const Invocation& invocation, const std::string& command,
-                               core::HttpMethod method) {
-  Change change;
+core::Result<StreamChange> change_of(const Invocation& invocation, const std::string& command,
+                                     core::HttpMethod method) {
+  StreamChange change;
   change.command = command;
   change.method = method;
   change.name = invocation.arguments.at(0);
@@ -45,7 +45,8 @@ core::Result<Change> change_of(const Invocation& invocation, const std::string& 
   return change;
 }
 
-int send_change(const core::Result<Change>& change, const std::string& command, Report report) {
+int send_change(const core::Result<StreamChange>& change, const std::string& command,
+                Report report) {
   if (!change) return complain(command, change.error());
   return run_client([&](auto executor) { return request_change(executor, *change, report); });
 }
@@ -64,7 +65,7 @@ core::Result<std::uint64_t> ttl_seconds(const Flags& flags) {
   return *ms / 1000;
 }
 
-core::Result<Change> stream_creation(const Invocation& invocation) {
+core::Result<StreamChange> stream_creation(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   TRY(auto change, change_of(invocation, "stream create", core::HttpMethod::put));
   const bool fork = flags.is_set("fork-from");
@@ -110,7 +111,7 @@ int stream_create(const Invocation& invocation) {
       });
 }
 
-core::Result<Change> closing(const Invocation& invocation) {
+core::Result<StreamChange> closing(const Invocation& invocation) {
   TRY(auto change, change_of(invocation, "stream close", core::HttpMethod::post));
   change.headers.emplace_back("Stream-Closed", "true");
   return change;
@@ -129,7 +130,7 @@ int stream_delete(const Invocation& invocation) {
       [](const auto& change, const auto&) { return fmt::format("{}: deleted", change.name); });
 }
 
-core::Result<Change> trimming(const Invocation& invocation) {
+core::Result<StreamChange> trimming(const Invocation& invocation) {
   TRY(auto change, change_of(invocation, "stream trim", core::HttpMethod::post));
   const std::string& before = invocation.flags.text("before");
   if (before.empty()) {
