@@ -12,7 +12,7 @@
 namespace adapters {
 
 /// Runs an operator's command, which tells the storage whom to shut out:
-/// docs/how-to/containers-storage.md. One at a time. What runs when this ends is killed.
+/// docs/reference/container-storage.md. One at a time. What runs when this ends is killed.
 class FenceCommands final : public ports::StorageFence {
  public:
   using Words = std::vector<std::string>;  // A program and its arguments.
