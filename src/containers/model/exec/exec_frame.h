@@ -11,7 +11,7 @@
 
 namespace container {
 
-// The protocol of an upgraded exec connection; docs/how-to/containers-exec.md specifies it.
+// The protocol of an upgraded exec connection; docs/reference/container-api.md specifies it.
 
 constexpr std::string_view kExecProtocol = "clouduler-exec";
 constexpr std::size_t kMaxExecPayload = std::size_t{64} << 10;
