@@ -64,7 +64,8 @@ Task<void> Leader::run() {
 }
 
 Task<void> Leader::lead(std::uint64_t term) {
-  if (!co_await take_lead(term)) co_return;
+  const bool has_lead = co_await take_lead(term);
+  if (!has_lead) co_return;
   log_line(fmt::format("this node became the leader in term {}", term));
   lead_ = std::make_shared<Lead>(term, ports_);
   co_await ports::first_of(listen(lead_), rule(lead_));

@@ -10,7 +10,7 @@
 
 namespace drivers {
 
-// Service discovery for other programs: docs/how-to/containers-http-routing.md. `network` is the
+// Service discovery for other programs: docs/reference/service-discovery.md. `network` is the
 // cluster network on which the caller reaches services that do not name one; empty: none is given.
 // not_found: there is no such network. All strings in the results are valid UTF-8.
 
