@@ -89,7 +89,7 @@ def test_the_api_reference_is_current():
 
 def test_the_stream_admin_api_matches_its_document(new_node, tmp_path):
     kafka = f"127.0.0.1:{free_port()}"
-    node = new_node(no_kafka=False, kafka_listen=kafka).start()
+    node = new_node(no_kafka=None, kafka_listen=kafka).start()
     requests.put(node.stream("s"), data="x", headers={"Stream-TTL": "1000"}, timeout=60).raise_for_status()
     node.cli("topic", "create", "t", "--config", "cleanup.policy=compact", "--kafka-endpoint", kafka)
     node.cli("token", "create", "reader", "--grant", "viewer", "--admin-endpoint", node.admin_url)
@@ -139,7 +139,11 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path):
     node.run("init", "--config", node.config)
     node.start()
     url = "http://127.0.0.1:8420"
-    wait_for("the node to be ready", lambda: '"ready":true' in host.run("sh", "-c", f"curl -s {url}/ready || true"), PATIENCE_SEC)
+
+    def is_ready():
+        assert node.daemon.poll() is None, node.output()
+        return '"ready":true' in host.run("sh", "-c", f"curl -s {url}/ready || true")
+    wait_for("the node to be ready", is_ready, PATIENCE_SEC)
     api = Api(host.run, url, "containers", "/v1/openapi.json")
 
     api.check("PUT /v1/settings/failover", {"stop_grace": "1s"})

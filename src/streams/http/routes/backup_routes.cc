@@ -33,7 +33,9 @@ constexpr auto kBackupErrors = std::to_array<http::ErrorStatus>({
 constexpr std::string_view kBinary = "@application/octet-stream";
 
 http::RouteDetails backup_details(std::string_view request, std::string_view response) {
-  return {.request = request, .response = response, .errors = kBackupErrors};
+  // The check for cross-origin requests accepts a body that is not JSON only with this header.
+  const std::string_view headers = request == kBinary ? "{X-Clouduler:'1'}" : "";
+  return {.headers = headers, .request = request, .response = response, .errors = kBackupErrors};
 }
 
 core::Result<std::uint64_t> number_field(const AdminJson& body, const char* name) {
