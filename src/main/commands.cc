@@ -4,7 +4,6 @@
 #include "base/cli/command.h"
 #include "main/command_line.h"
 #include "main/openapi_command.h"
-#include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/server/serve.h"
 #include "streams/cli/stream_commands.h"
 
@@ -78,36 +77,29 @@ const std::vector<GroupSpec>& groups() {
 }
 
 std::vector<CommandSpec> all_commands() {
-  std::vector<CommandSpec> commands{serve_command()};
-  for (auto& command : stream_commands()) commands.push_back(std::move(command));
-  for (auto& command : topic_commands()) commands.push_back(std::move(command));
-  for (auto& command : group_commands()) commands.push_back(std::move(command));
-  commands.push_back(produce_command());
-  commands.push_back(consume_command());
-  for (auto& command : token_commands()) commands.push_back(std::move(command));
-  for (auto& command : admin_commands()) commands.push_back(std::move(command));
-  commands.push_back(abandon_wal_command());
-  for (auto& command : stream_backup_commands()) commands.push_back(std::move(command));
-  commands.push_back(fsck_command());
-  commands.push_back(bench_command());
-  commands.push_back(verify_command());
-  for (const auto& command :
-       {daemon_command(), init_command(), join_command(), mark_drive_command(), emergency_command(),
-        restore_command(), guard_command(), git_worker_command(), drive_worker_command(),
-        stack_check_command()}) {
-    commands.push_back(command);
-  }
-  for (const auto& group :
-       {node_commands(), stack_commands(), service_commands(), status_commands(),
-        instance_commands(), stack_config_commands(), release_commands(), run_commands(),
-        exec_commands(), log_commands(), stats_commands(), volume_commands(), drive_commands(),
-        registry_commands(), network_commands(), file_commands(), backup_commands(),
-        settings_commands()}) {
-    commands.insert(commands.end(), group.begin(), group.end());
-  }
-  commands.push_back(doctor_command());
-  commands.push_back(openapi_command());
-  commands.push_back(completion_command());
+  std::vector<CommandSpec> commands;
+  const auto add = [&commands](std::vector<CommandSpec> more) {
+    for (CommandSpec& command : more) commands.push_back(std::move(command));
+  };
+  add({serve_command()});
+  for (const auto list :
+       {stream_commands, topic_commands, group_commands, token_commands, admin_commands})
+    add(list());
+  add({produce_command(), consume_command(), abandon_wal_command()});
+  add(stream_backup_commands());
+  add({fsck_command(), bench_command(), verify_command(), daemon_command(), init_command(),
+       join_command(), mark_drive_command(), emergency_command(), restore_command(),
+       guard_command(), git_worker_command(), drive_worker_command(), stack_check_command()});
+  for (const auto list : {node_commands, stack_commands, service_commands, status_commands,
+                          instance_commands, stack_config_commands})
+    add(list());
+  add({stack_history_command(), stack_rollback_command(), service_restart_command(),
+       service_scale_command(), cluster_rebalance_command()});
+  for (const auto list :
+       {run_commands, exec_commands, log_commands, stats_commands, volume_commands, drive_commands,
+        registry_commands, network_commands, file_commands, backup_commands, settings_commands})
+    add(list());
+  add({doctor_command(), openapi_command(), completion_command()});
   return commands;
 }
 

@@ -1,5 +1,7 @@
 #include "base/cli/command.h"
 
+#include <random>
+
 #include "base/cli/tell.h"
 
 namespace app {
@@ -19,6 +21,11 @@ int complain(const std::string& command, const std::string& line, int status) {
 
 int complain(const std::string& command, const core::Error& error) {
   return complain(command, error.context, error.code == core::Errc::invalid ? kUsage : kFailed);
+}
+
+std::uint64_t system_random_number() {
+  std::random_device device;
+  return (std::uint64_t{device()} << 32) | device();
 }
 
 }  // namespace app

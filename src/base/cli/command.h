@@ -44,4 +44,7 @@ int complain(const std::string& command, const std::string& line, int status);
 /// Complains about an error of this kind: kUsage if it is `invalid`, else kFailed.
 int complain(const std::string& command, const core::Error& error);
 
+/// Random bits from the operating system, for seeds and identities.
+std::uint64_t system_random_number();
+
 }  // namespace app

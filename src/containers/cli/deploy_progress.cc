@@ -18,28 +18,19 @@ constexpr std::uint64_t kFailedStarts = 5;
 // Long enough for a node's daemon or Docker to restart.
 constexpr core::Time kUnschedulableTime = std::chrono::seconds(15);
 
-std::string text_in(const ApiJson& instance, const char* name) {
-  const auto found = instance.find(name);
-  return found != instance.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
-std::uint64_t number_in(const ApiJson& instance, const char* name) {
-  const auto found = instance.find(name);
-  return found != instance.end() && found->is_number() ? found->get<std::uint64_t>() : 0;
-}
-
 /// Nodes of earlier releases do not send `stable`.
 bool is_up(const ApiJson& instance) {
-  const std::string state = text_in(instance, "state");
+  const std::string state = json_field::text(instance, "state");
   const bool is_stable = state == "running" && instance.value("stable", true);
   return (is_stable || state == "completed") && !instance.value("outdated", false);
 }
 
 /// `running on a`, `pending: no node has the drive 'fast'`.
 std::string describe_instance(const ApiJson& instance) {
-  std::string text = text_in(instance, "state");
-  if (const std::string node = text_in(instance, "node"); !node.empty()) text += " on " + node;
-  if (const std::string why = text_in(instance, "why"); !why.empty()) text += ": " + why;
+  std::string text = json_field::text(instance, "state");
+  if (const std::string node = json_field::text(instance, "node"); !node.empty())
+    text += " on " + node;
+  if (const std::string why = json_field::text(instance, "why"); !why.empty()) text += ": " + why;
   if (instance.value("outdated", false)) text += ": old version, waiting for the rolling update";
   return text;
 }
@@ -50,9 +41,9 @@ DeployProgress::Excuses DeployProgress::excuses_in(const ApiJson& stack) {
   Excuses excuses;
   excuses.others_are_stopping = stack.contains("leaving") && !stack["leaving"].empty();
   for (const ApiJson& instance : stack["instances"]) {
-    const std::string state = text_in(instance, "state");
+    const std::string state = json_field::text(instance, "state");
     const bool is_starting = state == "preparing" || state == "starting";
-    if (is_starting && histories_[text_in(instance, "id")].exits == 0) {
+    if (is_starting && histories_[json_field::text(instance, "id")].exits == 0) {
       excuses.others_are_starting = true;
     }
   }
@@ -62,11 +53,11 @@ DeployProgress::Excuses DeployProgress::excuses_in(const ApiJson& stack) {
 std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJson& instance,
                                                                     Excuses excuses,
                                                                     core::Time now) {
-  const std::string id = text_in(instance, "id");
-  const std::string state = text_in(instance, "state");
-  const std::string container = text_in(instance, "container");
+  const std::string id = json_field::text(instance, "id");
+  const std::string state = json_field::text(instance, "state");
+  const std::string container = json_field::text(instance, "container");
   History& history = histories_[id];
-  if (const std::uint64_t epoch = number_in(instance, "epoch"); history.epoch != epoch) {
+  if (const std::uint64_t epoch = json_field::number(instance, "epoch"); history.epoch != epoch) {
     history = History();
     history.epoch = epoch;
   }
@@ -82,40 +73,42 @@ std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJso
   if (state == "waiting" && !container.empty() && container != history.exited_container) {
     if (history.exits == 0) history.first_exit = now;
     history.exited_container = container;
-    history.exits = std::max(history.exits + 1, number_in(instance, "restarts"));
+    history.exits = std::max(history.exits + 1, json_field::number(instance, "restarts"));
     if (history.exits >= kCrashLoopExits && now - history.first_exit >= kCrashLoopTime &&
         !excuses.others_are_starting) {
       return Failure{id, "keeps restarting; it last exited with code " + exit_code(),
                      Failure::Logs::exited};
     }
   }
-  const std::uint64_t start_failures = number_in(instance, "start_failures");
+  const std::uint64_t start_failures = json_field::number(instance, "start_failures");
   if (excuses.others_are_stopping) history.excused_start_failures = start_failures;
   if (start_failures >= kFailedStarts && start_failures > history.excused_start_failures) {
-    return Failure{id, "cannot be started: " + text_in(instance, "why"), Failure::Logs::none};
+    return Failure{id, "cannot be started: " + json_field::text(instance, "why"),
+                   Failure::Logs::none};
   }
   if (!instance.value("unschedulable", false)) {
     history.unschedulable_since.reset();
   } else if (!history.unschedulable_since) {
     history.unschedulable_since = now;
   } else if (now - *history.unschedulable_since >= kUnschedulableTime) {
-    return Failure{id, "cannot be placed: " + text_in(instance, "why"), Failure::Logs::none};
+    return Failure{id, "cannot be placed: " + json_field::text(instance, "why"),
+                   Failure::Logs::none};
   }
   return std::nullopt;
 }
 
 DeployProgress::Updates DeployProgress::follow_updates(const ApiJson& stack) {
   Updates updates;
-  if (version_ == 0) version_ = number_in(stack, "version");
+  if (version_ == 0) version_ = json_field::number(stack, "version");
   for (const ApiJson& update : stack.value("updates", ApiJson::array())) {
-    const std::string service = text_in(update, "service");
-    const std::string phase = text_in(update, "phase");
-    const std::string why = text_in(update, "why");
+    const std::string service = json_field::text(update, "service");
+    const std::string phase = json_field::text(update, "phase");
+    const std::string why = json_field::text(update, "why");
     const bool is_running = phase == "updating" || phase == "rolling_back";
     updates.is_open = updates.is_open || is_running;
     if (is_running && update.value("handles_failures", false)) updates.supervised.insert(service);
     const bool is_automatic =
-        phase.starts_with("roll") && !why.empty() && number_in(update, "since") > version_;
+        phase.starts_with("roll") && !why.empty() && json_field::number(update, "since") > version_;
     if (is_automatic && rollbacks_.emplace(service, why).second) {
       updates.news += fmt::format("rolling back service {}: {}\n", service, why);
     }
@@ -131,13 +124,13 @@ std::string DeployProgress::look(const ApiJson& stack, core::Time now) {
   total_ = stack["instances"].size();
   const Excuses excuses = excuses_in(stack);
   for (const ApiJson& instance : stack["instances"]) {
-    const std::string id = text_in(instance, "id");
+    const std::string id = json_field::text(instance, "id");
     const std::string status = describe_instance(instance);
     if (said_[id] != status) news += fmt::format("{}: {}\n", id, status);
     said_[id] = status;
     if (!is_up(instance)) open_[id] = status;
     auto failure = find_failure(instance, excuses, now);
-    if (failure && !updates.supervised.contains(text_in(instance, "service"))) {
+    if (failure && !updates.supervised.contains(json_field::text(instance, "service"))) {
       failures_.push_back(std::move(*failure));
     }
   }

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/printable.h"
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"

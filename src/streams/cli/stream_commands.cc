@@ -1,9 +1,5 @@
 #include "streams/cli/stream_commands.h"
 
-#include "streams/cli/admin/abandon_objects_command.h"
-#include "streams/cli/backup/backup_commands.h"
-#include "streams/cli/recover/recover_command.h"
-
 namespace app {
 
 std::vector<CommandSpec> stream_commands() {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cli/client/connection.h"
 #include "base/cli/terminal.h"
 
 namespace app {
@@ -17,10 +16,25 @@ std::vector<FlagSpec> with_connection(std::vector<FlagSpec> flags) {
   return flags;
 }
 
+core::Result<Endpoints> connection_of(const Flags& flags) {
+  Endpoints connection{{}, std::make_shared<adapters::TlsTrust>(flags.text("tls-ca"))};
+  if (flags.is_set("tls-ca")) {
+    const auto read = connection.trust->context();
+    if (!read) return flags.refuse("tls-ca", read.error().context);
+  }
+  if (flags.is_set("token-file")) {
+    auto token = read_token(flags.text("token-file"));
+    if (!token) return flags.refuse("token-file", token.error().context);
+    connection.token = std::move(*token);
+  }
+  return connection;
+}
+
 core::Result<Endpoints> endpoints_of(const Flags& flags, const std::string& name) {
   TRY(HttpUrls urls, flags.http_urls(name));
-  TRY(Connection connection, connection_of(flags));
-  return Endpoints{std::move(urls), std::move(connection.trust), std::move(connection.token)};
+  TRY(Endpoints endpoints, connection_of(flags));
+  endpoints.urls = std::move(urls);
+  return endpoints;
 }
 
 core::Result<std::string> read_token(const std::string& path) {

@@ -22,6 +22,9 @@ struct Endpoints {
 /// With those that every command has which talks to nodes, beside the one that names them.
 std::vector<FlagSpec> with_connection(std::vector<FlagSpec> flags);
 
+/// Reads the flags of with_connection(), and leaves `urls` empty. Errors quote no file content.
+core::Result<Endpoints> connection_of(const Flags& flags);
+
 /// invalid: what the flag `name` names is no node, or one of with_connection() makes no sense.
 core::Result<Endpoints> endpoints_of(const Flags& flags, const std::string& name);
 

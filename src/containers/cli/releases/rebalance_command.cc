@@ -8,7 +8,7 @@
 #include "base/cli/client/admin_table.h"
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
-#include "containers/cli/releases/release_commands.h"
+#include "containers/cli/commands.h"
 #include "containers/cli/releases/release_wait.h"
 
 namespace app {

@@ -7,7 +7,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/number.h"
-#include "containers/cli/releases/release_commands.h"
+#include "containers/cli/commands.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/model/release/scale.h"
 

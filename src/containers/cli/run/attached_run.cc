@@ -24,15 +24,10 @@ constexpr int kMaxRunRetries = 30;  // Outlasts a restart of the daemon or an el
 constexpr auto kRunStopTimeout = std::chrono::minutes(2);
 constexpr int kInterruptedStatusBase = 128;
 
-std::string run_field(const ApiJson& instance, const char* name) {
-  const ApiJson value = instance.value(name, ApiJson());
-  return value.is_string() ? value.get<std::string>() : "";
-}
-
 int run_exit_code(const ApiJson& instance) {
   const ApiJson code = instance.value("exit_code", ApiJson());
   const int status = code.is_number_integer() ? code.get<int>() : kRunFailed;
-  return status == 0 && run_field(instance, "state") != "completed" ? kRunFailed : status;
+  return status == 0 && json_field::text(instance, "state") != "completed" ? kRunFailed : status;
 }
 
 }  // namespace
@@ -63,10 +58,10 @@ Task<Result<ApiJson>> AttachedRun::await_state(Until until) {
       continue;
     }
     failures = 0;
-    const std::string state = run_field(*instance, "state");
+    const std::string state = json_field::text(*instance, "state");
     if (state == "completed" || state == "failed") co_return instance;
     if (until == Until::started && (state == "running" || state == "starting")) co_return instance;
-    const std::string why = run_field(*instance, "why");
+    const std::string why = json_field::text(*instance, "why");
     if (until == Until::started && instance->value("unschedulable", false)) {
       co_return core::fail(Errc::conflict, "cannot start the run: " + why);
     }
@@ -161,7 +156,7 @@ Task<int> AttachedRun::follow() {
     co_return kRunFailed;
   }
   const int status = run_exit_code(*result);
-  const std::string why = run_field(*result, "why");
+  const std::string why = json_field::text(*result, "why");
   if (status == kRunFailed && !why.empty()) complain(wish_.command, why, status);
   if (wish_.json) (void)print(ApiJson{{"id", id_}, {"exit_code", status}}.dump() + "\n");
   co_await remove_stack();

@@ -1,5 +1,3 @@
-#include "streams/cli/admin/abandon_objects_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,6 +7,7 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
+#include "streams/cli/stream_commands.h"
 
 namespace app {
 namespace {

@@ -12,7 +12,6 @@
 #include "base/cli/command.h"
 #include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
-#include "streams/cli/balance/balance_commands.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {

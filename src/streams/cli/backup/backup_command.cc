@@ -7,9 +7,9 @@
 #include "base/cli/client/admin_call.h"
 #include "base/core/encoding/size_unit.h"
 #include "base/ports/concurrency.h"
-#include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"
 #include "streams/cli/backup/progress_line.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/node/backup_client/backup_attempts.h"
 
 namespace app {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/cli/client/admin_call.h"
-#include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/cluster_access.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/model/object/data_object.h"
 #include "streams/node/repair/repair_client.h"
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
-#include <random>
 #include <utility>
 
 #include "base/adapters/clock/asio_timers.h"
@@ -227,11 +226,6 @@ std::string repository_problems_text(const std::vector<stream::RepositoryProblem
   std::string text;
   for (const stream::RepositoryProblem& problem : problems) text += problem.reason + "\n";
   return text;
-}
-
-std::uint64_t system_random_number() {
-  std::random_device device;
-  return (std::uint64_t{device()} << 32) | device();
 }
 
 nlohmann::ordered_json backup_json(const stream::BackupSummary& backup) {

@@ -68,8 +68,6 @@ nlohmann::ordered_json repository_problems_json(
     const std::vector<stream::RepositoryProblem>& problems);
 std::string repository_problems_text(const std::vector<stream::RepositoryProblem>& problems);
 
-std::uint64_t system_random_number();
-
 nlohmann::ordered_json backup_json(const stream::BackupSummary& backup);
 
 }  // namespace app

@@ -6,9 +6,9 @@
 #include "base/cli/client/admin_table.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/size_unit.h"
-#include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/node/repository/backup_pruner.h"
 #include "streams/node/repository/backup_verifier.h"
 

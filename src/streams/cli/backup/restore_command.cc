@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "base/core/encoding/size_unit.h"
-#include "streams/cli/backup/backup_commands.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
 #include "streams/cli/server/log_location.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/serve_options.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/node/repository/backup_restorer.h"
 #include "streams/node/repository/restore_claim.h"
 

@@ -1,5 +1,3 @@
-#include "streams/cli/balance/balance_commands.h"
-
 #include <fmt/format.h>
 
 #include <chrono>
@@ -16,6 +14,7 @@
 #include "base/cli/client/stream_client.h"
 #include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
+#include "streams/cli/stream_commands.h"
 
 namespace app {
 namespace {

@@ -1,5 +1,3 @@
-#include "streams/cli/cleaner/compact_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,6 +14,7 @@
 #include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/cleaner/compaction_client.h"
+#include "streams/cli/stream_commands.h"
 
 namespace app {
 namespace {

@@ -6,10 +6,10 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
-#include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/kafka/kafka_flags.h"
 #include "streams/cli/kafka/places.h"
 #include "streams/cli/kafka/record_printer.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/protocol/kafka/client/records.h"
 
 namespace app {

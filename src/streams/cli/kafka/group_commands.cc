@@ -2,9 +2,9 @@
 
 #include <map>
 
-#include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/kafka/kafka_flags.h"
 #include "streams/cli/kafka/places.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/protocol/kafka/client/groups.h"
 #include "streams/protocol/kafka/list_offsets.h"
 

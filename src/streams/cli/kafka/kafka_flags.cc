@@ -5,7 +5,6 @@
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
-#include "base/cli/client/connection.h"
 #include "base/cli/client/endpoints.h"
 #include "base/cli/tell.h"
 
@@ -84,7 +83,7 @@ core::Result<KafkaServers> kafka_servers(const Flags& flags) {
   auto places = parse_kafka_servers(flags.text("kafka-endpoint"));
   if (!places) return flags.refuse("kafka-endpoint", places.error().context);
   KafkaServers servers{std::move(*places)};
-  TRY(Connection connection, connection_of(flags));
+  TRY(Endpoints connection, connection_of(flags));
   TRY(const bool is_secure, flags.on("kafka-tls"));
   if (is_secure) servers.tls = std::move(connection.trust);
   servers.token = std::move(connection.token);

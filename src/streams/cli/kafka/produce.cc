@@ -9,9 +9,9 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
-#include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/kafka/kafka_flags.h"
 #include "streams/cli/kafka/produce_input.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/protocol/kafka/client/batch.h"
 #include "streams/protocol/kafka/client/records.h"
 

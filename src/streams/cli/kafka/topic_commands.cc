@@ -3,10 +3,9 @@
 #include <limits>
 
 #include "base/cli/tell.h"
-#include "streams/cli/cleaner/compact_command.h"
-#include "streams/cli/kafka/kafka_commands.h"
 #include "streams/cli/kafka/kafka_flags.h"
 #include "streams/cli/kafka/places.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/protocol/kafka/client/cluster.h"
 #include "streams/protocol/kafka/client/configs.h"
 #include "streams/protocol/kafka/list_offsets.h"

@@ -1,5 +1,3 @@
-#include "streams/cli/recover/recover_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,6 +13,7 @@
 #include "streams/cli/recover/recovery_output.h"
 #include "streams/cli/recover/recovery_stores.h"
 #include "streams/cli/server/object_stores.h"
+#include "streams/cli/stream_commands.h"
 #include "streams/node/founding/cluster_search.h"
 #include "streams/node/recover/log_recovery.h"
 

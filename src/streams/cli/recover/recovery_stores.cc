@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <cstdio>
-#include <random>
 #include <utility>
 
 #include "base/adapters/files/file.h"
+#include "base/cli/command.h"
 #include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/adapters/postgres/log/postgres_log.h"
@@ -16,14 +16,6 @@
 #include "streams/cli/server/object_stores.h"
 
 namespace app {
-namespace {
-
-core::Random recovery_random() {
-  std::random_device device;
-  return core::Random((std::uint64_t{device()} << 32) | device());
-}
-
-}  // namespace
 
 core::Result<drivers::RecoveryPorts> RecoveryStores::open_for_survey() {
   TRY_VOID(check_credentials("--storage", places_.storage_path));
@@ -91,7 +83,8 @@ core::Result<drivers::RecoveryPorts> RecoveryStores::open_stores(bool is_survey)
   }
   drivers::RecoveryPorts with{*log_, *store_, *wals_, timers_};
   with.open_wals = [this, is_survey](const std::string& url) {
-    return open_chains_of_another(url, places_.wal.path, timers_, recovery_random(), is_survey);
+    return open_chains_of_another(url, places_.wal.path, timers_,
+                                  core::Random(system_random_number()), is_survey);
   };
   return with;
 }
@@ -103,14 +96,15 @@ core::Result<void> RecoveryStores::open_wals(bool is_survey) {
     options.is_only_looking = is_survey;
     options.report = [](const std::string&) {};  // The recovery's report names any corruption.
     options.defers_damage = true;
-    TRY(wals_, adapters::FileWalStore::open(path, recovery_random(), std::move(options)));
+    TRY(wals_, adapters::FileWalStore::open(path, core::Random(system_random_number()),
+                                            std::move(options)));
     return {};
   }
   // A missing directory may be a mistyped one, but a new PostgreSQL database just has no table.
   const auto inspect = is_postgres(path) ? open_objects_or_empty : open_objects_as_found;
   TRY(wal_objects_, is_survey ? inspect(path, timers_) : open_objects(path, timers_));
-  wals_ = std::make_unique<adapters::ChainStore>(*wal_objects_, timers_, recovery_random(),
-                                                 chain_url(path));
+  wals_ = std::make_unique<adapters::ChainStore>(
+      *wal_objects_, timers_, core::Random(system_random_number()), chain_url(path));
   return {};
 }
 

@@ -7,9 +7,9 @@
 #include <filesystem>
 #include <map>
 #include <mutex>
-#include <random>
 #include <utility>
 
+#include "base/cli/command.h"
 #include "streams/adapters/files/file_store.h"
 #include "streams/adapters/memory/empty_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
@@ -20,11 +20,6 @@
 
 namespace app {
 namespace {
-
-core::Random random_of_system() {
-  std::random_device device;
-  return core::Random((std::uint64_t{device()} << 32) | device());
-}
 
 using Opened = core::Result<std::unique_ptr<ports::ObjectStore>>;
 
@@ -61,8 +56,8 @@ core::Result<std::unique_ptr<adapters::S3Store>> open_bucket(
   adapters::s3::Options options;
   if (connections) options.transport.most_calls = *connections;
   options.is_multipart_proven = multipart_flag_of(url);
-  return std::make_unique<adapters::S3Store>(std::move(place), settings, timers, random_of_system(),
-                                             std::move(options));
+  return std::make_unique<adapters::S3Store>(
+      std::move(place), settings, timers, core::Random(system_random_number()), std::move(options));
 }
 
 }  // namespace
@@ -127,7 +122,7 @@ ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& 
   if (!is_s3(place)) co_return core::Result<void>();
   CO_TRY(auto where, adapters::s3::parse_place(place));
   CO_TRY(auto settings, adapters::s3::read_aws_settings(where.profile));
-  core::Random random = random_of_system();
+  core::Random random = core::Random(system_random_number());
   const auto log = probe_logger();
   if (settings.cache) log->info("using S3 credentials from {}", settings.source);
   CO_TRY(const auto support, co_await adapters::probe_bucket(where, settings, timers, random));
