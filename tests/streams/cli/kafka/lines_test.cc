@@ -7,19 +7,19 @@
 namespace app {
 namespace {
 
-using Batches = std::vector<ProduceBatch>;
+using ProduceBatches = std::vector<ProduceBatch>;
 
 TEST(ProduceInputTest, LinesAtHandTravelTogetherAndPartitionsTakeTurns) {
   ProduceInput input({.partitions = 2});
-  EXPECT_EQ(input.feed("a\nb\nc"), (Batches{{0, {{"", "a"}, {"", "b"}}}}));
-  EXPECT_EQ(input.feed("\n"), (Batches{{1, {{"", "c"}}}}));
-  EXPECT_EQ(input.feed("d"), Batches());
-  EXPECT_EQ(input.finish(), (Batches{{0, {{"", "d"}}}}));
+  EXPECT_EQ(input.feed("a\nb\nc"), (ProduceBatches{{0, {{"", "a"}, {"", "b"}}}}));
+  EXPECT_EQ(input.feed("\n"), (ProduceBatches{{1, {{"", "c"}}}}));
+  EXPECT_EQ(input.feed("d"), ProduceBatches());
+  EXPECT_EQ(input.finish(), (ProduceBatches{{0, {{"", "d"}}}}));
 }
 
 TEST(ProduceInputTest, AKeyDecidesWhereItsLinesGoAndEndsAtTheFirstTab) {
   ProduceInput input({.has_keys = true, .partitions = 100});
-  const Batches batches = input.feed("k\tone\tmore\nother\t\nk\ttwo\n");
+  const ProduceBatches batches = input.feed("k\tone\tmore\nother\t\nk\ttwo\n");
   ASSERT_EQ(batches.size(), 2u);
   EXPECT_EQ(batches[0].records,
             (std::vector<ProduceBatch::Record>{{"k", "one\tmore"}, {"k", "two"}}));
@@ -29,7 +29,7 @@ TEST(ProduceInputTest, AKeyDecidesWhereItsLinesGoAndEndsAtTheFirstTab) {
 
 TEST(ProduceInputTest, NothingIsHandedOutFromALineWithoutAKeyOn) {
   ProduceInput input({.has_keys = true, .partition = 0});
-  EXPECT_EQ(input.feed("k\tone\nnone\nk\ttwo\n"), (Batches{{0, {{"k", "one"}}}}));
+  EXPECT_EQ(input.feed("k\tone\nnone\nk\ttwo\n"), (ProduceBatches{{0, {{"k", "one"}}}}));
   ASSERT_FALSE(input.error());
   EXPECT_EQ(input.error().error().context, "line 2 has no tab between key and value");
 }
