@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <csignal>
+
 #include "base/adapters/files/file.h"
 
 namespace adapters {
@@ -45,6 +47,14 @@ TEST(ProcessTest, ACancelledProgramHasAnUnknownOutcome) {
   const std::atomic<bool> cancel = true;
   EXPECT_EQ(shell("sleep 20", {.timeout = kLong, .cancel = &cancel}).error().code,
             core::Errc::unknown);
+}
+
+TEST(ProcessTest, ALostExitStatusIsNoSuccess) {
+  const auto handler = std::signal(SIGCHLD, SIG_IGN);
+  const auto output = program_output({"false"}, {.timeout = kLong});
+  (void)std::signal(SIGCHLD, handler);
+  ASSERT_FALSE(output);
+  EXPECT_EQ(output.error().code, core::Errc::unknown);
 }
 
 TEST(ProcessTest, AProgramInheritsNoOtherDescriptor) {

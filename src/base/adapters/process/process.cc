@@ -94,10 +94,14 @@ void await_program(pid_t child, const File& pipe, const RunOptions& options,
   const auto deadline = std::chrono::steady_clock::now() + options.timeout;
   for (;;) {
     int status = 0;
-    const bool has_ended = ::waitpid(child, &status, WNOHANG) != 0;
+    const pid_t ended = ::waitpid(child, &status, WNOHANG);
+    if (ended < 0) {  // The kernel discards the status if SIGCHLD is ignored.
+      result.end = End::status_lost;
+      return;
+    }
     const bool fits = drain_pipe(pipe, options.max_output_bytes.value_or(0), result.output);
     if (!fits) result.end = End::output_limit;
-    if (has_ended) {
+    if (ended != 0) {
       if (fits && !WIFEXITED(status)) result.end = End::signal;
       result.status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
       return;
@@ -185,6 +189,8 @@ RunOptions tool_options(core::Time timeout, std::string input) {
 
 core::Error ProgramResult::error() const {
   if (end == End::timeout) return {core::Errc::unknown, program + " timed out"};
+  if (end == End::status_lost)
+    return {core::Errc::unknown, "cannot read the exit status of " + program};
   return {core::Errc::unavailable,
           program + " failed" + (error_line.empty() ? "" : ": " + error_line)};
 }

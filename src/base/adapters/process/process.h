@@ -71,7 +71,7 @@ struct RunOptions {
 RunOptions tool_options(core::Time timeout, std::string input = {});
 
 struct ProgramResult {
-  enum class End : std::uint8_t { exit, signal, timeout, output_limit };
+  enum class End : std::uint8_t { exit, signal, timeout, output_limit, status_lost };
   std::string program;
   End end = End::exit;
   int status = 0;  // The exit status or the signal.
@@ -80,7 +80,7 @@ struct ProgramResult {
 
   bool succeeded() const { return end == End::exit && status == 0; }
 
-  /// Describes a failure: `unknown` after a timeout, and otherwise `unavailable`.
+  /// Describes a failure: `unknown` after a timeout or a lost status, and otherwise `unavailable`.
   core::Error error() const;
 };
 

@@ -47,6 +47,9 @@ core::Result<std::string> run_credential_program(const std::vector<std::string>&
     return fail(Errc::unavailable,
                 fmt::format("the program wrote more than {} bytes", kMaxCredentialBytes));
   }
+  if (result->end == End::status_lost) {
+    return fail(Errc::unavailable, "cannot read the exit status of the program");
+  }
   if (result->end == End::timeout) {
     return fail(Errc::unavailable,
                 fmt::format("the program did not finish within {} ms", timeout.count()));
