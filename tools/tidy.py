@@ -50,8 +50,8 @@ SINGLE_MECHANISMS = [
     (r'find\("://"\)(?! [!=]=)',  # These two files remove passwords, also from malformed URLs.
      {"base/cli/argument_secrets.cc", "streams/adapters/s3/client.cc"}, "core::split_url"),
     (r'(error\(\)|\berror|\bwhy)\.context(\.(r?find|starts_with|ends_with)\(| [=!]= ")',
-     # The first file replaces a temporary path. The second reads a reason that older nodes send only as text.
-     {"streams/cli/server/log_location.cc", "streams/node/backup_client/backup_routes.cc"}, "the typed members of core::Error"),
+     # This file replaces a temporary path in a message.
+     {"streams/cli/server/log_location.cc"}, "the typed members of core::Error"),
 ]
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|(?i:\bfor now\b|not implemented|unimplemented)")
 WAIT_HELPER = pathlib.Path("tests/base/support/wait_until.h")

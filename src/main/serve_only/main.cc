@@ -17,6 +17,7 @@ std::vector<app::CommandSpec> app::all_commands() {
 
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // A write to a closed connection returns an error instead.
+  std::signal(SIGCHLD, SIG_DFL);  // If inherited as ignored, exit statuses of children are lost.
   std::vector<std::string> words{"serve"};
   words.insert(words.end(), argv + 1, argv + argc);
   app::cross_out_secrets(argc, argv);
