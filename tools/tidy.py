@@ -90,6 +90,43 @@ def coroutine_traps(code):
                 before = char
 
 
+LOCAL_VARIABLE = re.compile(r"(?:^|[;{}]|\b(?:if|for|while|switch) \()\s*(?:CO_TRY\(|(?:const|auto)\b"
+                            r"|(?!co_|return\b|else\b|using\b)[\w:]+(?:<[^;]*>)?[&*]? \w+(?: =|[;{(]))")
+CONTROL_HEAD = re.compile(r"\s*((if|else|for|while|do|switch|case|default|try|catch)\b|$)")
+
+
+def awaited_conditions_without_locals(code):
+    """Offsets of each co_await in a condition that has no local variable in scope. g++ 12 stores the condition's
+    value with those variables. If there are none, it stores the value before the header of the coroutine's frame."""
+    if "co_await" not in code:
+        return
+    blocks = []  # For each open brace: the enclosing block's state.
+    visible, statement, depth = "", "", 0  # `visible` is the function's text so far, without its closed blocks.
+    for token in re.finditer(r"\w+|\s+|.", without_literals(code)):
+        text = token[0]
+        if text == "{":
+            blocks.append((visible, statement, depth))
+            visible = visible + "{" if depth == 0 and CONTROL_HEAD.match(statement) else ""
+            statement, depth = "", 0
+            continue
+        if text == "}" and blocks:
+            visible, statement, depth = blocks.pop()
+            text = ";"
+        if text == "co_await" and depth > 0:
+            head = statement
+            while (shorter := re.sub(r"\([^()]*\)", "_", head)) != head:
+                head = shorter
+            if re.search(r"\b(if|for|while|switch) \(", head) and not LOCAL_VARIABLE.search(visible):
+                yield token.start()
+        depth += (text == "(") - (text == ")")
+        visible += text
+        statement += text
+        if text == ";" and depth == 0:
+            if CONTROL_HEAD.match(statement):
+                visible = visible[:-len(statement)] + ";"  # Its variables have gone out of scope.
+            statement = ""
+
+
 def direct_parser_calls(name, code):
     """Input must go through the reader of its format, which limits size and depth."""
     if name.parts[0] != "src":
@@ -131,6 +168,9 @@ def breaches_of_code(name, text):
     for at in coroutine_traps(code):
         yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
                "temporary of a co_await twice: name it first")
+    for at in awaited_conditions_without_locals(code):
+        yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 miscompiles a co_await in a condition "
+               "if no local variable is in scope: name its result first")
     if name.suffix == ".h" and not text.startswith("#pragma once\n"):
         yield f"{name}:1: the first line of a header is #pragma once"
 

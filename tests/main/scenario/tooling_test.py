@@ -147,6 +147,21 @@ def test_a_second_mechanism_is_reported(code):
     assert ":1: use " in found
 
 
+@pytest.mark.parametrize(("body", "is_reported"), [
+    ("if (!co_await take(term)) co_return;", True),
+    ("member_ = 1; while (ready() &&\n co_await next()) {}", True),
+    ("for (;;) { switch (co_await next()) {} }", True),
+    ("for (int i = 0; i < 2; ++i) { int j = i; } if (co_await next()) {}", True),
+    ("const auto inner = []() -> Task<void> { if (co_await next()) {} };", True),
+    ("const bool taken = co_await take(term); if (!taken) co_return;", False),
+    ("std::vector<int> seen; for (;;) { if (co_await next()) break; }", False),
+    ("if (const auto done = co_await next(); !done) co_return;", False),
+    ("if (ready()) use(co_await next());", False)])
+def test_an_awaited_condition_needs_a_local_variable(body, is_reported):
+    code = f"const int kOther = 1;\nTask<void> lead(const int term) {{ {body} }}"
+    assert ("no local variable" in "".join(tidy.breaches_of_code(Path("src/streams/http/a.cc"), code))) == is_reported
+
+
 def test_the_flags_in_the_lint_cache_key_do_not_name_the_clone():
     assert [flag for flag in clang_tidy.compiler_flags() if str(ROOT) in flag] == []
 

@@ -347,7 +347,8 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   peers_->serve();
   // What runs here already is judged by the drives that are there: they have to be known first.
   co_await drives_->start();
-  if (!co_await prepare_guard()) {
+  const bool has_docker = co_await prepare_guard();
+  if (!has_docker) {
     spdlog::warn(
         "Docker is not responding at {}; this node cannot run containers until Docker responds",
         options_.config.docker_socket);

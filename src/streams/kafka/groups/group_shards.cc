@@ -304,7 +304,9 @@ stream::ConsumerTimes GroupShards::times_of(const std::string& group) const {
 }
 
 ports::Task<std::optional<core::StreamId>> GroupShards::stream_of(std::string group) {
-  if (group.empty() || !co_await make_streams()) co_return std::nullopt;
+  if (group.empty()) co_return std::nullopt;
+  const bool has_streams = co_await make_streams();
+  if (!has_streams) co_return std::nullopt;
   const core::StreamId* id = engine_.view()->names.find(stream_name(index_of(group)));
   co_return id == nullptr ? std::nullopt : std::optional(*id);
 }
