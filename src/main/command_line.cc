@@ -217,7 +217,7 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
       if (leaf->app->count("--" + name) != 0) parsed.given[name] = value_of(*leaf, name);
     }
     for (const auto& [name, is_on] : leaf->switches) {
-      if (leaf->app->count("--" + name) != 0) parsed.given[name] = "true";
+      if (leaf->app->count("--" + name) != 0) parsed.given[name] = is_on ? "true" : "false";
     }
   }
   return parsed;

@@ -18,6 +18,7 @@ INTRODUCTION = """\
 
 - Options have environment variables: `--meta-url` is `CLOUDULER_META_URL`. The tables note the exceptions. An option
   overrides its variable, and an empty variable counts as unset. The variable of a switch takes `true` or `false`.
+  `--SWITCH=false` turns a switch off.
 - Durations accept the units `ms`, `s`, `m`, `h`, `d` and `w`, as in `1.5s` or `1h30m`. A number alone means seconds, or
   milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit, as does a period for `--since`.
 - Sizes accept units (`64k`, `10MiB`).

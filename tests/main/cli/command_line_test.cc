@@ -47,6 +47,19 @@ TEST(CommandLineTest, ASwitchTakesNoValue) {
             (std::map<std::string, std::string>{{"no-kafka", "true"}, {"listen", "127.0.0.1:0"}}));
 }
 
+TEST(CommandLineTest, ASwitchThatIsSetToFalseIsOffAndOverridesItsVariable) {
+  const std::map<std::string, bool> cases{
+      {"", true}, {"=true", true}, {"=false", false}, {"=0", false}, {"=no", false}};
+  for (const auto& [value, is_on] : cases) {
+    const Parsed parsed = parse({"admin", "recover", "--i-accept-loss" + value});
+    ASSERT_NE(parsed.command, nullptr) << parsed.output;
+    const Flags flags(parsed.command->flags, parsed.given,
+                      [](const std::string&) { return "true"; });
+    EXPECT_EQ(flags.on("i-accept-loss").value(), is_on) << value;
+  }
+  refusal({"admin", "recover", "--i-accept-loss=maybe"});
+}
+
 TEST(CommandLineTest, AnOffsetOfMinusOneIsAValue) {
   EXPECT_EQ(parse({"stream", "read", "a", "--offset", "-1"}).given.at("offset"), "-1");
   EXPECT_EQ(parse({"stream", "read", "a", "--offset=-1"}).given.at("offset"), "-1");
@@ -164,6 +177,7 @@ TEST(CommandLineTest, WaitingHasTheSameFlagsEverywhereAndKeepsEachDefaultAndVari
     EXPECT_EQ(command_waits(line + " --wait", own), true);
     for (const char* flag : {" -d", " --detach", " --no-wait"})
       EXPECT_EQ(command_waits(line + flag, own), false);
+    EXPECT_EQ(command_waits(line + " --detach=false", own), true);
     EXPECT_EQ(command_waits(line + " --wait -d"), std::nullopt);
     for (const char* variable : {"WAIT", "DETACH", "NO_WAIT"}) {
       EXPECT_EQ(command_waits(line, variable), by_default != (variable == own)) << variable;
