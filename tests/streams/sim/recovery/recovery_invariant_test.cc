@@ -54,7 +54,7 @@ TEST_F(RecoveryInvariantTest, AWalIsNotTrimmedWhileItsEntriesAreUnarchived) {  /
   world.run_for(seconds(3));
   ASSERT_EQ(view()->find("/a")->end, 2u) << "the records are uploaded";
   ASSERT_EQ(lose_and_recover(), "");
-  EXPECT_EQ(client.text("/a"), "one two");
+  EXPECT_EQ(StreamClient(world, timers, node(0)).text("/a"), "one two");
 }
 
 TEST_F(RecoveryInvariantTest, TheSourcesOfAMergeStayUntilTheMergeIsArchived) {  // P28
