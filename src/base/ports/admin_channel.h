@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/core/result.h"
-#include "base/ports/task.h"
 #include "base/http/http_message.h"
+#include "base/ports/task.h"
 
 namespace ports {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "base/core/time.h"
 #include "base/cli/client/admin_call.h"
+#include "base/core/time.h"
 
 namespace app {
 

@@ -65,7 +65,7 @@ ports::Task<core::Result<std::vector<bool>>> StreamAdmin::create_streams(
 
 ports::Task<core::Result<void>> StreamAdmin::create_anywhere(std::string name,
                                                              stream::TopicSettings topic) {
-  std::vector<std::string> names(1, std::move(name));
+  std::vector<std::string> names(1, name);
   CO_TRY(const std::vector<bool> made, co_await create_streams(std::move(names), std::move(topic)));
   if (!made.front()) co_return core::fail(core::Errc::conflict, "the stream already exists");
   co_return core::Result<void>{};
@@ -194,6 +194,7 @@ ports::Task<core::Result<void>> StreamAdmin::remove_streams(std::vector<std::str
       return row == nullptr || row->deleted;
     });
     std::vector<stream::Command> commands;
+    commands.reserve(ids.size());
     for (const core::StreamId id : ids) {
       commands.emplace_back(stream::DeleteStream{context_.life, id});
     }

@@ -11,7 +11,8 @@ namespace {
 
 class HttpAdminChannel final : public ports::AdminChannel {
  public:
-  HttpAdminChannel(ports::asio::any_io_executor executor, Endpoints nodes, adapters::HttpClientOptions options)
+  HttpAdminChannel(ports::asio::any_io_executor executor, Endpoints nodes,
+                   adapters::HttpClientOptions options)
       : executor_(std::move(executor)), nodes_(std::move(nodes)), options_(std::move(options)) {}
 
   ports::Task<core::Result<ports::AdminResponse>> send(ports::AdminRequest request) override {
@@ -25,12 +26,14 @@ class HttpAdminChannel final : public ports::AdminChannel {
     } else if (request.method != core::HttpMethod::get) {
       headers.emplace_back("Content-Type", "application/json");
     }
-    auto response = co_await client->call(request.method, std::move(request.target), std::move(headers), std::move(request.body));
+    auto response = co_await client->call(request.method, std::move(request.target),
+                                          std::move(headers), std::move(request.body));
     if (!response) client->close();
     idle_.push_back(std::move(client));  // Also after a failure, which selects its next node.
     if (!response) co_return tl::unexpected(response.error());
     std::string checksum = field_of(*response, "Clouduler-Crc32c");
-    co_return ports::AdminResponse{response->status, std::move(response->body), std::move(checksum)};
+    co_return ports::AdminResponse{response->status, std::move(response->body),
+                                   std::move(checksum)};
   }
 
  private:
@@ -45,7 +48,8 @@ std::vector<FlagSpec> with_url_flag(const FlagSpec& url, std::vector<FlagSpec> f
   return with_connection(std::move(flags));
 }
 
-ports::Task<int> run_admin_work(ports::asio::any_io_executor executor, const Invocation& invocation, const AdminOptions& options, const AdminWork& work) {
+ports::Task<int> run_admin_work(ports::asio::any_io_executor executor, const Invocation& invocation,
+                                const AdminOptions& options, const AdminWork& work) {
   AdminCall call(invocation, options, std::move(executor));
   const core::Result<int> status = co_await work(call);
   if (status) co_return *status;
@@ -57,22 +61,31 @@ ports::Task<int> run_admin_work(ports::asio::any_io_executor executor, const Inv
 }
 
 AdminTask request_and_show(AdminCall& call, const ApiRequest& request, const ResponseText& text) {
-  CO_TRY(const ApiJson response, co_await call.client.change(request.method, request.target, request.body));
+  CO_TRY(const ApiJson response,
+         co_await call.client.change(request.method, request.target, request.body));
   co_return call.show(response, text);
 }
 
 }  // namespace
 
 std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
-  return with_url_flag({"admin-endpoint", "URL", "http://127.0.0.1:9090", "URL of a stream node's admin listener"}, std::move(own));
+  return with_url_flag(
+      {"admin-endpoint", "URL", "http://127.0.0.1:9090", "URL of a stream node's admin listener"},
+      std::move(own));
 }
 
 std::vector<FlagSpec> api_flags(std::vector<FlagSpec> own) {
-  return with_url_flag({"api", "URL", "http://127.0.0.1:8420", "URL of a node's API; separate several URLs with commas to try each in turn"}, std::move(own));
+  return with_url_flag(
+      {"api", "URL", "http://127.0.0.1:8420",
+       "URL of a node's API; separate several URLs with commas to try each in turn"},
+      std::move(own));
 }
 
-std::shared_ptr<ports::AdminChannel> http_channel(ports::asio::any_io_executor executor, Endpoints nodes, adapters::HttpClientOptions options) {
-  return std::make_shared<HttpAdminChannel>(std::move(executor), std::move(nodes), std::move(options));
+std::shared_ptr<ports::AdminChannel> http_channel(ports::asio::any_io_executor executor,
+                                                  Endpoints nodes,
+                                                  adapters::HttpClientOptions options) {
+  return std::make_shared<HttpAdminChannel>(std::move(executor), std::move(nodes),
+                                            std::move(options));
 }
 
 core::Result<AdminOptions> admin_options(const Invocation& invocation, const AdminApi& api) {
@@ -81,12 +94,18 @@ core::Result<AdminOptions> admin_options(const Invocation& invocation, const Adm
   return AdminOptions{invocation.command, api, std::move(nodes), json};
 }
 
-AdminCall::AdminCall(const Invocation& invocation, AdminOptions options, ports::asio::any_io_executor loop)
-    : AdminOptions(std::move(options)), arguments(invocation.arguments), flags(invocation.flags), executor(std::move(loop)), client(http_channel(executor, nodes), api.name) {}
+AdminCall::AdminCall(const Invocation& invocation, AdminOptions options,
+                     ports::asio::any_io_executor loop)
+    : AdminOptions(std::move(options)),
+      arguments(invocation.arguments),
+      flags(invocation.flags),
+      executor(std::move(loop)),
+      client(http_channel(executor, nodes), api.name) {}
 
 int AdminCall::show(const ApiJson& response, const std::string& text) const {
   constexpr auto kReplace = ApiJson::error_handler_t::replace;
-  return finish(command, print(json ? response.dump(2, ' ', false, kReplace) + "\n" : printable(text)));
+  return finish(command,
+                print(json ? response.dump(2, ' ', false, kReplace) + "\n" : printable(text)));
 }
 
 int AdminCall::show(const ApiJson& response, const ResponseText& text) const {
@@ -98,9 +117,11 @@ void AdminCall::progress(std::string line) {
   last_progress_ = std::move(line);
 }
 
-int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& options, const AdminWork& work) {
+int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& options,
+              const AdminWork& work) {
   if (!options) return complain(invocation.command, options.error());
-  return run_client([&](auto executor) { return run_admin_work(executor, invocation, *options, work); });
+  return run_client(
+      [&](auto executor) { return run_admin_work(executor, invocation, *options, work); });
 }
 
 std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work) {
@@ -109,11 +130,14 @@ std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work)
   };
 }
 
-int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request, const ResponseText& text) {
-  return run_admin(invocation, admin_options(invocation, api), [&](AdminCall& call) { return request_and_show(call, request, text); });
+int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request,
+                  const ResponseText& text) {
+  return run_admin(invocation, admin_options(invocation, api),
+                   [&](AdminCall& call) { return request_and_show(call, request, text); });
 }
 
-std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request, ResponseText text) {
+std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request,
+                                            ResponseText text) {
   return [api, request = std::move(request), text = std::move(text)](const Invocation& invocation) {
     return show_response(invocation, api, request, text);
   };

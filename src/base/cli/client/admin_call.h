@@ -21,7 +21,8 @@ struct AdminApi {
   drivers::AdminApiName name;
   int rejected_status;  // The exit status after the node has rejected a request as invalid.
 };
-constexpr AdminApi kStreamAdmin{{drivers::kStreamAdminName.flag, drivers::kStreamAdminName.listener, true}, kFailed};
+constexpr AdminApi kStreamAdmin{
+    {drivers::kStreamAdminName.flag, drivers::kStreamAdminName.listener, true}, kFailed};
 constexpr AdminApi kContainerApi{drivers::kContainerApiName, kUsage};
 
 /// A command's own flags, with --json, those of with_connection(), and the URL flag: admin_flags()
@@ -30,7 +31,9 @@ std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own = {});
 std::vector<FlagSpec> api_flags(std::vector<FlagSpec> own = {});
 
 /// Uses the nodes in turn, as StreamClient does. Each concurrent request has its own connection.
-std::shared_ptr<ports::AdminChannel> http_channel(ports::asio::any_io_executor executor, Endpoints nodes, adapters::HttpClientOptions options = {});
+std::shared_ptr<ports::AdminChannel> http_channel(ports::asio::any_io_executor executor,
+                                                  Endpoints nodes,
+                                                  adapters::HttpClientOptions options = {});
 
 struct AdminOptions {
   std::string command;
@@ -69,7 +72,8 @@ class AdminCall : public AdminOptions {
 using AdminTask = ports::Task<core::Result<int>>;
 using AdminWork = std::function<AdminTask(AdminCall&)>;
 
-int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& options, const AdminWork& work);
+int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& options,
+              const AdminWork& work);
 
 /// The CommandSpec::run of a command with this body.
 std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work);
@@ -81,10 +85,12 @@ struct ApiRequest {
 };
 
 /// Runs a command that sends one request and prints the response.
-int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request, const ResponseText& text);
+int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request,
+                  const ResponseText& text);
 
 /// The CommandSpec::run of a command that always sends the same request.
-std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request, ResponseText text);
+std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request,
+                                            ResponseText text);
 
 /// A line for each of a response's `warnings`.
 std::string warnings_text(const ApiJson& response);

@@ -13,7 +13,8 @@ namespace {
 constexpr std::size_t kMaxQuotedBodyBytes = 300;  // A proxy may return a whole web page.
 
 std::string wrong_server_remedy(const AdminApiName& api) {
-  return fmt::format("check that --{} is {} whose release supports this command", api.flag, api.listener);
+  return fmt::format("check that --{} is {} whose release supports this command", api.flag,
+                     api.listener);
 }
 
 core::Errc admin_errc(unsigned status, const std::string& code) {
@@ -34,7 +35,8 @@ core::Result<std::string> admin_request_text(const ApiJson& body) {
   // The replacement character may also be part of a valid string.
   if (text.find("\uFFFD") != std::string::npos &&
       text != body.dump(-1, ' ', false, ApiJson::error_handler_t::ignore)) {
-    return core::fail(core::Errc::invalid, "the command's arguments and variables must be valid UTF-8");
+    return core::fail(core::Errc::invalid,
+                      "the command's arguments and variables must be valid UTF-8");
   }
   return text;
 }
@@ -47,7 +49,8 @@ core::Error admin_error(const AdminApiName& api, unsigned status, std::string_vi
   const bool is_foreign = text.empty();
   if (is_foreign) text = body.substr(0, std::min(body.find_first_of("\r\n"), kMaxQuotedBodyBytes));
   if (is_foreign || api.quotes_status) {
-    text = fmt::format("{} {}{}{}", status, core::http_reason(status), text.empty() ? "" : ": ", text);
+    text =
+        fmt::format("{} {}{}{}", status, core::http_reason(status), text.empty() ? "" : ": ", text);
   }
   core::Error error(admin_errc(status, json_field::text(json, "error")), text);
   // An older node returns 405 for a POST to a route that it does not have.
@@ -82,7 +85,8 @@ ports::Task<core::Result<std::string>> AdminClient::get_text(std::string target)
   return send({.target = std::move(target), .body = {}, .method = core::HttpMethod::get});
 }
 
-ports::Task<core::Result<ApiJson>> AdminClient::change(core::HttpMethod method, std::string target, ApiJson body) {
+ports::Task<core::Result<ApiJson>> AdminClient::change(core::HttpMethod method, std::string target,
+                                                       ApiJson body) {
   ports::AdminRequest request;
   request.method = method;
   request.target = std::move(target);
@@ -92,7 +96,8 @@ ports::Task<core::Result<ApiJson>> AdminClient::change(core::HttpMethod method, 
   CO_TRY(const std::string text, co_await send(std::move(request)));
   ApiJson json = core::json_or_null<ApiJson>(text);
   if (json.is_object()) co_return json;
-  co_return core::fail(core::Errc::unavailable, "the response is not a JSON object", wrong_server_remedy(api_));
+  co_return core::fail(core::Errc::unavailable, "the response is not a JSON object",
+                       wrong_server_remedy(api_));
 }
 
 ports::Task<core::Result<ApiJson>> AdminClient::get(std::string target) {

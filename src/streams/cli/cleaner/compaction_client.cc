@@ -46,7 +46,8 @@ ports::Task<core::Result<std::vector<std::string>>> CompactionClient::topics() {
   for (std::string after;;) {
     const std::string target = "/admin/compaction?start_after=" + escaped(after);
     auto response = co_await client_.get(target);
-    if (!response && response.error().status == 404) co_return client_.unsupported(response.error().problem());
+    if (!response && response.error().status == 404)
+      co_return client_.unsupported(response.error().problem());
     CO_TRY(const ApiJson page, std::move(response));
     if (!page.contains("topics")) co_return client_.unsupported("the response lists no topics");
     for (const ApiJson& row : json_field::list(page, "topics")) {
@@ -87,7 +88,8 @@ ports::Task<core::Result<void>> CompactionClient::enable(std::optional<std::stri
   if (topic) body["topic"] = *topic;
   if (!topic) body["all"] = true;
   CO_TRY(const ApiJson reply, co_await client_.post("/admin/compaction/enable", body));
-  if (!json_field::flag(reply, "done")) co_return client_.unsupported("the response confirms nothing");
+  if (!json_field::flag(reply, "done"))
+    co_return client_.unsupported("the response confirms nothing");
   co_return core::Result<void>{};
 }
 

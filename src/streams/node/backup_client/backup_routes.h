@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/core/random.h"
+#include "base/drivers/admin/admin_client.h"
 #include "streams/node/repository/repository.h"
 #include "streams/node/repository/transfer.h"
-#include "base/drivers/admin/admin_client.h"
 
 namespace drivers {
 
@@ -37,7 +37,8 @@ core::Time backup_poll_pause(core::Time waited, core::Time least);
 /// refuses the request, and a retry will not help.
 class BackupRoutes {
  public:
-  explicit BackupRoutes(std::shared_ptr<ports::AdminChannel> node) : client_(std::move(node), kStreamAdminName) {}
+  explicit BackupRoutes(std::shared_ptr<ports::AdminChannel> node)
+      : client_(std::move(node), kStreamAdminName) {}
 
   /// Returns the body of a successful response. `route` is the path after /admin/backups/.
   ports::Task<core::Result<std::string>> post(std::string route, std::string body,

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/ports/admin_channel.h"
 #include "sim/streams/stream_node.h"
 #include "streams/node/backup/backup_coordinator.h"
-#include "base/ports/admin_channel.h"
 
 namespace sim {
 
