@@ -140,3 +140,8 @@ def test_consume_starts_at_the_beginning_or_some_time_ago(node, monkeypatch):
     assert run(*consume) == run(*consume, "--ago", "0ms") == ""
     assert run(*consume, "--from-beginning") == run(*consume, "--ago", "1h") == "one\n"
     assert "cannot be combined with --offset" in run(*consume, "--from-beginning", "--offset", "3", status=2)
+
+
+def test_a_token_for_a_listener_without_tokens_gets_an_explanation(node, tmp_path):
+    (tmp_path / "token").write_bytes(node.cli("token", "create", "root", "--grant", "admin", "--admin-endpoint", node.admin_url))
+    assert "does not use access tokens" in run(node.kafka, "topic", "ls", "--token-file", tmp_path / "token", status=1)

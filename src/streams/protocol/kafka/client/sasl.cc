@@ -41,6 +41,11 @@ core::Result<void> hear_greeting(std::string_view answer) {
     return core::fail(core::Errc::conflict,
                       "authentication failed: the access token is unknown or revoked");
   }
+  if (error == kIllegalSaslState) {
+    return core::fail(core::Errc::conflict,
+                      "this Kafka listener does not use access tokens; run the command without "
+                      "--token-file and CLOUDULER_TOKEN");
+  }
   return tl::unexpected<core::Error>(refusal(error));
 }
 
