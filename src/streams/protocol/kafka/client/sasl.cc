@@ -44,7 +44,7 @@ core::Result<void> hear_greeting(std::string_view answer) {
   if (error == kIllegalSaslState) {
     return core::fail(core::Errc::conflict,
                       "this Kafka listener does not use access tokens; run the command without "
-                      "--token-file and CLOUDULER_TOKEN");
+                      "--token-file and CLOUDULER_TOKEN_FILE");
   }
   return tl::unexpected<core::Error>(refusal(error));
 }
