@@ -78,16 +78,14 @@ def stands_still(pid):
 
 def wait_for(what, condition, patience_sec=PATIENCE_SEC):
     """Polls until condition() is truthy and returns its value; fails naming `what`."""
-    start = time.monotonic()
-    deadline = start + patience_sec
+    deadline = time.monotonic() + patience_sec
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             pytest.fail(f"waited {patience_sec} s in vain for {what}")
-        # Many conditions start a process, so a long wait at a short interval would occupy a core.
-        time.sleep(min(max(0.02, (time.monotonic() - start) / 20), 0.2))
+        time.sleep(0.02)
 
 
 def complete_lines(file):
