@@ -232,7 +232,7 @@ sync.group.offsets.enabled=true
 sync.group.offsets.interval.seconds=1
 emit.checkpoints.interval.seconds=1
 offset.lag.max=0
-offset.flush.interval.ms=500
+target.offset.flush.interval.ms=500
 offset-syncs.topic.replication.factor=1
 target.plugin.discovery=service_load
 """)
