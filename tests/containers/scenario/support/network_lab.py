@@ -1,4 +1,5 @@
 """Test clusters that use the cluster network, with services and clients that show which container responded."""
+import collections
 import contextlib
 import dataclasses
 import datetime
@@ -121,9 +122,12 @@ class NetworkCluster(ContainerCluster):
         return [one for one in (at or self.first).get("/v1/instances")["instances"] if one["id"].startswith(prefix + ".")]
 
     def wait_stack(self, stack, at=None):
+        """Replicas must also be stable: when the first one becomes stable, the others stop serving until they are too."""
         def is_up():
             instances = self.instances(stack, at)
-            return instances and all(one["state"] == "running" and not one["outdated"] for one in instances)
+            replicas = collections.Counter(one["service"] for one in instances)
+            return instances and all(one["state"] == "running" and not one["outdated"]
+                                     and (replicas[one["service"]] == 1 or one["stable"]) for one in instances)
         try:
             wait_for(f"stack {stack} to run", is_up)
         except BaseException:
