@@ -275,17 +275,18 @@ ports::Task<void> stream_preflight(ServeThread& thread, RouteCall call) {
 /// Stands for the path of any stream when a row is looked up.
 constexpr std::string_view kAnyStreamPath = "/v1/stream/name";
 
-const Router<ServeThread>& stream_router();
-
-/// Serves a reserved path as if it were a stream's. A stream from format 1 can have such a name.
-ports::Task<void> as_stream(ServeThread& thread, RouteCall call) {
-  call.match = call.table.match(call.exchange.request().method, kAnyStreamPath);
-  return stream_router().dispatch(thread, thread.logic(), call);
+/// The path of a report never leads to a stream, because its grant does not cover one.
+ports::Task<void> refuse_reserved(ServeThread& thread, RouteCall call) {
+  co_return finish(thread, call.exchange, answer_reserved());
 }
 
 ports::Task<void> get_groups(ServeThread& thread, RouteCall call) {
   const ServeOptions& options = thread.options;
-  if (options.groups == nullptr) co_return co_await as_stream(thread, call);
+  if (options.groups == nullptr) {
+    const bool is_preflight = call.exchange.request().method == HttpMethod::options;
+    const auto respond = is_preflight ? stream_preflight : refuse_reserved;
+    co_return co_await respond(thread, call);
+  }
   if (call.match.route->methods != http::kRead) {
     co_return call.exchange.respond(durable::answer_method("GET, HEAD"));
   }
@@ -295,7 +296,7 @@ ports::Task<void> get_groups(ServeThread& thread, RouteCall call) {
 }
 
 ports::Task<void> get_owned_partitions(ServeThread& thread, RouteCall call) {
-  if (thread.options.engine == nullptr) co_return co_await as_stream(thread, call);
+  if (thread.options.engine == nullptr) co_return co_await refuse_reserved(thread, call);
   auto report = compaction_report(*thread.options.engine, std::string(call.target.query));
   auto response = co_await ports::run_on(thread.logic(), std::move(report));
   call.exchange.respond(std::move(response));
@@ -319,7 +320,7 @@ RouteSection<ServeThread> report_section() {
     {http::kOptions, kGroupReportPath, http::kPublic, http::kNoBody, get_groups},
     {http::kOptions, "{rest...}", http::kPublic, http::kNoBody, stream_preflight},
     {http::kAnyMethod, kGroupReportPath, http::kViewer, http::kNoBody, get_groups},
-    {http::kAnyMethod, kCompactionReportPath, http::kViewer, http::kNoBody, as_stream},
+    {http::kAnyMethod, kCompactionReportPath, http::kViewer, http::kNoBody, refuse_reserved},
   }};
   // clang-format on
 }

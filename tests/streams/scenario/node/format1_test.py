@@ -129,6 +129,13 @@ def test_kafka_consumers_get_converted_records_without_internal_headers(old_node
     assert send(node, "GET", "__groups/0?offset=-1")[2] == b"stored as __groups/0,"
 
 
+def test_the_path_of_the_group_report_does_not_reach_a_stream(old_node):
+    """That path needs only the `viewer` grant."""
+    node = old_node(STOPPED, no_kafka=True).start()
+    assert [send(node, method, "__groups")[0] for method in ("GET", "POST", "PUT", "DELETE")] == [404] * 4
+    assert send(node, "GET", "%5F_groups?offset=-1")[0] == 200
+
+
 def test_legacy_names_are_listed_and_cannot_be_created_again(old_node):
     node = old_node(STOPPED).start()
 
