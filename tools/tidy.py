@@ -4,6 +4,7 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import layout
 import mutants
@@ -95,12 +96,12 @@ LOCAL_VARIABLE = re.compile(r"(?:^|[;{}]|\b(?:if|for|while|switch) \()\s*(?:CO_T
 CONTROL_HEAD = re.compile(r"\s*((if|else|for|while|do|switch|case|default|try|catch)\b|$)")
 
 
-def awaited_conditions_without_locals(code):
+def awaited_conditions_without_locals(code: str) -> Iterator[int]:
     """Offsets of each co_await in a condition that has no local variable in scope. g++ 12 stores the condition's
     value with those variables. If there are none, it stores the value before the header of the coroutine's frame."""
     if "co_await" not in code:
         return
-    blocks = []  # For each open brace: the enclosing block's state.
+    blocks: list[tuple[str, str, int]] = []  # For each open brace: the enclosing block's state.
     visible, statement, depth = "", "", 0  # `visible` is the function's text so far, without its closed blocks.
     for token in re.finditer(r"\w+|\s+|.", without_literals(code)):
         text = token[0]
@@ -127,21 +128,10 @@ def awaited_conditions_without_locals(code):
             statement = ""
 
 
-def direct_parser_calls(name, code):
-    """Input must go through the reader of its format, which limits size and depth."""
-    if name.parts[0] != "src":
-        return
-    code = without_literals(code)
-    for pattern, readers, remedy in PARSERS:
-        if str(name.relative_to("src")) not in readers:
-            for hit in re.finditer(pattern, code):
-                yield (f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: "
-                       f"parse input with {remedy}, which limits size and depth ({hit[0]})")
-
-
-def second_mechanisms(name: pathlib.Path, code: str) -> list[str]:
-    return [f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: use {remedy} ({hit[0]})"
-            for pattern, owners, remedy in SINGLE_MECHANISMS
+def second_mechanisms(name: pathlib.Path, code: str, rules: list[tuple[str, set[str], str]], advice: str) -> list[str]:
+    """Matches of each rule outside the files that own it. The rule's remedy replaces {} in `advice`."""
+    return [f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {advice.format(remedy)} ({hit[0]})"
+            for pattern, owners, remedy in rules
             if name.parts[0] == "src" and str(name.relative_to("src")) not in owners
             for hit in re.finditer(pattern, code)]
 
@@ -163,8 +153,8 @@ def breaches_of_code(name, text):
         if where in kinds:
             for hit in re.finditer(pattern, code if pattern.startswith("#include") else without_literals(code)):
                 yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {reason} ({hit[0]})"
-    yield from direct_parser_calls(name, code)
-    yield from second_mechanisms(name, code)
+    yield from second_mechanisms(name, without_literals(code), PARSERS, "parse input with {}, which limits size and depth")
+    yield from second_mechanisms(name, code, SINGLE_MECHANISMS, "use {}")
     for at in coroutine_traps(code):
         yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
                "temporary of a co_await twice: name it first")

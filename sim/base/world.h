@@ -83,7 +83,7 @@ class SimWorld {
   template <class T>
   T run(core::NodeId node, ports::Task<T> task) {
     std::optional<T> result;
-    spawn(node, ports::detail::store_result(std::move(task), result));
+    spawn(node, ports::store_result(std::move(task), result));
     CHECK(run_until([&result] { return result.has_value(); }));
     return std::move(*result);
   }

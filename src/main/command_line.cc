@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <csignal>
 #include <map>
 #include <memory>
 
@@ -224,6 +225,8 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
 }
 
 int run_command_line(const std::vector<std::string>& words) {
+  std::signal(SIGPIPE, SIG_IGN);  // A write to a closed connection returns an error instead.
+  std::signal(SIGCHLD, SIG_DFL);  // If inherited as ignored, exit statuses of children are lost.
   const std::vector<CommandSpec> commands = all_commands();
   const Parsed parsed = parse_command_line(commands, words);
   if (parsed.command == nullptr) {

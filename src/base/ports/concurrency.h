@@ -26,24 +26,25 @@ Task<void> both_of(Task<void> first, Task<void> second);
 /// identifies the task that ended first.
 Task<std::variant<std::monostate, std::monostate>> first_of(Task<void> first, Task<void> second);
 
+/// Runs the task and stores its result. Read `result` only after the returned task has ended.
+template <class T>
+Task<void> store_result(Task<T> task, std::optional<T>& result) {
+  result.emplace(co_await std::move(task));
+}
+
+inline Task<void> store_result(Task<void> task, std::optional<std::monostate>& result) {
+  result.emplace();
+  return task;
+}
+
 namespace detail {
 
 template <class T>
 using ValueOf = std::conditional_t<std::is_void_v<T>, std::monostate, T>;
 
 template <class T>
-Task<void> store_result(Task<T> task, std::optional<T>& result) {
-  result.emplace(co_await std::move(task));
-}
-
-template <class T>
 Task<void> drop_result(Task<T> task) {
   co_await std::move(task);
-}
-
-inline Task<void> store_result(Task<void> task, std::optional<std::monostate>& result) {
-  result.emplace();
-  return task;
 }
 
 }  // namespace detail
@@ -56,7 +57,7 @@ void spawn(const asio::any_io_executor& executor, Task<T> task) {
 template <class T>
 Task<T> run_on(asio::any_io_executor executor, Task<T> task) {
   std::optional<T> result;
-  co_await run_on(executor, detail::store_result(std::move(task), result));
+  co_await run_on(executor, store_result(std::move(task), result));
   co_return std::move(*result);
 }
 
@@ -64,8 +65,8 @@ template <class A, class B, class Either = std::variant<detail::ValueOf<A>, deta
 Task<Either> first_of(Task<A> first, Task<B> second) {
   std::optional<detail::ValueOf<A>> a;
   std::optional<detail::ValueOf<B>> b;
-  const auto ended = co_await first_of(detail::store_result(std::move(first), a),
-                                       detail::store_result(std::move(second), b));
+  const auto ended =
+      co_await first_of(store_result(std::move(first), a), store_result(std::move(second), b));
   if (ended.index() == 0) co_return Either(std::in_place_index<0>, std::move(*a));
   co_return Either(std::in_place_index<1>, std::move(*b));
 }

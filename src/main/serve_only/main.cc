@@ -1,7 +1,5 @@
 // `clouduler serve` without the other commands, so that `./dev run` has less to compile.
 
-#include <csignal>
-
 #include "base/cli/argument_secrets.h"
 #include "main/command_line.h"
 #include "streams/cli/server/serve.h"
@@ -16,8 +14,6 @@ std::vector<app::CommandSpec> app::all_commands() {
 }
 
 int main(int argc, char** argv) {
-  std::signal(SIGPIPE, SIG_IGN);  // A write to a closed connection returns an error instead.
-  std::signal(SIGCHLD, SIG_DFL);  // If inherited as ignored, exit statuses of children are lost.
   std::vector<std::string> words{"serve"};
   words.insert(words.end(), argv + 1, argv + argc);
   app::cross_out_secrets(argc, argv);

@@ -22,7 +22,7 @@ class FakeAdminChannel final : public ports::AdminChannel {
   T run(ports::Task<T> task) {
     std::optional<T> result;
     boost::asio::io_context loop;
-    ports::spawn(loop.get_executor(), ports::detail::store_result(std::move(task), result));
+    ports::spawn(loop.get_executor(), ports::store_result(std::move(task), result));
     loop.run();
     return std::move(result).value();
   }

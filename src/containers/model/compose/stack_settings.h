@@ -35,7 +35,7 @@ void encode_settings(const StackSettings& settings, Texts& variables);
 /// Copies the settings that affect the parser, which are all except the image IDs.
 void copy_parser_settings(const Texts& from, Texts& to);
 
-/// What the names of a stack's variables show when their values are encrypted or withheld.
+/// The settings that the names of a stack's variables imply, without their values.
 struct SettingsInUse {
   bool has_override_files = false;
   bool has_swarm = false;

@@ -13,10 +13,10 @@ namespace container {
 // containers, the text form and the required format level all follow from these rows. The stored
 // form follows from the order of the fields in the structs, and not from the order of the rows.
 
-/// What a deploy does with running containers when only this field has changed.
+/// The effect on running containers of a deploy that changes only this field.
 enum class OnChange : std::uint8_t { replace, keep };
 
-/// What a deploy does with a field that the cluster's format level cannot store.
+/// The treatment of a field that the cluster's format level cannot store.
 enum class BelowLevel : std::uint8_t { refuse, ignore };
 
 struct ServiceField {
