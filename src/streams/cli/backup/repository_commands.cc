@@ -155,7 +155,7 @@ core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
   }
   if (flags.is_set("older-than")) {
     const auto age = core::parse_duration_ms(flags.text("older-than"));
-    if (!age) return flags.refuse("older-than", age.error().context);
+    if (!age) return flags.refuse("older-than", "must be a duration such as 12h or 30d");
     if (*age > kMaxBackupAgeMs) return flags.refuse("older-than", "must be at most 100 years");
     request.policy.older_than_ms = *age;
   }

@@ -56,6 +56,7 @@ def test_a_topic_is_configured_by_hand(node):
     assert "must be NAME=VALUE" in run(node.kafka, "topic", "configure", "clicks", "retention.ms", status=2)
     assert "must be NAME=VALUE" in run(node.kafka, "topic", "create", "other", "--config", "x", status=2)
     assert "UNKNOWN_TOPIC" in run(node.kafka, "topic", "configure", "other", "retention.ms=5", status=1)
+    assert "topic ls" in run(node.kafka, "topic", "rm", "other", status=1)
 
 
 def test_a_groups_lag_is_seen_and_its_place_is_set_while_nobody_is_there(node):

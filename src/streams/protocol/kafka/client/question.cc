@@ -45,6 +45,9 @@ bool may_pass(ErrorCode error) {
 
 core::Error refusal(ErrorCode error, std::string_view message) {
   std::string line = name_of(error);
+  if (message.empty() && error == ErrorCode::unknown_topic_or_partition) {
+    message = "no such topic or partition; `clouduler topic ls` lists the topics";
+  }
   if (!message.empty()) line += ": " + std::string(message);
   core::Error refused{may_pass(error) ? core::Errc::unavailable : core::Errc::conflict,
                       std::move(line)};
