@@ -49,7 +49,9 @@ clouduler_component(base_cli PCH async COLD DEPS base_drivers base_adapters
   DIRS src/base/cli src/base/web EXCLUDE src/base/web/page_files.cc)
 clouduler_component(streams_server PCH async COLD DEPS base_cli streams_drivers streams_adapters
   DIRS src/streams/cli/server src/streams/format1)
-clouduler_component(streams_cli PCH async COLD DEPS streams_server
+clouduler_component(streams_verify PCH pure COLD DEPS streams_model
+  DIRS src/streams/verify)
+clouduler_component(streams_cli PCH async COLD DEPS streams_server streams_verify
   DIRS src/streams/cli EXCLUDE ^src/streams/cli/server/)
 clouduler_component(containers_cli PCH async COLD DEPS base_cli containers_drivers containers_adapters
   DIRS src/containers/cli)

@@ -10,8 +10,8 @@ SERVICES = ("streams", "containers")
 LAYERS = {
     "base": {"core": "pure", "http": "pure", "log": "pure", "cluster": "pure", "permit": "pure", "ports": "ports",
              "drivers": "drivers", "adapters": "adapters", "cli": "cli", "web": "cli"},
-    "streams": {"model": "pure", "protocol": "pure", "ports": "ports", "engine": "drivers", "http": "drivers", "kafka": "drivers",
-                "node": "drivers", "adapters": "adapters", "format1": "format1", "cli": "cli"},
+    "streams": {"model": "pure", "protocol": "pure", "verify": "pure", "ports": "ports", "engine": "drivers", "http": "drivers",
+                "kafka": "drivers", "node": "drivers", "adapters": "adapters", "format1": "format1", "cli": "cli"},
     "containers": {"model": "pure", "guard": "guard", "ports": "ports", "service": "drivers", "adapters": "adapters", "cli": "cli"},
 }
 # The other layers that each layer may include.

@@ -12,9 +12,9 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "streams/cli/stream_commands.h"
-#include "streams/cli/verify/journal.h"
 #include "streams/cli/verify/report.h"
 #include "streams/cli/verify/run.h"
+#include "streams/verify/journal.h"
 
 namespace app {
 namespace {

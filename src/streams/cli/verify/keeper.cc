@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/cli/client/client_loop.h"
-#include "streams/cli/verify/journal.h"
+#include "streams/verify/journal.h"
 
 namespace app::verify {
 namespace {

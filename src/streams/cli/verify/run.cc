@@ -5,10 +5,10 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "base/ports/concurrency.h"
-#include "streams/cli/verify/journal.h"
 #include "streams/cli/verify/keeper.h"
 #include "streams/cli/verify/reader.h"
 #include "streams/cli/verify/writer.h"
+#include "streams/verify/journal.h"
 
 namespace app::verify {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "base/ports/task.h"
 #include "streams/cli/verify/journal_file.h"
-#include "streams/cli/verify/judge.h"
 #include "streams/cli/verify/options.h"
+#include "streams/verify/judge.h"
 
 namespace app::verify {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/cli/client/client_loop.h"
-#include "streams/cli/verify/journal.h"
+#include "streams/verify/journal.h"
 
 namespace app::verify {
 

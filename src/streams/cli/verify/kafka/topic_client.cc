@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "streams/cli/verify/kafka/committed_records.h"
 #include "streams/protocol/kafka/client/cluster.h"
 #include "streams/protocol/kafka/client/transactions.h"
+#include "streams/verify/committed_records.h"
 
 namespace app::verify {
 namespace {

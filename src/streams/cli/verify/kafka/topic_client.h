@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "streams/cli/kafka/kafka_client.h"
-#include "streams/cli/verify/kafka/testimony.h"
 #include "streams/protocol/kafka/client/records.h"
 #include "streams/protocol/kafka/transactions/transactions.h"
+#include "streams/verify/testimony.h"
 
 namespace app::verify {
 

@@ -8,8 +8,8 @@
 #include "base/cli/client/client_loop.h"
 #include "base/core/check.h"
 #include "streams/cli/verify/kafka/topic_client.h"
-#include "streams/cli/verify/kafka/topic_judge.h"
 #include "streams/cli/verify/kafka/topic_writer.h"
+#include "streams/verify/topic_judge.h"
 
 namespace app::verify {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "base/ports/task.h"
 #include "streams/cli/verify/journal_file.h"
-#include "streams/cli/verify/judge.h"
-#include "streams/cli/verify/kafka/testimony.h"
 #include "streams/cli/verify/options.h"
+#include "streams/verify/judge.h"
+#include "streams/verify/testimony.h"
 
 namespace app::verify {
 

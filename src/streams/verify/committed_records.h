@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "streams/cli/verify/kafka/testimony.h"
 #include "streams/protocol/kafka/client/records.h"
+#include "streams/verify/testimony.h"
 
 namespace app::verify {
 

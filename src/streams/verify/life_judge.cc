@@ -1,4 +1,4 @@
-#include "streams/cli/verify/life_judge.h"
+#include "streams/verify/life_judge.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "streams/cli/verify/life_model.h"
+#include "streams/verify/life_model.h"
 
 namespace app::verify {
 namespace {

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/journal.h"
+#include "streams/verify/journal.h"
 
 #include <fmt/format.h>
 

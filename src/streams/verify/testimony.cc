@@ -1,4 +1,4 @@
-#include "streams/cli/verify/kafka/testimony.h"
+#include "streams/verify/testimony.h"
 
 #include <fmt/format.h>
 

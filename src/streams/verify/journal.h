@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/core/result.h"
-#include "streams/cli/verify/ledger.h"
+#include "streams/verify/ledger.h"
 
 namespace app::verify {
 

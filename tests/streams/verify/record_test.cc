@@ -1,4 +1,4 @@
-#include "streams/cli/verify/record.h"
+#include "streams/verify/record.h"
 
 #include <gtest/gtest.h>
 

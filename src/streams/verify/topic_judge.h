@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "streams/cli/verify/judge.h"
-#include "streams/cli/verify/kafka/testimony.h"
+#include "streams/verify/judge.h"
+#include "streams/verify/testimony.h"
 
 namespace app::verify {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "streams/cli/verify/history.h"
-#include "streams/cli/verify/judge.h"
+#include "streams/verify/history.h"
+#include "streams/verify/judge.h"
 
 namespace app::verify {
 

@@ -5,13 +5,13 @@
 #include <fstream>
 #include <set>
 
-#include "streams/cli/verify/life_judge.h"
+#include "streams/verify/life_judge.h"
 #include "tests/base/support/source_dir.h"
 
 namespace app::verify {
 namespace {
 
-// Every file of tests/streams/cli/verify/histories: comments, `expect VERDICT`, then the lines of a
+// Every file of tests/streams/verify/histories: comments, `expect VERDICT`, then the lines of a
 // history. The wrong ones are what the judge must notice, each as the kind it is; the right ones
 // what it must not mistake.
 
@@ -39,8 +39,7 @@ Recorded load(const std::filesystem::path& path) {
 
 std::vector<Recorded> load_all() {
   std::vector<Recorded> all;
-  const auto folder =
-      std::filesystem::path(tests::source_dir()) / "tests/streams/cli/verify/histories";
+  const auto folder = std::filesystem::path(tests::source_dir()) / "tests/streams/verify/histories";
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     if (entry.path().extension() == ".history") all.push_back(load(entry.path()));
   }

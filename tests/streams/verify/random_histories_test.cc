@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/core/random.h"
-#include "streams/cli/verify/life_judge.h"
+#include "streams/verify/life_judge.h"
 
 namespace app::verify {
 namespace {

@@ -1,11 +1,11 @@
-#include "streams/cli/verify/judge.h"
+#include "streams/verify/judge.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "streams/cli/verify/life_judge.h"
-#include "streams/cli/verify/stream_judge.h"
+#include "streams/verify/life_judge.h"
+#include "streams/verify/stream_judge.h"
 
 namespace app::verify {
 

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/history.h"
+#include "streams/verify/history.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/ledger.h"
+#include "streams/verify/ledger.h"
 
 #include "base/core/check.h"
 

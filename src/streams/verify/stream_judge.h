@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "streams/cli/verify/judge.h"
+#include "streams/verify/judge.h"
 
 namespace app::verify {
 

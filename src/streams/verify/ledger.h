@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "streams/cli/verify/history.h"
-#include "streams/cli/verify/record.h"
+#include "streams/verify/history.h"
+#include "streams/verify/record.h"
 
 namespace app::verify {
 

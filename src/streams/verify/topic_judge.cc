@@ -1,4 +1,4 @@
-#include "streams/cli/verify/kafka/topic_judge.h"
+#include "streams/verify/topic_judge.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/life_model.h"
+#include "streams/verify/life_model.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/kafka/committed_records.h"
+#include "streams/verify/committed_records.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "streams/cli/verify/stream_judge.h"
+#include "streams/verify/stream_judge.h"
 
 #include <fmt/format.h>
 

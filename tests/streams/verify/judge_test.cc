@@ -1,4 +1,4 @@
-#include "streams/cli/verify/judge.h"
+#include "streams/verify/judge.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
