@@ -1,17 +1,19 @@
 #pragma once
 
 #include <cstddef>
+#include <exception>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "base/core/result.h"
 #include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
 namespace drivers {
 
 /// Runs tasks concurrently on the caller's executor, and collects their results. The tasks continue
-/// if the caller is cancelled.
+/// if the caller is cancelled. `Value` is a core::Result; a task that throws gives `unknown`.
 template <class Key, class Value>
 class TaskGroup {
  public:
@@ -41,8 +43,12 @@ class TaskGroup {
 
   static ports::Task<void> collect(std::shared_ptr<Shared> shared, Key key,
                                    ports::Task<Value> task) {
-    Value value = co_await std::move(task);
-    shared->results.emplace_back(std::move(key), std::move(value));
+    try {
+      Value value = co_await std::move(task);
+      shared->results.emplace_back(key, std::move(value));
+    } catch (const std::exception& error) {
+      shared->results.emplace_back(key, core::fail(core::Errc::unknown, error.what()));
+    }
     shared->ended.notify_all();
   }
 
