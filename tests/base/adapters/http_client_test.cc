@@ -167,8 +167,9 @@ TEST(HttpUrlTest, AUrlIsTakenApart) {
   EXPECT_EQ(parse_http_url("http://h"), (HttpUrl{"h", "80", "/"}));
   EXPECT_EQ(parse_http_url("https://h/a"), (HttpUrl{"h", "443", "/a", true}));
   EXPECT_EQ(parse_http_url("http://[::1]:99"), (HttpUrl{"::1", "99", "/"}));
-  for (const char* bad : {"", "h:1", "ftp://h", "http://", "http://h:0", "http://h:65536",
-                          "http://h:x", "http://[::1", "http://a@h", "http://h:"}) {
+  for (const char* bad :
+       {"", "h:1", "ftp://h", "http://", "http://h:0", "http://h:65536", "http://h:x",
+        "http://[::1", "http://a@h", "http://h:", "http://[::1]80", "http://h:1:2"}) {
     EXPECT_THAT(parse_http_url(bad).error().context, HasSubstr(bad));
   }
 }

@@ -20,6 +20,10 @@ core::Result<HttpUrl> parse_http_url(std::string_view text) {
   const core::AddressParts address = core::split_address(parts.address);
   if (address.host.starts_with('[')) return refuse("has no closing ] after the IPv6 address");
   if (address.host.empty()) return refuse("has no host");
+  const bool is_ambiguous = parts.address.starts_with('[')
+                                ? address.port && parts.address.find("]:") == std::string_view::npos
+                                : address.host.find(':') != std::string_view::npos;
+  if (is_ambiguous) return refuse("must have one colon between the host and the port");
   const std::string_view port = address.port.value_or(is_secure ? "443" : "80");
   if (core::parse_number<std::uint16_t>(port).value_or(0) == 0) {
     return refuse("must have a port between 1 and 65535");
