@@ -41,7 +41,7 @@ def checks(files: list[Path]) -> dict[str, Callable[[], str]]:
     script = [file for file in files if file.suffix in (".js", ".mjs", ".ts", ".tsx") and not file.is_relative_to("src/base/web/page")]
     return {
         "tidy": lambda: run(sys.executable, "tools/tidy.py"),
-        "clang-format": lambda: run("clang-format-14", "--dry-run", "--Werror", files=cpp),
+        "clang-format": lambda: run("build/tools/clang-format/bin/clang-format", "--dry-run", "--Werror", files=cpp),
         "ruff": lambda: run(*RUFF, "check", "--no-cache", files=python),
         "mypy": lambda: run(*MYPY, "--strict", "--follow-imports=silent", "--cache-dir=build/mypy",
                             files=[file for file in python if file.parts[0] != "tests"]),

@@ -36,7 +36,7 @@ SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGE
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
   openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli)
 CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common)
-LINT_PACKAGES=(clang-format-14 clang-tidy-22 shellcheck git)
+LINT_PACKAGES=(clang-tidy-22 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
 KAFKA_PACKAGES=(maven default-jdk-headless)
 COMPARE_PACKAGES=(wrk curl)
@@ -120,6 +120,9 @@ need_versitygw() {
 # Debian has no Traefik, and only an old docker-compose.
 need_traefik() { need_conda traefik 3.7.1; }
 need_docker_compose() { need_conda docker-compose 5.5.1; }
+
+# Versions format differently, and Debian 13 lacks this one.
+need_clang_format() { need_conda clang-format 14.0.6; }
 
 # The S3 servers of `./dev test long stores`.
 need_other_stores() {

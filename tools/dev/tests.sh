@@ -25,6 +25,7 @@ need_linters() {
   need_venv
   need_npm web
   need_npm tools/eslint
+  need_clang_format
   configure_tests release  # clang-tidy takes its flags from there.
 }
 
