@@ -73,10 +73,12 @@ void add_leaf(Tree& tree, const CommandSpec& command) {
     std::string argument = command.arguments[i];
     const bool optional = argument.ends_with('?');
     if (optional) argument.pop_back();
-    if (argument.ends_with("...")) {
+    const bool repeats = argument.ends_with("...");
+    if (repeats) argument.resize(argument.size() - 3);
+    argument = argument.substr(0, argument.find('='));  // CLI11 2.4 refuses `=` in a name.
+    if (repeats) {
       leaf->arguments.pop_back();
       if (argument.starts_with("-- ")) continue;
-      argument.resize(argument.size() - 3);
       leaf->app->add_option(argument, leaf->rest)->required(!optional);
       continue;
     }

@@ -19,7 +19,7 @@ inline container::Command random_mount_command(core::Random& random,
     return container::ReleaseFencedClaims{lead, one_of(state.leaving)->first};
   }
   const auto& [id, node] = *one_of(state.nodes);
-  const container::MountRow& mount = mount_of(state, id, "shared");
+  const container::MountRow mount = mount_of(state, id, "shared");
   const core::Index seen = random.chance(5) ? core::Index{random.below(50)} : mount.version;
   // Most fences should meet a writer.
   if (random.chance(has_writers(state, id, "shared") ? 40 : 3)) {
