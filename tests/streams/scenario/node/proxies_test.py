@@ -29,6 +29,9 @@ class Proxy:
         self.port = free_port()
         ports = {"8080": self.port, "4437": node.port, "9090": node.admin_port}
         block, = re.findall(rf"^```{language}\n(.*?)^```$", PAGE, re.M | re.S)
+        if name == "nginx":  # Only root may create the default directories.
+            kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+            block = block.replace("http {", "http {" + "".join(f" {kind}_temp_path {kind};" for kind in kinds))
         file = dir / "config"
         file.write_text(re.sub(r"\b(8080|4437|9090)\b", lambda port: str(ports[port[0]]), block))
         words = [word.format(dir=dir, file=file, port=self.port) for word in words]
