@@ -134,7 +134,7 @@ void run_fan_out(const Flags& flags) {
   appender.join();
   const auto seconds = std::chrono::duration<double>(last - start).count();
   fmt::print("{{\"appended\":{},\"deliveries\":{},\"missing\":{},\"slowest\":{},\"seconds\":{}}}\n",
-             appended, audience.deliveries(), appended * count - audience.deliveries(),
+             appended.load(), audience.deliveries(), appended * count - audience.deliveries(),
              audience.slowest(), seconds);
 }
 
