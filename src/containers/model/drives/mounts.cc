@@ -56,14 +56,25 @@ bool is_mount_in_use(const State& state, core::NodeId node, const std::string& d
   return has_writers(state, node, drive) || std::ranges::any_of(state.leaving, was_user);
 }
 
-std::vector<std::string> unfenced_drive_warnings(const State& state, const StackSpec& stack) {
+std::vector<std::string> drive_warnings(const State& state, const StackSpec& stack) {
+  std::set<std::string> mounted;
   std::set<std::string> written;
   for (const auto& [name, service] : stack.services) {
     for (const Mount& mount : service.mounts) {
-      if (mount.kind == MountKind::drive && !mount.read_only) written.insert(mount.source);
+      if (mount.kind != MountKind::drive) continue;
+      mounted.insert(mount.source);
+      if (!mount.read_only) written.insert(mount.source);
     }
   }
   std::vector<std::string> warnings;
+  for (const std::string& drive : mounted) {
+    const auto has_it = [&](const auto& node) { return node.second.facts.drives.contains(drive); };
+    if (std::ranges::any_of(state.nodes, has_it)) continue;
+    warnings.push_back(fmt::format(
+        "warning: no node has a usable drive named {}, so the services that mount it cannot run; "
+        "see `clouduler drive ls`",
+        drive));
+  }
   for (const std::string& drive : written) {
     if (!state.drive_ids.contains(drive) || can_be_fenced(state, drive)) continue;
     warnings.push_back(fmt::format(

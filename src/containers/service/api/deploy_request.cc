@@ -260,7 +260,7 @@ void add_cluster_warnings(const container::State& state, const std::string& stac
   for (std::string& warning : home_warnings(state, stack, parsed.spec)) {
     warnings.push_back(std::move(warning));
   }
-  for (std::string& warning : unfenced_drive_warnings(state, parsed.spec)) {
+  for (std::string& warning : drive_warnings(state, parsed.spec)) {
     warnings.push_back(std::move(warning));
   }
   for (const std::string& warning : discovery_warnings(state, stack, parsed.spec)) {

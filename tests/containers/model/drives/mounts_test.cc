@@ -134,14 +134,25 @@ TEST_F(MountsTest, AForcedRecoveryWaitsForADriveTimeoutThatANodeMayStillUse) {
 
 TEST_F(MountsTest, OnlyAWriterOnADriveWithoutAFenceGetsAWarning) {
   StackSpec stack = tests::stack({tests::writer("db", "db")});
-  EXPECT_EQ(unfenced_drive_warnings(world_.state(), stack).size(), 1U);
+  EXPECT_EQ(drive_warnings(world_.state(), stack).size(), 1U);
   StackSpec reader = stack;
   reader.services.at("db").mounts.front().read_only = true;
-  EXPECT_TRUE(unfenced_drive_warnings(world_.state(), reader).empty());
+  EXPECT_TRUE(drive_warnings(world_.state(), reader).empty());
   DescribeNode able = describe("first");
   able.facts.fences = {"shared"};
   world_.apply(able);
-  EXPECT_TRUE(unfenced_drive_warnings(world_.state(), stack).empty());
+  EXPECT_TRUE(drive_warnings(world_.state(), stack).empty());
+}
+
+TEST_F(MountsTest, ADriveThatNoNodeHasGetsAWarning) {
+  StackSpec stack = tests::stack({tests::writer("db", "db")});
+  Mount& mount = stack.services.at("db").mounts.front();
+  mount.source = "shard";
+  for (const bool read_only : {false, true}) {
+    mount.read_only = read_only;
+    EXPECT_THAT(drive_warnings(world_.state(), stack),
+                testing::ElementsAre(testing::HasSubstr("no node has a usable drive named shard")));
+  }
 }
 
 TEST(StoredMountsTest, TheCommandsOfLevel8KeepTheirEncoding) {
