@@ -20,7 +20,7 @@ INTRODUCTION = """\
   overrides its variable, and an empty variable counts as unset. The variable of a switch takes `true` or `false`.
   `--SWITCH=false` turns a switch off.
 - Durations accept the units `ms`, `s`, `m`, `h`, `d` and `w`, as in `1.5s` or `1h30m`. A number alone means seconds, or
-  milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit, as does a period for `--since`.
+  milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit. For `--since`, a bare number is a Unix time.
 - Sizes accept units (`64k`, `10MiB`).
 - A command whose work continues in the cluster takes `--wait` and its opposite, `--detach`.
 - Data goes to stdout, and all other output to stderr.
