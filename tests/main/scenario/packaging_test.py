@@ -1,6 +1,7 @@
 """What packaging/ offers does what it says: the trial on this machine, and files for systemd and containers that name only
 flags which the node knows."""
 import os
+import random
 import re
 import shutil
 import signal
@@ -10,7 +11,7 @@ import pytest
 import requests
 import yaml
 
-from conftest import BINARY, ROOT, free_port, is_free, wait_for
+from conftest import BINARY, ROOT, WORKER, WORKERS, is_free, wait_for
 from doc_examples import run_in_one_shell, stream_steps
 from postgres_server import PROGRAMS
 from s3_server import PROGRAM
@@ -20,9 +21,10 @@ TYPE = {"Content-Type": "text/plain"}
 
 
 def eight_ports():
+    """Outside the range of free_port(), where neighbouring ports belong to other workers. The eight before are free too."""
     while True:
-        first = free_port()
-        if all(is_free(first + number) for number in range(8)):
+        first = random.randrange(13000 + 16 * WORKER, 14990, 16 * WORKERS)
+        if all(is_free(first + number) for number in range(-8, 8)):
             return first
 
 
