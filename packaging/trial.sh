@@ -260,7 +260,7 @@ start() {
   done
   echo "$first_port" >"$dir/first-port"
   echo $$ >"$dir/trial.pid"
-  trap 'trap - EXIT; trap "" INT TERM; finish' EXIT
+  trap finish EXIT
   trap 'exit 0' INT TERM
   make_secrets
   . "$dir/secrets"
@@ -277,6 +277,7 @@ start() {
 
 finish() {
   local status=$?
+  trap '' INT TERM
   say "stopping"
   stop_all
   rm -f "$dir/trial.pid"

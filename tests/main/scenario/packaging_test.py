@@ -145,6 +145,13 @@ def test_the_stream_failover_tutorial_works_as_written(trial):
     assert any(" is fenced: " in (trial.dir / f"node{node}.log").read_text() for node in (1, 3))
 
 
+def test_a_trial_whose_node_cannot_start_fails(trial):
+    trial.env["CLOUDULER_BINARY"] = shutil.which("false")
+    failed = trial.call("start", "--first-port", str(trial.first_port))
+    assert failed.returncode == 1 and "node 1 exited" in failed.stderr
+    assert trial.left() == ""
+
+
 def test_a_trial_says_what_is_missing_or_taken(trial):
     trial.env["CLOUDULER_VERSITYGW"] = "/nowhere"
     refused = trial.call("start")
