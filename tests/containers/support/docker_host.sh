@@ -30,7 +30,7 @@ hierarchies() {
 
 # make_group DIR: a cpuset of v1 takes no process before it has processors.
 make_group() {
-  mkdir -p "$1"
+  [ -d "$1" ] || mkdir -p "$1"
   for file in cpuset.cpus cpuset.mems; do
     if [ -e "$1/../$file" ] && [ -z "$(cat "$1/$file")" ]; then cat "$1/../$file" >"$1/$file"; fi
   done
@@ -38,10 +38,9 @@ make_group() {
 
 # join DIR: below the machine's clouduler-test.
 join() {
+  parts=$(echo "$1" | tr / ' ')
   for group in $(hierarchies); do
-    group=$group/clouduler-test
-    make_group "$group"
-    for part in $(echo "$1" | tr / ' '); do
+    for part in clouduler-test $parts; do
       group=$group/$part
       make_group "$group"
     done
@@ -168,7 +167,8 @@ case $command in
   enter)
     pid=$1
     shift
-    join "$name/host$(init_group)"
+    own=clouduler-test/$name/host$(init_group)
+    for group in $(hierarchies); do echo $$ >"$group/$own/cgroup.procs"; done
     exec nsenter --target "$pid" --all -- "$@"
     ;;
   dockerd)
@@ -189,7 +189,7 @@ case $command in
   clear)
     # The empty parent group stays: another test's host may be about to create its group there.
     for group in $(hierarchies); do
-      if [ -d "$group/clouduler-test/$name" ]; then find "$group/clouduler-test/$name" -depth -type d -exec rmdir {} \;; fi
+      if [ -d "$group/clouduler-test/$name" ]; then find "$group/clouduler-test/$name" -type d -delete; fi
       [ ! -d "$group/clouduler-test/$name" ]
     done
     ;;
