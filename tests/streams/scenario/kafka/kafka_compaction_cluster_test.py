@@ -42,7 +42,7 @@ def test_another_node_reports_the_owners_failure_and_result(cluster):
 
     transfer(owner, "t/0", topic.node)
     owner, topic.node = topic.node, owner
-    [path] = [path for path in files_of(cluster.dir / "objects") if b"value 0 of 0;" in path.read_bytes()]
+    [path] = [path for path in files_of(cluster.dir / "objects/data") if b"value 0 of 0;" in path.read_bytes()]
     path.rename(cluster.dir / "moved")
     _, error = compact(topic.node, "t", status=1)
     assert f"failed on node {owner.flags['node_id']}" in error and path.name in error
