@@ -76,24 +76,16 @@ def stands_still(pid):
     return set(states) == {"T"}
 
 
-def _cpu_seconds():
-    """The CPU time of this thread and of the child processes that have exited."""
-    children = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return time.thread_time() + children.ru_utime + children.ru_stime
-
-
 def wait_for(what, condition, patience_sec=PATIENCE_SEC):
     """Polls until condition() is truthy and returns its value; fails naming `what`."""
     deadline = time.monotonic() + patience_sec
     while True:
-        cpu_before = _cpu_seconds()
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             pytest.fail(f"waited {patience_sec} s in vain for {what}")
-        # An expensive condition is polled less often, so that it leaves the cores to the servers.
-        time.sleep(min(max(10 * (_cpu_seconds() - cpu_before), 0.02), 0.25))
+        time.sleep(0.02)
 
 
 def complete_lines(file):
