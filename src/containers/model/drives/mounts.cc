@@ -56,6 +56,11 @@ bool is_mount_in_use(const State& state, core::NodeId node, const std::string& d
   return has_writers(state, node, drive) || std::ranges::any_of(state.leaving, was_user);
 }
 
+bool is_on_any_node(const State& state, const std::string& drive) {
+  return std::ranges::any_of(
+      state.nodes, [&](const auto& node) { return node.second.facts.drives.contains(drive); });
+}
+
 std::vector<std::string> drive_warnings(const State& state, const StackSpec& stack) {
   std::set<std::string> mounted;
   std::set<std::string> written;
@@ -68,8 +73,7 @@ std::vector<std::string> drive_warnings(const State& state, const StackSpec& sta
   }
   std::vector<std::string> warnings;
   for (const std::string& drive : mounted) {
-    const auto has_it = [&](const auto& node) { return node.second.facts.drives.contains(drive); };
-    if (std::ranges::any_of(state.nodes, has_it)) continue;
+    if (is_on_any_node(state, drive)) continue;
     warnings.push_back(fmt::format(
         "warning: no node has a usable drive named {}, so the services that mount it cannot run; "
         "see `clouduler drive ls`",

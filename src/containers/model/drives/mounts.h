@@ -30,6 +30,8 @@ bool has_writers(const State& state, core::NodeId node, const std::string& drive
 /// Whether such a run, or one that was withdrawn by a fence, may still use the node's mount.
 bool is_mount_in_use(const State& state, core::NodeId node, const std::string& drive);
 
+bool is_on_any_node(const State& state, const std::string& drive);
+
 /// One warning for each drive of the stack that no node has, and one for each replicated drive
 /// without a storage fence that the stack writes to.
 std::vector<std::string> drive_warnings(const State& state, const StackSpec& stack);

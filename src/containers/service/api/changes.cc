@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/drives/mounts.h"
 #include "containers/model/schedule/drain.h"
 #include "containers/model/state/format.h"
 #include "containers/model/state/names.h"
@@ -147,8 +148,7 @@ ApiTask set_volume_settings(ApiCall& call) {
   CO_TRY_VOID(co_await call.propose(command, "the settings"));
   const container::StatePtr view = call.service.view();
   ApiJson response = volume_settings_json(*view);
-  const auto has_it = [&](const auto& node) { return node.second.facts.drives.contains(*drive); };
-  if (!drive->empty() && std::ranges::none_of(view->nodes, has_it)) {
+  if (!drive->empty() && !container::is_on_any_node(*view, *drive)) {
     response["warnings"].push_back(fmt::format(
         "no node has a usable drive named {}, so new stacks with named volumes cannot start; "
         "see `clouduler drive ls`",
