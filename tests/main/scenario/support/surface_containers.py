@@ -16,8 +16,7 @@ def shop(mode):
               "traefik.http.services.web.loadbalancer.server.port": "80", "prometheus.io/port": "80"}
     service = web(on="a", ports=["8080:80"], healthcheck=HEALTHCHECK | {"retries": 30}, environment={"MODE": mode}, configs=["motd"],
                   secrets=["motd"], volumes=["data:/data", "/cache"], stop_grace_period="2s", deploy={"labels": labels})
-    # Two lines, because the probe cannot tell a single line of NDJSON from a JSON object.
-    service["command"][-1] = "echo starting; echo started; " + service["command"][-1]
+    service["command"][-1] = "echo started; " + service["command"][-1]
     external = {"motd": {"external": True}}
     return {"compose": json.dumps({"services": {"web": service, "pool": web(replicas=3)},
                                    "volumes": {"data": {}}, "configs": external, "secrets": external})}

@@ -9,6 +9,8 @@ ROLES = {"public": None, "any-token": "read:unrelated", "viewer": "viewer", "ope
          "read": "read:", "append": "append:", "manage": "manage:", "admin": "admin"}
 # The keys of these objects are the user's names, not fields.
 NAME_MAPS = {"labels", "addresses", "images", "graces"}
+# With --json, these print one value per line.
+NDJSON_COMMANDS = {"stack logs"}
 
 
 def field_paths(value, path=""):
@@ -83,23 +85,21 @@ class Probe:
                     break
         assert response.status_code == status, f"{route}: {response.status_code} {response.text}"
         self.entries.add(f"route {route} = {' '.join(allowed)}")
-        return self.record(route, response.text) if "json" in response.headers.get("Content-Type", "") else response
+        kind = response.headers.get("Content-Type", "")
+        return self.record(route, response.text, "ndjson" in kind) if "json" in kind else response
 
     def read(self, targets):
         for target in targets.split():
             self.call("GET", target)
 
-    def record(self, source, text):
+    def record(self, source, text, is_ndjson=False):
         """Records the fields of a JSON value, or of one value per line. Returns the value."""
-        try:
-            value = json.loads(text)
-        except json.JSONDecodeError:
-            value = [json.loads(line) for line in text.splitlines() if line]
+        value = [json.loads(line) for line in text.splitlines() if line] if is_ndjson else json.loads(text)
         self.entries |= {f"field {source} {path}" for path in field_paths(value)}
         return value
 
     def command(self, name, *arguments):
-        return self.record(f"clouduler {name} --json", self.run(*name.split(), "--json", *arguments))
+        return self.record(f"clouduler {name} --json", self.run(*name.split(), "--json", *arguments), name in NDJSON_COMMANDS)
 
     def metrics(self):
         text = self.call("GET", "/metrics").text
