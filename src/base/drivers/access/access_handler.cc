@@ -91,7 +91,9 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
   if (needs.empty()) co_return std::nullopt;
   const std::string_view shown = request.fields.find("Authorization").value_or("");
   if (shown.empty()) {
-    co_return refusal(401, "an access token is required; send it as 'Authorization: Bearer TOKEN'");
+    co_return refusal(401,
+                      "an access token is required; send it as 'Authorization: Bearer TOKEN', or "
+                      "give the command --token-file");
   }
   std::optional<permit::Claim> claim;
   if (core::equal_without_case(shown.substr(0, kScheme.size()), kScheme)) {

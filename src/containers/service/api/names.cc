@@ -18,7 +18,8 @@ std::optional<core::NodeId> find_node_id(const container::State& state, std::str
 }
 
 tl::unexpected<core::Error> no_such(std::string_view kind, std::string_view name) {
-  return core::fail(core::Errc::not_found, fmt::format("{} '{}' does not exist", kind, name));
+  return core::fail(core::Errc::not_found, fmt::format("{} '{}' does not exist", kind, name),
+                    fmt::format("see `clouduler {} ls`", kind));
 }
 
 core::Result<core::NodeId> existing_node(const container::State& state, std::string_view name) {

@@ -52,7 +52,8 @@ TEST_F(ContainerApiTest, ANodeIsDrainedDemotedAndRemoved) {
   EXPECT_THAT(refusal(HttpMethod::put, "/v1/nodes/b", R"({"role":"boss"})"), HasSubstr("learner"));
   EXPECT_EQ(call(HttpMethod::put, "/v1/nodes/b", R"({"role":"learner"})").status, 200u);
   EXPECT_EQ(call(HttpMethod::remove, "/v1/nodes/b").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/nodes/b"), "404 node 'b' does not exist");
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/nodes/b"),
+            "404 node 'b' does not exist; see `clouduler node ls`");
 }
 
 TEST_F(ContainerApiTest, WhoChangesTheVotersIsWarnedOfAnEvenNumber) {  // Q47
@@ -119,10 +120,12 @@ TEST_F(ContainerApiTest, AnInstanceIsMovedAsTheOperatorSawIt) {  // C04
     return refusal(HttpMethod::post, "/v1/instances/" + id + "/move", body);
   };
   EXPECT_THAT(move("shop.web.1", "{}"), HasSubstr("400 "));
-  EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"), "404 node 'x' does not exist");
+  EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"),
+            "404 node 'x' does not exist; see `clouduler node ls`");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b","leave_volumes":1})"),
             "400 'leave_volumes' must be true or false");
-  EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"), "404 instance 'shop.web.2' does not exist");
+  EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"),
+            "404 instance 'shop.web.2' does not exist; see `clouduler instance ls`");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b"})"), "200 ");
   EXPECT_EQ(service.world.row("shop.web.1").wanted, core::NodeId{2});
 }
@@ -168,7 +171,8 @@ TEST_F(ContainerApiTest, AStackIsDeployedFromAComposeFile) {
   EXPECT_EQ(row.spec.services.at("web").environment.at("A"), "b");
   EXPECT_EQ(get("/v1/stacks/shop")["variables"].dump(), R"(["TAG"])");
   EXPECT_EQ(call(HttpMethod::remove, "/v1/stacks/shop").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/shop"), "404 stack 'shop' does not exist");
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/shop"),
+            "404 stack 'shop' does not exist; see `clouduler stack ls`");
 }
 
 TEST_F(ContainerApiTest, AllNodesRunTheImageThatWasMeantAtTheDeployment) {  // Q15

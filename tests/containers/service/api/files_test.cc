@@ -29,7 +29,8 @@ TEST_F(ContainerApiTest, AConfigIsMadeOnceChangedAndRead) {
   EXPECT_EQ(get("/v1/configs")["configs"].size(), 1u);
   EXPECT_EQ(get("/v1/secrets")["secrets"].size(), 0u);
   ASSERT_EQ(call(HttpMethod::remove, "/v1/configs/motd").status, 200u);
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/configs/motd"), "404 config 'motd' does not exist");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/configs/motd"),
+            "404 config 'motd' does not exist; see `clouduler config ls`");
 }
 
 TEST_F(ContainerApiTest, ASecretOfTheClusterIsSealedAndToldToNobody) {

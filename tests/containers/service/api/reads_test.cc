@@ -48,7 +48,8 @@ TEST_F(ContainerApiTest, ANodeThatIsSilentIsFencedAsFarAsAnybodyKnows) {  // C02
   EXPECT_EQ(node["fenced"], true);
   EXPECT_EQ(node["problem"], "the node is not responding");
   EXPECT_EQ(get("/v1/failovers")["failovers"][0]["silent_before"], "31s");
-  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nodes/x"), "404 node 'x' does not exist");
+  EXPECT_EQ(refusal(HttpMethod::get, "/v1/nodes/x"),
+            "404 node 'x' does not exist; see `clouduler node ls`");
 }
 
 TEST_F(ContainerApiTest, WhoCannotFenceWhatOthersCanIsToldBeforeItLeads) {  // Q30

@@ -18,7 +18,8 @@ TEST_F(ContainerApiTest, TheDeathOfANodeIsRehearsedAndChangesNothing) {
             R"({"id":"shop.web.1","to":"c","in":"30s","why":null}]})");
   EXPECT_EQ(service.view()->applied, before);
   EXPECT_EQ(get("/v1/nodes/c/rehearsal")["instances"].size(), 0u);
-  EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"), "404 node 'x' does not exist");
+  EXPECT_EQ(refusal(core::HttpMethod::get, "/v1/nodes/x/rehearsal"),
+            "404 node 'x' does not exist; see `clouduler node ls`");
 }
 
 }  // namespace
