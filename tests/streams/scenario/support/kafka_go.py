@@ -1,5 +1,6 @@
 """The small Go programs in tests/streams/kafka-go, built once a run."""
 import functools
+import os
 import pathlib
 import shutil
 import subprocess
@@ -18,5 +19,5 @@ def kafka_go(name):
     """The path of the program tests/streams/kafka-go/NAME."""
     folder = ROOT / f"build/tools/kafka-go/{WORKER}"
     subprocess.run([go_program(), "build", "-o", folder / name, f"./{name}"], cwd=ROOT / "tests/streams/kafka-go", check=True,
-                   timeout=900)
+                   env=os.environ | {"GOGC": "400"}, timeout=900)
     return folder / name

@@ -1,10 +1,13 @@
 """A private PostgreSQL, and a PgBouncer, for one test: files below its directory, a port of its own. Debian's own cluster is
 not touched. The server refuses to run as root, and then runs as the user `postgres` of its package."""
+import atexit
+import functools
 import os
 import pathlib
 import shutil
 import signal
 import subprocess
+import tempfile
 
 from conftest import free_port, wait_for
 
@@ -15,6 +18,18 @@ def as_its_user(words):
     if os.geteuid() != 0:
         return words
     return ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--pdeathsig=QUIT", "--", *words]
+
+
+@functools.cache
+def empty_data_directory():
+    """Each server gets a copy, because initdb takes about a second of CPU time."""
+    data = tempfile.mkdtemp(prefix="clouduler-initdb-")
+    atexit.register(shutil.rmtree, data)
+    if os.geteuid() == 0:
+        shutil.chown(data, "postgres", "postgres")
+    subprocess.run(as_its_user([str(PROGRAMS / "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "--no-locale", "-E", "UTF8",
+                                "--no-sync"]), check=True, cwd="/", stdout=subprocess.DEVNULL)
+    return data
 
 
 class PostgresServer:
@@ -30,9 +45,7 @@ class PostgresServer:
             for parent in self.dir.parents:  # pytest's directories are for their owner alone.
                 if parent.stat().st_mode & 0o001 == 0:
                     parent.chmod(parent.stat().st_mode | 0o011)
-        subprocess.run(as_its_user([str(PROGRAMS / "initdb"), "-D", str(self.dir / "data"), "-U", "postgres", "-A", "trust",
-                                    "--no-locale", "-E", "UTF8", "--no-sync"]),
-                       check=True, cwd="/", stdout=subprocess.DEVNULL)
+        subprocess.run(["cp", "-a", empty_data_directory(), self.dir / "data"], check=True)
         self.start()
 
     def url(self, port=None, options=""):
