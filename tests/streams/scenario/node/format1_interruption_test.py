@@ -60,7 +60,7 @@ def cuts_of(operations):
     return {at for at in range(removed + 2) if not kinds[at - 1] == kinds[at] == kinds[at + 1]}
 
 
-@pytest.mark.parametrize("name", ["61fb52e-killed", "61fb52e-killed-chain"])
+@pytest.mark.parametrize("name", ["61fb52e-killed", pytest.param("61fb52e-killed-chain", marks=pytest.mark.long)])
 def test_a_conversion_survives_a_kill_or_power_cut_at_any_point(new_node, tmp_path, name):
     golden = golden_directories.load(name)
     whole_reads = [probe for probe in golden_directories.reads(golden) if probe["request"]["path"].endswith("=-1")]

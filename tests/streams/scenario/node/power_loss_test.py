@@ -152,6 +152,7 @@ def test_the_run_reaches_everything_that_a_cut_may_hit(run, tmp_path):
         assert log.execute("SELECT min(idx) FROM log").fetchone()[0] > 1
 
 
+@pytest.mark.long
 @pytest.mark.timeout(1800)
 def test_every_missing_sync_is_noticed(run, tmp_path):
     """Mutants: a sync that nobody misses is either not needed, and listed as such, or not tested."""
