@@ -104,9 +104,10 @@ scenarios() {
   shift
   if ! compile "$preset" clouduler; then tally 0 0 1 "scenarios ($preset does not compile)"; return; fi
   need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+  [ -n "${CORE_ONLY:-}" ] || need_linters  # tooling_test.py tries them.
+  [ -z "${MEANWHILE:-}" ] || start_background "$MEANWHILE"
   need_venv
   need_npm web
-  [ -n "${CORE_ONLY:-}" ] || need_linters  # tooling_test.py tries them.
   need_go
   need_versitygw
   need_traefik
@@ -116,7 +117,6 @@ scenarios() {
   need_npm tests/streams/conformance
   need_npm tests/streams/clients
   out=$(mktemp)
-  [ -z "${MEANWHILE:-}" ] || start_background "$MEANWHILE"
   CLOUDULER_BINARY=${SCENARIO_BINARY:-$PWD/build/$preset/clouduler} .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
   read -r ok bad errors skips < <(for word in passed failed error skipped; do
     tail -n 1 "$out" | grep -oE "[0-9]+ $word" | grep -oE '[0-9]+' || echo 0
