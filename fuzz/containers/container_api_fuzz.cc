@@ -25,7 +25,6 @@
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "fuzz/base/api_script.h"
 #include "sim/containers/container_host.h"
-#include "sim/containers/modules/container_logs.h"
 #include "sim/containers/modules/container_stats.h"
 #include "sim/containers/modules/exec_runner.h"
 #include "sim/containers/modules/images.h"
@@ -81,7 +80,7 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::ExecModule exec(context, std::make_unique<sim::FakeExecRunner>(context.logic),
                            [](const std::string&) { return false; });
   drivers::ImagesModule images(context, {image_ports, image_ports, image_ports, image_ports}, {});
-  drivers::LogsModule logs(context, std::make_unique<sim::FakeContainerLogs>(timers), exit_logs);
+  drivers::LogsModule logs(context, exit_logs);
   drivers::StatsModule stats(context, std::make_unique<sim::FakeContainerStats>(timers), exit_logs);
   drivers::RunModule runs(context);
   drivers::DrivesModule drives(context, node.drives());

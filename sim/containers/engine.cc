@@ -31,6 +31,19 @@ LabelsByName with_label(const std::map<std::string, Config>& all, const std::str
   return found;
 }
 
+using LogLines = std::vector<container::LogRecord>;
+
+class StartLog final : public ports::OpenLog {
+ public:
+  explicit StartLog(LogLines lines) : lines_(std::move(lines)) {}
+  ports::Task<core::Result<LogLines>> read() override {
+    co_return std::exchange(lines_, LogLines());
+  }
+
+ private:
+  LogLines lines_;
+};
+
 }  // namespace
 
 SimEngine::SimEngine(SimWorld& world, SimMachine& machine, asio::any_io_executor executor)
@@ -263,20 +276,22 @@ Task<Result<void>> SimEngine::wait(std::string /*label*/, std::string /*value*/)
   co_return Result<void>();
 }
 
-Task<Result<std::string>> SimEngine::logs(std::string id, std::uint32_t lines) {
-  std::function<Result<std::string>()> work = [&machine = machine_, id, lines] {
-    std::string text;
-    std::uint32_t starts = 0;
+/// A log has one line for each start of the container, and ends there even if it is followed.
+Task<Result<std::unique_ptr<ports::OpenLog>>> SimEngine::open_log(std::string id,
+                                                                  ports::LogRange range) {
+  std::function<Result<LogLines>()> work = [&machine = machine_, id, range]() -> Result<LogLines> {
+    if (!machine.containers_.contains(id)) return fail(Errc::not_found, "No such container: " + id);
+    LogLines lines;
     for (const SimMachine::Span& span : machine.spans()) {
-      if (span.id == id && starts++ < lines)
-        text += fmt::format("started at {} us\n", span.began.count());
+      if (span.id != id) continue;
+      lines.push_back({.text = fmt::format("started at {} us{}", span.began.count(),
+                                           range.keeps_line_breaks ? "\n" : "")});
+      if (range.tail && lines.size() > *range.tail) lines.erase(lines.begin());
     }
-    if (!machine.containers_.contains(id)) {
-      return Result<std::string>(fail(Errc::not_found, "No such container: " + id));
-    }
-    return Result<std::string>(std::move(text));
+    return lines;
   };
-  co_return co_await ask(std::move(work), ports::kLookLimit);
+  CO_TRY(LogLines lines, co_await ask(std::move(work), ports::kLookLimit));
+  co_return std::unique_ptr<ports::OpenLog>(std::make_unique<StartLog>(std::move(lines)));
 }
 
 }  // namespace sim

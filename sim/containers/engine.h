@@ -56,7 +56,8 @@ class SimEngine final : public ports::ContainerEngine {
       std::string label, std::string value) override;
   ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
-  ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
+  ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_log(
+      std::string id, ports::LogRange range) override;
 
  private:
   friend class SimMachine;

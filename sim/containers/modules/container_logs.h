@@ -27,8 +27,8 @@ class FakeContainerLogs final : public ports::ContainerLogs {
 
   explicit FakeContainerLogs(ports::Timers& timers) : timers_(timers) {}
 
-  ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open(std::string id,
-                                                                  ports::LogRange range) override {
+  ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_log(
+      std::string id, ports::LogRange range) override {
     const auto file = files.find(id);
     if (file == files.end()) co_return core::fail(core::Errc::not_found, "no such container");
     if (!file->second->is_readable) co_return core::fail(core::Errc::invalid, "unreadable driver");
@@ -58,7 +58,9 @@ class FakeContainerLogs final : public ports::ContainerLogs {
         if (is_live) end_ = file_->records.size();
         for (; next_ < end_ && records.size() < kRecordsPerRead; ++next_) {
           const container::LogRecord& record = file_->records[next_];
-          if (record.time_ns >= range_.since_ns) records.push_back(record);
+          if (record.time_ns < range_.since_ns) continue;
+          records.push_back(record);
+          if (range_.keeps_line_breaks && !record.is_partial) records.back().text += '\n';
         }
         file_->records_read += records.size();
         if (!records.empty() || !is_live) co_return records;

@@ -11,6 +11,7 @@
 #include "base/core/time.h"
 #include "base/ports/task.h"
 #include "containers/model/spec/engine_options.h"
+#include "containers/ports/container_logs.h"
 
 namespace ports {
 
@@ -150,12 +151,12 @@ constexpr core::Time kPullSilence = std::chrono::minutes(2);
 /// unavailable: the engine does not answer at all, nothing happened. Called from one thread; calls
 /// overlap. containers/adapters/docker and sim/containers/engine.h implement it, and pass one
 /// contract test.
-class ContainerEngine {
+class ContainerEngine : public ContainerLogs {
  public:
   ContainerEngine() = default;
   ContainerEngine(const ContainerEngine&) = delete;
   ContainerEngine& operator=(const ContainerEngine&) = delete;
-  virtual ~ContainerEngine() = default;
+  ~ContainerEngine() override = default;
 
   /// Also the way to find out whether it answers (rule Q10).
   virtual Task<core::Result<EngineFacts>> facts() = 0;
@@ -228,9 +229,6 @@ class ContainerEngine {
   /// Returns when something may have happened to a container with that label; at the latest when
   /// the engine closes the connection.
   virtual Task<core::Result<void>> wait(std::string label, std::string value) = 0;
-
-  /// The last `lines` lines that it wrote, stdout and stderr as they came.
-  virtual Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) = 0;
 };
 
 }  // namespace ports

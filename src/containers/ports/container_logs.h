@@ -16,7 +16,8 @@ namespace ports {
 struct LogRange {
   std::optional<std::uint32_t> tail = std::nullopt;  // The number of last records; none: all.
   std::int64_t since_ns = 0;
-  bool follows = false;  // Also returns new records, until the container exits.
+  bool follows = false;            // Also returns new records, until the container exits.
+  bool keeps_line_breaks = false;  // Each record's text ends exactly as the container wrote it.
 };
 
 /// An open log. The container runtime holds back the records that have not been read yet, also
@@ -43,7 +44,7 @@ class ContainerLogs {
 
   /// not_found: the container is gone or being removed. invalid: its log driver cannot be read.
   /// Other errors may be temporary.
-  virtual Task<core::Result<std::unique_ptr<OpenLog>>> open(std::string id, LogRange range) = 0;
+  virtual Task<core::Result<std::unique_ptr<OpenLog>>> open_log(std::string id, LogRange range) = 0;
 };
 
 }  // namespace ports

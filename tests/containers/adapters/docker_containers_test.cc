@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "containers/service/modules/logs/log_texts.h"
 #include "tests/containers/adapters/engine_twins.h"
 
 // Behavior of the Docker adapter that the simulated engine does not share.
@@ -32,7 +33,8 @@ TEST(DockerEngineTest, WhatAContainerWroteIsRead) {
   ASSERT_TRUE(id) << id.error().context;
   ASSERT_TRUE(docker.here.run(docker.docker.start(*id)));
   std::string text;
-  while (text.empty()) text = docker.here.run(docker.docker.logs(*id, 10)).value();
+  while (text.empty())
+    text = docker.here.run(drivers::read_log_text(docker.docker, *id, 10)).value();
   EXPECT_EQ(text, "ready\n");
   EXPECT_TRUE(docker.here.run(docker.docker.remove(*id)));
 }

@@ -155,14 +155,6 @@ TEST(DockerJsonTest, AnImageIsARepositoryAndATag) {
   EXPECT_EQ(split_image("nginx:1@sha256:ab"), (ImageName{"nginx", "sha256:ab"}));
 }
 
-TEST(DockerJsonTest, ALogComesInPiecesOrAsItIs) {
-  using namespace std::string_literals;
-  const std::string pieces = "\1\0\0\0\0\0\0\4one\n\2\0\0\0\0\0\0\4two\n"s;
-  EXPECT_EQ(text_of_log(pieces), "one\ntwo\n");
-  EXPECT_EQ(text_of_log("of a terminal\n"), "of a terminal\n");
-  EXPECT_EQ(text_of_log(""), "");
-}
-
 TEST(DockerJsonTest, APullErrorIsReadFromEitherField) {
   EXPECT_EQ(error_in_progress(R"({"errorDetail":{"message":"no such tag"}})"), "no such tag");
   EXPECT_EQ(error_in_progress(R"({"errorDetail":{"code":1},"error":"denied"})"), "denied");

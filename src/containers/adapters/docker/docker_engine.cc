@@ -14,6 +14,7 @@
 #include "containers/adapters/docker/docker_events.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
+#include "containers/adapters/docker/logs/docker_logs.h"
 #include "containers/adapters/docker/registry_login.h"
 
 namespace adapters {
@@ -136,13 +137,9 @@ Task<bool> DockerEngine::await_exit_listed(std::string id) {
   co_return answer.has_value();
 }
 
-Task<Result<std::string>> DockerEngine::logs(std::string id, std::uint32_t lines) {
-  std::string target =
-      fmt::format("/containers/{}/logs?stdout=1&stderr=1&tail={}", encoded(id), lines);
-  CO_TRY(const DockerAnswer answer,
-         co_await api_.ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
-  co_return text_of_log(answer.body);
+Task<Result<std::unique_ptr<ports::OpenLog>>> DockerEngine::open_log(std::string id,
+                                                                     ports::LogRange range) {
+  return open_docker_log(api_, std::move(id), range);
 }
 
 // ---- containers --------------------------------------------------------------------------------

@@ -48,7 +48,8 @@ class DockerEngine final : public ports::ContainerEngine {
       std::string label, std::string value) override;
   ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
-  ports::Task<core::Result<std::string>> logs(std::string id, std::uint32_t lines) override;
+  ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_log(
+      std::string id, ports::LogRange range) override;
 
   /// For the other adapters that use this Docker.
   DockerApi& api() { return api_; }

@@ -9,7 +9,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/core/encoding/fixed.h"
 #include "base/core/json/json_reader.h"
 #include "containers/adapters/docker/docker_response.h"
 #include "containers/adapters/docker/options_json.h"
@@ -331,22 +330,6 @@ ImageName split_image(std::string_view image) {
     return {std::string(image), "latest"};
   }
   return {std::string(image.substr(0, colon)), std::string(image.substr(colon + 1))};
-}
-
-std::string text_of_log(std::string_view stream) {
-  // Each piece: 1 or 2 for stdout or stderr, three zeros, the length in four bytes, big-endian.
-  constexpr std::size_t kHead = 8;
-  std::string text;
-  std::string_view left = stream;
-  while (!left.empty()) {
-    const bool is_piece = left.size() >= kHead && static_cast<unsigned char>(left[0]) <= 2 &&
-                          left.substr(1, 3) == std::string_view("\0\0\0", 3);
-    if (!is_piece) return std::string(stream);
-    const auto size = core::load_be<std::uint32_t>(left.data() + 4);
-    text += left.substr(kHead, size);
-    left.remove_prefix(std::min(left.size(), kHead + size));
-  }
-  return text;
 }
 
 }  // namespace adapters

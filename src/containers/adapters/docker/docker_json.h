@@ -66,7 +66,4 @@ struct ImageName {
 };
 ImageName split_image(std::string_view image);
 
-/// The text of a log, whose pieces come with a header each unless the container has a terminal.
-std::string text_of_log(std::string_view stream);
-
 }  // namespace adapters

@@ -9,7 +9,6 @@
 #include "containers/adapters/docker/images/docker_archives.h"
 #include "containers/adapters/docker/images/docker_images.h"
 #include "containers/adapters/docker/images/owned_images_file.h"
-#include "containers/adapters/docker/logs/docker_logs.h"
 #include "containers/adapters/docker/stats/docker_stats.h"
 
 namespace app {
@@ -39,8 +38,7 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
     : context_(node.module_context()),
       exec_(context_, std::make_unique<adapters::DockerExec>(docker.api(), context_.timers),
             [&config](const std::string& name) { return is_name_of_node(config, name); }),
-      logs_(context_, std::make_unique<adapters::DockerLogs>(docker.api()),
-            node.reconciler().exit_logs()),
+      logs_(context_, node.reconciler().exit_logs()),
       stats_(context_, std::make_unique<adapters::DockerStats>(docker.api()),
              node.reconciler().exit_logs()),
       images_(context_, docker_image_ports(docker, config.data_dir), config.image_cleanup),

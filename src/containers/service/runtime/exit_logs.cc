@@ -1,7 +1,6 @@
 #include "containers/service/runtime/exit_logs.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 namespace drivers {
@@ -14,14 +13,6 @@ void append_saved(SavedLog& log, container::LogRecord record) {
   while (log.lines.bytes() > ExitLogs::kMaxBytes) {
     log.lines.pop();
     log.is_truncated = true;
-  }
-}
-
-void append_saved_text(SavedLog& log, std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    append_saved(log, {.text = std::string(text.substr(0, end)), .is_partial = end == text.size()});
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
 }
 
@@ -40,13 +31,8 @@ std::string SavedLog::text(std::uint32_t count) const {
 
 ports::Task<core::Result<SavedLog>> ExitLogs::read(container::Run run, std::string container_id) {
   SavedLog log{.run = std::move(run), .container_id = container_id};
-  if (reader_ == nullptr) {
-    CO_TRY(const std::string text, co_await engine_.logs(std::move(container_id), kMaxLines));
-    append_saved_text(log, text);
-    co_return log;
-  }
   const ports::LogRange range{.tail = kMaxLines};
-  CO_TRY(const auto open, co_await reader_->open(std::move(container_id), range));
+  CO_TRY(const auto open, co_await reader_.open_log(std::move(container_id), range));
   for (;;) {
     CO_TRY(auto records, co_await open->read());
     if (records.empty()) co_return log;

@@ -8,7 +8,6 @@
 
 #include "containers/model/logs/log_queue.h"
 #include "containers/model/state/state.h"
-#include "containers/ports/container_engine.h"
 #include "containers/ports/container_logs.h"
 
 namespace drivers {
@@ -35,10 +34,10 @@ class ExitLogs {
   static constexpr std::size_t kMaxPerInstance = 5;
   static constexpr std::size_t kMaxTotalBytes = std::size_t{16} << 20;
 
-  explicit ExitLogs(ports::ContainerEngine& engine) : engine_(engine) {}
+  explicit ExitLogs(ports::ContainerLogs& reader) : reader_(reader) {}
 
-  /// Makes saved lines carry timestamps and channels. `reader` must outlive all calls of save().
-  void use_reader(ports::ContainerLogs& reader) { reader_ = &reader; }
+  /// The logs of the containers that still exist.
+  ports::ContainerLogs& reader() const { return reader_; }
 
   /// Call before removing the container. Saving a container again replaces its lines. If the log
   /// cannot be read, the instance's older logs are dropped, so that none is mistaken for the last.
@@ -67,8 +66,7 @@ class ExitLogs {
 
   void keep(SavedLog log);
 
-  ports::ContainerEngine& engine_;
-  ports::ContainerLogs* reader_ = nullptr;
+  ports::ContainerLogs& reader_;
   std::list<SavedLog> logs_;
   std::map<container::Run, Replaced> replaced_;
 };

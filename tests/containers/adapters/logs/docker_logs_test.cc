@@ -20,8 +20,8 @@ std::string frame(char stream, const std::string& payload) {
   return bytes + payload;
 }
 
-Records decode(std::string_view bytes, std::size_t piece_size) {
-  DockerLogDecoder decoder;
+Records decode(std::string_view bytes, std::size_t piece_size, bool keeps_line_breaks = false) {
+  DockerLogDecoder decoder(keeps_line_breaks);
   Records records;
   for (std::size_t at = 0; at < bytes.size(); at += piece_size) {
     const Records more = decoder.feed(bytes.substr(at, piece_size)).value();
@@ -53,6 +53,12 @@ TEST(DockerLogDecoderTest, ATtyLosesItsCarriageReturnsAndRepeatedTimestamps) {
                          {7, LogChannel::out, "$ "}};
   for (const std::size_t size : {1U, 7U, 100'000U})
     EXPECT_EQ(decode(bytes, size), expected) << size;
+}
+
+TEST(DockerLogDecoderTest, LineBreaksCanBeKeptExactly) {
+  const Records expected{{7, LogChannel::out, "a\r\n"}, {7, LogChannel::out, "b\r"}};
+  EXPECT_EQ(decode(stamped("a\r\n") + stamped("b\r"), 7, true), expected);
+  EXPECT_EQ(decode(frame(1, stamped("a\r\n")) + frame(1, stamped("b\r")), 7, true), expected);
 }
 
 TEST(DockerLogDecoderTest, InputWithoutBoundariesIsNotBufferedWithoutLimit) {

@@ -87,15 +87,15 @@ TEST_F(LogsModuleTest, AStalledClientStopsTheReadingAndLosesNothing) {
   world.run_until([&client] { return !client.body.empty(); });
   client.is_stalled = true;
   world.run_for(2min);
-  EXPECT_LT(b.logs->files["db"]->records_read, 10'000U);
-  EXPECT_EQ(b.logs->files["db"]->open_count, 0);
+  EXPECT_LT(b.logs.files["db"]->records_read, 10'000U);
+  EXPECT_EQ(b.logs.files["db"]->open_count, 0);
   client.is_stalled = false;
   world.run_for(10s);
   EXPECT_EQ(client.texts(), written);
-  EXPECT_EQ(b.logs->files["db"]->open_count, 1);
+  EXPECT_EQ(b.logs.files["db"]->open_count, 1);
   client.is_gone = true;
   world.run_for(1s);
-  EXPECT_EQ(b.logs->files["db"]->open_count, 0);
+  EXPECT_EQ(b.logs.files["db"]->open_count, 0);
 }
 
 TEST_F(LogsModuleTest, AFloodIsFollowedWithoutPauses) {
@@ -121,7 +121,7 @@ TEST_F(LogsModuleTest, LinesThatWereRemovedUnreadGiveANotice) {
 }
 
 TEST_F(LogsModuleTest, BadRequestsAndUnreadableLogsAreExplained) {
-  b.logs->files["db"]->is_readable = false;
+  b.logs.files["db"]->is_readable = false;
   EXPECT_THAT(get("/v1/stacks/shop/logs").texts(), ElementsAre(HasSubstr("unreadable driver")));
   EXPECT_THAT(get("/v1/stacks/shop/logs?tail=-1").text(), HasSubstr("tail '-1' must be"));
   EXPECT_THAT(get("/v1/stacks/shop/logs?follow=yes").text(), HasSubstr("follow 'yes' must be"));
@@ -134,6 +134,7 @@ TEST_F(LogsModuleTest, BadRequestsAndUnreadableLogsAreExplained) {
 
 TEST_F(LogsModuleTest, LogsComeAsText) {
   count(b, "db", 3);
+  EXPECT_EQ(get("/v1/instances/shop.db.1/logs?lines=2").text(), "1\n2\n");
   remove(b, "db");
   EXPECT_EQ(get("/v1/instances/shop.db.1/logs?exited=1&lines=2").text(), "1\n2\n");
   EXPECT_THAT(get("/v1/instances/shop.db.1/logs").text(), HasSubstr("has no container yet"));

@@ -74,7 +74,8 @@ class ObservedClusterTest : public testing::Test {
           requests(peers, id, [this] { return service.view(); }),
           machine(test.world),
           engine(test.world, machine, executor),
-          exit_logs(engine) {
+          logs(test.timers),
+          exit_logs(logs) {
       service.now.self = id;
       service.world = ContainerWorld(2);
       service.world.upgrade();
@@ -92,11 +93,9 @@ class ObservedClusterTest : public testing::Test {
           .secrets = container::SecretBox(std::string(64, '5')),
           .containers = [this]() -> const std::vector<container::Found>& { return found; },
           .log_line = {}};
-      auto fake_logs = std::make_unique<sim::FakeContainerLogs>(test.timers);
       auto fake_stats = std::make_unique<sim::FakeContainerStats>(test.timers);
-      logs = fake_logs.get();
       stats = fake_stats.get();
-      logs_module.emplace(context, std::move(fake_logs), exit_logs);
+      logs_module.emplace(context, exit_logs);
       stats_module.emplace(context, std::move(fake_stats), exit_logs);
       drivers::ContainerApiOptions options;
       options.modules = {.logs = &*logs_module, .stats = &*stats_module};
@@ -111,9 +110,9 @@ class ObservedClusterTest : public testing::Test {
     drivers::NodeRequests requests;
     sim::SimMachine machine;
     sim::SimEngine engine;
+    sim::FakeContainerLogs logs;
     drivers::ExitLogs exit_logs;
     std::vector<container::Found> found;
-    sim::FakeContainerLogs* logs = nullptr;
     sim::FakeContainerStats* stats = nullptr;
     std::optional<drivers::LogsModule> logs_module;
     std::optional<drivers::StatsModule> stats_module;
@@ -126,20 +125,20 @@ class ObservedClusterTest : public testing::Test {
     found.id = id;
     found.run = node.service.world.run_of(instance);
     node.found.push_back(found);
-    node.logs->files[id] = std::make_shared<sim::FakeContainerLogs::File>();
+    node.logs.files[id] = std::make_shared<sim::FakeContainerLogs::File>();
   }
 
   void write(Node& node, const std::string& id, const std::string& text) {
     last_ns = std::max(last_ns + 1, container::ns_of_wall(timers.wall_now()));
-    node.logs->files.at(id)->records.push_back({.time_ns = last_ns, .text = text});
+    node.logs.files.at(id)->records.push_back({.time_ns = last_ns, .text = text});
   }
 
   /// Ends a container and removes it as the reconciler does.
   void remove(Node& node, const std::string& id) {
-    node.logs->files.at(id)->has_ended = true;
+    node.logs.files.at(id)->has_ended = true;
     const container::Run run = std::ranges::find(node.found, id, &container::Found::id)->run;
     world.run(node.service.now.self, save(node, run, id));
-    node.logs->files.erase(id);
+    node.logs.files.erase(id);
     std::erase_if(node.found, [&id](const container::Found& found) { return found.id == id; });
   }
 

@@ -47,8 +47,10 @@ core::Error log_error(const DockerAnswer& answer) {
 
 class DockerOpenLog final : public ports::OpenLog {
  public:
-  DockerOpenLog(const DockerApi& api, core::Time timeout)
-      : call_(api.executor(), api.socket_path()), timeout_(timeout) {}
+  DockerOpenLog(const DockerApi& api, const ports::LogRange& range)
+      : call_(api.executor(), api.socket_path()),
+        timeout_(log_read_timeout(range)),
+        decoder_(range.keeps_line_breaks) {}
 
   ports::Task<core::Result<void>> begin(std::string target) {
     CO_TRY(const unsigned status, co_await call_.begin(core::HttpMethod::get, std::move(target),
@@ -77,10 +79,11 @@ class DockerOpenLog final : public ports::OpenLog {
 
 }  // namespace
 
-ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> DockerLogs::open(std::string id,
-                                                                            ports::LogRange range) {
-  CO_TRY(const std::string version, co_await api_.version());
-  auto log = std::make_unique<DockerOpenLog>(api_, log_read_timeout(range));
+ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_docker_log(DockerApi& api,
+                                                                           std::string id,
+                                                                           ports::LogRange range) {
+  CO_TRY(const std::string version, co_await api.version());
+  auto log = std::make_unique<DockerOpenLog>(api, range);
   std::string target = version + log_target(id, range);
   CO_TRY_VOID(co_await log->begin(std::move(target)));
   co_return std::unique_ptr<ports::OpenLog>(std::move(log));

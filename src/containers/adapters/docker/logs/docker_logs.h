@@ -8,16 +8,9 @@
 
 namespace adapters {
 
-/// Reads logs through the Engine API, with one connection per open log.
-class DockerLogs final : public ports::ContainerLogs {
- public:
-  explicit DockerLogs(DockerApi& api) : api_(api) {}
-
-  ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open(std::string id,
-                                                                  ports::LogRange range) override;
-
- private:
-  DockerApi& api_;
-};
+/// Each open log has its own connection to the Engine API.
+ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_docker_log(DockerApi& api,
+                                                                           std::string id,
+                                                                           ports::LogRange range);
 
 }  // namespace adapters

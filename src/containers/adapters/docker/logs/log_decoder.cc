@@ -79,7 +79,8 @@ std::size_t DockerLogDecoder::take_tty_line(std::string_view bytes, Records& rec
   }
   if (size > bytes.size()) return 0;
   LogRecord record = parse_message(bytes.substr(0, size), LogChannel::out);
-  if (!record.is_partial && record.text.ends_with('\r')) record.text.pop_back();
+  if (!keeps_line_breaks_ && !record.is_partial && record.text.ends_with('\r'))
+    record.text.pop_back();
   records.push_back(std::move(record));
   return size;
 }
@@ -92,7 +93,7 @@ LogRecord DockerLogDecoder::parse_message(std::string_view message, LogChannel c
     message.remove_prefix(space + 1);
   }
   const bool has_newline = message.ends_with('\n');
-  if (has_newline) message.remove_suffix(1);
+  if (has_newline && !keeps_line_breaks_) message.remove_suffix(1);
   return {.time_ns = last_ns_,
           .channel = channel,
           .text = std::string(message),

@@ -15,6 +15,9 @@ class DockerLogDecoder {
  public:
   using Records = std::vector<container::LogRecord>;
 
+  explicit DockerLogDecoder(bool keeps_line_breaks = false)
+      : keeps_line_breaks_(keeps_line_breaks) {}
+
   /// Returns the records that `bytes` completes. corrupt: the response is malformed.
   core::Result<Records> feed(std::string_view bytes);
 
@@ -27,6 +30,7 @@ class DockerLogDecoder {
   container::LogRecord parse_message(std::string_view message, container::LogChannel channel);
 
   enum class Format : std::uint8_t { unknown, frames, tty };
+  bool keeps_line_breaks_;
   Format format_ = Format::unknown;
   std::string pending_;
   std::int64_t last_ns_ = 0;  // Used for a message without a timestamp.

@@ -14,6 +14,7 @@ namespace drivers {
 namespace {
 
 constexpr core::Time kLogTextTimeout = std::chrono::seconds(10);
+constexpr std::size_t kMaxLogTextBytes = std::size_t{64} << 20;
 
 /// Returns a copy, because the list may change while the log is read.
 std::optional<container::Found> newest_container(const ModuleContext& context,
@@ -29,6 +30,22 @@ std::optional<container::Found> newest_container(const ModuleContext& context,
 }
 
 }  // namespace
+
+ports::Task<core::Result<std::string>> read_log_text(ports::ContainerLogs& reader, std::string id,
+                                                     std::uint32_t lines) {
+  const ports::LogRange range{.tail = lines, .keeps_line_breaks = true};
+  CO_TRY(const auto log, co_await reader.open_log(std::move(id), range));
+  std::string text;
+  while (text.size() <= kMaxLogTextBytes) {
+    CO_TRY(const auto records, co_await log->read());
+    if (records.empty()) co_return text;
+    for (const container::LogRecord& record : records) text += record.text;
+  }
+  co_return core::fail(
+      core::Errc::limit,
+      fmt::format("the last {} lines are larger than {} bytes", lines, kMaxLogTextBytes),
+      "request fewer lines");
+}
 
 LogTexts::LogTexts(ModuleContext context, ExitLogs& exit_logs)
     : context_(std::move(context)), exit_logs_(exit_logs) {
@@ -54,8 +71,7 @@ LogTexts::Text LogTexts::local_current(std::string message) {
   const std::string id = text_of(request.instance);
   const auto newest = newest_container(context_, request.instance, false);
   if (newest && (!request.exited || newest->state == container::Found::State::ended)) {
-    // Unlike ContainerLogs, the engine leaves line endings unchanged.
-    auto text = co_await context_.engine.logs(newest->id, request.lines);
+    auto text = co_await read_log_text(exit_logs_.reader(), newest->id, request.lines);
     // A restart may have removed the container in the meantime.
     if (text || !request.exited) co_return text;
   }

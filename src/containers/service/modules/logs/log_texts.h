@@ -9,6 +9,10 @@
 
 namespace drivers {
 
+/// The last lines of a local container, byte for byte.
+ports::Task<core::Result<std::string>> read_log_text(ports::ContainerLogs& reader, std::string id,
+                                                     std::uint32_t lines);
+
 /// Reads the last lines of one container of an instance, on any node. Use it on the logic thread.
 class LogTexts {
  public:

@@ -49,13 +49,10 @@ std::string ndjson_of(std::vector<ClusterLog::Line> lines) {
 
 }  // namespace
 
-LogsModule::LogsModule(ModuleContext context, std::unique_ptr<ports::ContainerLogs> reader,
-                       ExitLogs& exit_logs)
+LogsModule::LogsModule(ModuleContext context, ExitLogs& exit_logs)
     : context_(std::move(context)),
-      reader_(std::move(reader)),
       texts_(context_, exit_logs),
-      sessions_({.context = context_, .reader = *reader_, .exit_logs = exit_logs}) {
-  exit_logs.use_reader(*reader_);
+      sessions_({.context = context_, .reader = exit_logs.reader(), .exit_logs = exit_logs}) {
   context_.requests.handle(NodeRequest::logs, [this](core::NodeId from, std::string body) {
     return on_request(from, std::move(body));
   });

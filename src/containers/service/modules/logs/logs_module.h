@@ -18,8 +18,7 @@ namespace drivers {
 ///                (API node)                          (each node)     (each container) or ExitLogs
 class LogsModule final : public Module {
  public:
-  LogsModule(ModuleContext context, std::unique_ptr<ports::ContainerLogs> reader,
-             ExitLogs& exit_logs);
+  LogsModule(ModuleContext context, ExitLogs& exit_logs);
 
   /// Runs on the connection's thread.
   ports::Task<void> serve(ApiCall& call, LogScope scope);
@@ -37,7 +36,6 @@ class LogsModule final : public Module {
   ports::Task<core::Result<std::string>> on_request(core::NodeId from, std::string body);
 
   ModuleContext context_;
-  std::unique_ptr<ports::ContainerLogs> reader_;
   LogTexts texts_;
   LogSessions sessions_;
   std::size_t clients_ = 0;
