@@ -82,7 +82,9 @@ def test_the_shop_serves_through_power_offs_a_partition_and_restarts():
                 steady = counts.wait_steady()
                 node.power_on()
                 settle()
-                assert counts.failures(steady) == [], f"the return of {node.name} made requests fail"
+                # Only the counter waits for the disk, so the pages tell a network fault from a slow sync.
+                assert counts.failures(steady) == [], (f"the return of {node.name} made requests fail at {counts.failures(steady)}; "
+                                                       f"pages failed at {pages.failures(steady)}")
 
             node, begun = cluster.container("shop.db.1").node, time.monotonic()
             with node.absent("cut"):
