@@ -101,6 +101,16 @@ def test_logs_are_merged_and_odd_output_is_readable(cluster):
     cluster.remove("mix")
 
 
+def test_a_text_log_has_exactly_the_bytes_that_the_container_wrote(cluster):
+    script = r"head -c 40000 /dev/zero | tr '\0' x; printf '\n\ndos\r\n2020-01-01T00:00:00Z dated\nunfinished'"
+    written = b"x" * 40000 + b"\n\ndos\r\n2020-01-01T00:00:00Z dated\nunfinished"
+    deploy(cluster, "exact", plain=service(script, restart="no"), tty=service(script, restart="no", tty=True))
+    for name, expected in (("plain", written), ("tty", written.replace(b"\n", b"\r\n"))):
+        wait_output(cluster, "unfinished", "service", "logs", f"exact.{name}")
+        assert requests.get(f"{cluster.first.url}/v1/instances/exact.{name}.1/logs", timeout=PATIENCE_SEC).content == expected
+    cluster.remove("exact")
+
+
 def test_a_log_driver_that_cannot_be_read_is_named(cluster):
     cluster.up("mute", {"app": service("true" + IDLE, logging={"driver": "none"})})
     assert "mute.app.1: cannot read the container's log: its logging driver does not support reading" in cli(
