@@ -86,7 +86,7 @@ class Probe:
         assert response.status_code == status, f"{route}: {response.status_code} {response.text}"
         self.entries.add(f"route {route} = {' '.join(allowed)}")
         kind = response.headers.get("Content-Type", "")
-        return self.record(route, response.text, "ndjson" in kind) if "json" in kind else response
+        return self.record(route, response.text, "ndjson" in kind) if "json" in kind and response.text else response
 
     def read(self, targets):
         for target in targets.split():
