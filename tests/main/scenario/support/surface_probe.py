@@ -10,7 +10,7 @@ ROLES = {"public": None, "any-token": "read:unrelated", "viewer": "viewer", "ope
 # The keys of these objects are the user's names, not fields.
 NAME_MAPS = {"labels", "addresses", "images", "graces"}
 # With --json, these print one value per line.
-NDJSON_COMMANDS = {"stack logs"}
+NDJSON_COMMANDS = {"stack logs", "stream ls"}
 
 
 def field_paths(value, path=""):
