@@ -157,6 +157,23 @@ TEST_F(ChainWalTest, AWriterThatIsFasterThanItsTakeoverIsStoppedAllTheSame) {
   EXPECT_EQ(user_.replay(kLife)->size(), static_cast<std::size_t>(acknowledged));
 }
 
+TEST_F(ChainWalTest, AChainThatIsTrimmedAfterItWasListedIsNotMissing) {
+  const auto wal = user_.create(kLife);
+  append_all(*wal, {"a", "b"});
+  ASSERT_TRUE(user_.run(wal->trim(2)));
+  append_all(*wal, {"c"});
+  twin_.objects.erase(object(0));
+  faults().phantoms = {object(0)};
+  const std::uint64_t reads = twin_.objects.counters().reads;
+  twin_.place().start(twin_.store().origin(kLife),
+                      [this](const core::Result<std::optional<ports::WalOrigin>>& origin) {
+                        answers_.emplace_back(origin && *origin ? "found" : "missing");
+                      });
+  twin_.place().run_until([&] { return twin_.objects.counters().reads > reads; });
+  faults().phantoms.clear();
+  expect_answers({"found"});
+}
+
 TEST_F(ChainWalTest, AMissingObjectInsideTheChainIsNamed) {
   const auto wal = user_.create(kLife);
   append_all(*wal, {"a", "b", "c", "d"});

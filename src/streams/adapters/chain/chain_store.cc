@@ -232,6 +232,13 @@ std::shared_ptr<ChainWalk> ChainStore::take_walk(core::Life life) {
 ports::Task<core::Result<Chain>> ChainStore::follow(core::Life life) {
   const std::shared_ptr<ChainWalk> walk = take_walk(life);
   auto chain = co_await walk->follow();
+  // A running writer may trim between the listing and the reads, which does not make its WAL
+  // missing. Each further walk reads only the new objects.
+  constexpr int kMaxWalks = 8;
+  for (int walks = 1; walks < kMaxWalks; ++walks) {
+    if (chain || chain.error().code != Errc::not_found || !walk->has_listed_objects()) break;
+    chain = co_await walk->follow();
+  }
   if (chain && !chain->is_sealed) walks_[life] = walk;
   co_return chain;
 }

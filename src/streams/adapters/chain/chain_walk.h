@@ -64,6 +64,9 @@ class ChainWalk : public std::enable_shared_from_this<ChainWalk> {
   /// None if they could not be read.
   const std::optional<Newest>& newest() const { return newest_; }
 
+  /// If the last listing had records or seals, not_found means that one was deleted since then.
+  bool has_listed_objects() const { return !sizes_.empty(); }
+
  private:
   using Header = core::Result<ChainHeader>;
 
