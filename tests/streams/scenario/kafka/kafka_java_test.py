@@ -165,7 +165,7 @@ class Connect:
         self.start()
 
     def start(self):
-        self.worker = self.start_java("org.apache.kafka.connect.cli.ConnectDistributed", self.settings)
+        self.worker = self.start_java("ConnectWorker", self.settings)
         self.worker.wait("Connect's worker", self.is_up)
 
     def is_up(self):
