@@ -101,7 +101,7 @@ ContainerTap::Outcome ContainerTap::catch_up() {
 
 ContainerTap::Outcome ContainerTap::skip_to_end() {
   const ports::LogRange range{.tail = kResumeLines};
-  CO_TRY(const auto log, co_await sources_.reader.open_log(start_.container_id, range));
+  CO_TRY(const auto log, co_await sources_.exit_logs.reader().open_log(start_.container_id, range));
   for (;;) {
     CO_TRY(const auto records, co_await log->read());
     if (records.empty()) co_return core::Result<void>();
@@ -125,7 +125,7 @@ ContainerTap::Outcome ContainerTap::copy_after_cursor(bool follows) {
 
 /// Returns false, and copies nothing, if `must_overlap` and the range starts after the cursor.
 Task<core::Result<bool>> ContainerTap::copy(ports::LogRange range, bool must_overlap) {
-  CO_TRY(const auto log, co_await sources_.reader.open_log(start_.container_id, range));
+  CO_TRY(const auto log, co_await sources_.exit_logs.reader().open_log(start_.container_id, range));
   container::RepeatFilter filter(pushed_);
   for (;; must_overlap = false) {
     CO_TRY(auto records, co_await log->read());

@@ -14,7 +14,6 @@ namespace drivers {
 /// The sources of one node's logs. They outlive all sessions.
 struct LogSources {
   const ModuleContext& context;
-  ports::ContainerLogs& reader;
   const ExitLogs& exit_logs;
 };
 

@@ -52,7 +52,7 @@ std::string ndjson_of(std::vector<ClusterLog::Line> lines) {
 LogsModule::LogsModule(ModuleContext context, ExitLogs& exit_logs)
     : context_(std::move(context)),
       texts_(context_, exit_logs),
-      sessions_({.context = context_, .reader = exit_logs.reader(), .exit_logs = exit_logs}) {
+      sessions_({.context = context_, .exit_logs = exit_logs}) {
   context_.requests.handle(NodeRequest::logs, [this](core::NodeId from, std::string body) {
     return on_request(from, std::move(body));
   });
