@@ -44,6 +44,9 @@ OF_GROUPS = ["0018", "0026", "0029", "0030", "0033", "0050", "0051", "0056", "00
              "0113", "0118", "0122", "0127", "0129", "0130", "0137", "0140"]
 # These want topics that nobody makes by asking for them.
 WITHOUT_ASKED_TOPICS = ["0045", "0107", "0111"]
+# 0033 deletes its topics through a consumer that allows auto-creation. If other tests delay the deletion, that
+# consumer's next Metadata request creates the topics again, and the test's later patterns match them.
+RUN_ALONE = ["0033"]
 
 TOPICS_PROGRAM = f"""#!{sys.executable}
 # In place of Kafka's kafka-topics.sh: --bootstrap-server S --create|--alter|--delete --topic T --partitions N --config K=V ...
@@ -112,9 +115,11 @@ def run_one(tests, node, folder, number, part="", scenario="default"):
 def run_all(tests, node, folder, numbers, scenario="default"):
     runs = [(number, part) for number in numbers for part in PARTS.get(number, [""])]
     runs.sort(key=lambda run: run[0] != "0113")  # The longest ones first.
+    told = {run: run_one(tests, node, folder, *run, scenario=scenario) for run in runs if run[0] in RUN_ALONE}
+    runs = [run for run in runs if run not in told]
     with concurrent.futures.ThreadPoolExecutor(6) as pool:  # They mostly wait.
         results = pool.map(lambda run: run_one(tests, node, folder, *run, scenario=scenario), runs)
-        told = dict(zip(runs, results))
+        told.update(zip(runs, results))
     for run in [run for run, (_, wrong) in told.items() if wrong]:
         told[run] = run_one(tests, node, folder, *run, scenario=scenario)  # Some allow a millisecond: now it has the machine.
     return [name for names, _ in told.values() for name in names], {run: wrong for run, (_, wrong) in told.items() if wrong}
