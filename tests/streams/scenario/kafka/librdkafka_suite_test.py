@@ -120,8 +120,6 @@ def run_all(tests, node, folder, numbers, scenario="default"):
     with concurrent.futures.ThreadPoolExecutor(6) as pool:  # They mostly wait.
         results = pool.map(lambda run: run_one(tests, node, folder, *run, scenario=scenario), runs)
         told.update(zip(runs, results))
-    for run in [run for run, (_, wrong) in told.items() if wrong]:
-        told[run] = run_one(tests, node, folder, *run, scenario=scenario)  # Some allow a millisecond: now it has the machine.
     return [name for names, _ in told.values() for name in names], {run: wrong for run, (_, wrong) in told.items() if wrong}
 
 
