@@ -16,6 +16,7 @@
 #include "containers/ports/memory_files.h"
 #include "containers/ports/peers.h"
 #include "containers/ports/storage_fence.h"
+#include "containers/ports/volume_data.h"
 #include "containers/ports/volume_store.h"
 
 namespace drivers {
@@ -38,6 +39,7 @@ struct ContainerNodePorts {
   ports::StorageFence* storage = nullptr;  // Null: no storage can keep anybody out.
   ports::HostNetwork* network = nullptr;   // Null: this node takes no part in the cluster network.
   ports::VolumeStore* volumes = nullptr;   // Null: named volumes get no labels and no seed.
+  ports::VolumeData* data = nullptr;       // Null: the node cannot inspect or replace volumes.
 };
 
 }  // namespace drivers

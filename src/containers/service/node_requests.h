@@ -23,6 +23,10 @@ enum class NodeRequest : std::uint8_t {
   fence = 8,
   pull = 9,
   log_text = 10,
+  volume_survey = 11,
+  volume_jobs = 12,
+  volume_archives = 13,
+  uploads = 14,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

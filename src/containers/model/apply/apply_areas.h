@@ -87,6 +87,19 @@ cmdlog::Outcome apply_one(State& state, const ReleaseRun& command);
 cmdlog::Outcome apply_one(State& state, const SetRegistryLogin& command);
 cmdlog::Outcome apply_one(State& state, const RemoveRegistryLogin& command);
 
+// apply_volumes.cc
+cmdlog::Outcome apply_one(State& state, const ChangeVolumes& command);
+cmdlog::Outcome apply_one(State& state, const ReportVolumes& command);
+
+// apply_volume_jobs.cc
+cmdlog::Outcome apply_one(State& state, const BeginVolumeJob& command);
+cmdlog::Outcome apply_one(State& state, const EndVolumeJob& command);
+
+// apply_stops.cc
+cmdlog::Outcome apply_one(State& state, const SetStopped& command);
+/// Withdraws the runs of the stack's stopped services.
+void withdraw_stopped(State& state, const std::string& name);
+
 // key_rotation.cc
 cmdlog::Outcome apply_one(State& state, const RotateKeys& command);
 cmdlog::Outcome apply_one(State& state, const ReportRotation& command);

@@ -10,6 +10,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -43,8 +44,7 @@ void note_moved(State& state, core::NodeId from, core::WallMs at_ms) {
 bool may_take(const State& state, const InstanceKey& key, const ServiceSpec& spec,
               const NodeRow& node, core::NodeId id) {
   if (!takes_work(node) || find_missing_drive(node, spec) != nullptr) return false;
-  const auto home = state.homes.find(key);
-  if (home != state.homes.end() && home->second != id && is_tied(spec)) return false;
+  if (!pins_against(state, key, id).empty() || !find_hold(state, key).empty()) return false;
   if (!find_full_network(state, key).empty()) return false;
   const std::vector<Claim> claims = claims_of(spec, node.facts.drives);
   if (!may_write(node, claims) || find_contested_drive(state, claims) != nullptr) return false;
@@ -114,6 +114,11 @@ Outcome apply_one(State& state, const PlaceInstance& command) {
     return {.verdict = Verdict::changed_since};
   }
 
+  for (const DataPin& pin : data_pins(state, key)) {
+    if (pin.node == command.node) continue;
+    note(state, command.at_ms, "volume-left-behind", text_of(key), node->second.name,
+         pin.volume.name + ", which stays on node " + pin.volume.node);
+  }
   const core::NodeId from = row.last;
   place(state, key, found->second, command.node);
   if (state.cluster.supports(feature::kOperations)) found->second.placed_ms = command.at_ms;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "containers/model/apply/apply_areas.h"
+#include "containers/model/apply/backup_change.h"
 #include "containers/model/apply/generation.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/placement/drives.h"
@@ -9,6 +10,7 @@
 #include "containers/model/state/features.h"
 #include "containers/model/state/names.h"
 #include "containers/model/state/voters.h"
+#include "containers/model/volumes/volume_users.h"
 
 namespace container {
 namespace {
@@ -166,6 +168,7 @@ Outcome apply_one(State& state, const RemoveNode& command) {
   NodeRow gone = std::move(node->second);
   state.nodes.erase(node);
   note(state, command.at_ms, "node-removed", gone.name);
+  lose_volumes_of_node(state, gone.name);
   const auto is_its = [&](const auto& entry) { return entry.second.node == command.node; };
   if (std::any_of(state.leaving.begin(), state.leaving.end(), is_its)) {
     gone.is_reachable = false;
@@ -234,8 +237,13 @@ Outcome apply_one(State& state, const SetFormatLevel& command) {
     return {.verdict = Verdict::changed_since};
   }
   const bool had_ids = state.cluster.supports(feature::kDriveIds);
+  const bool had_rows = state.cluster.supports(feature::kVolumeRows);
   state.cluster.format_level = command.level;
   if (!had_ids && command.level >= feature::kDriveIds.level) settle_all_drives(state);
+  if (!had_rows && state.cluster.supports(feature::kVolumeRows)) {
+    infer_volume_rows(state);
+    if (!state.volumes.rows.empty()) note_backup_change(state, command.at_ms);
+  }
   note(state, command.at_ms, "format-raised", command.level);
   return {};
 }

@@ -12,6 +12,8 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
+#include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_users.h"
 
 namespace container {
 namespace {
@@ -39,6 +41,16 @@ bool stays(const StackRow& before, const DeployStack& command, const std::string
   }
   return makes_same_containers(had, has->second) &&
          has_same_parts(before.spec, command.spec, has->second);
+}
+
+/// Below kVolumeRows, a changed `name` of a volume applies only to later containers.
+bool has_same_storage(const State& state, const DeployStack& command, const ServiceSpec& service) {
+  const StackSpec& before = state.stacks.at(command.name).spec;
+  return !state.cluster.supports(feature::kVolumeRows) ||
+         std::ranges::all_of(service.mounts, [&](const Mount& mount) {
+           return storage_of(before, command.name, mount) ==
+                  storage_of(command.spec, command.name, mount);
+         });
 }
 
 /// Only a version from below kSealedEnvironments has them.
@@ -109,7 +121,8 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
   const StackRow& before = state.stacks.at(command.name);
   std::set<std::string> same;
   for (const auto& [name, service] : command.spec.services) {
-    if (stays(before, command, name)) same.insert(name);
+    if (stays(before, command, name) && has_same_storage(state, command, service))
+      same.insert(name);
   }
   if (state.cluster.supports(feature::kOperations)) {
     record_rollout(state, before, command.cause, same, after);
@@ -148,13 +161,20 @@ void forget_homes(State& state, const std::string& stack) {
   });
 }
 
-}  // namespace
+void carry_stops(const StackRow& before, StackRow& after) {
+  after.is_stopped = after.is_stopped || before.is_stopped;
+  for (const std::string& name : before.stopped) {
+    if (after.spec.services.contains(name)) after.stopped.push_back(name);
+  }
+}
 
-Outcome apply_one(State& state, const DeployStack& command) {
+/// Requires that the command's mounts are resolved.
+Outcome deploy_resolved(State& state, const DeployStack& command) {
   const auto found = state.stacks.find(command.name);
   const bool is_there = found != state.stacks.end();
   if (is_there && found->second.spec == command.spec && found->second.source == command.source &&
-      found->second.variables == command.variables && found->second.inputs == command.inputs) {
+      found->second.variables == command.variables && found->second.inputs == command.inputs &&
+      command.volumes.empty() && (!command.stops || found->second.is_stopped)) {
     return {.verdict = Verdict::redundant, .value = core::raw(found->second.version)};
   }
   if (is_there && command.is_new) return {.verdict = Verdict::changed_since};
@@ -167,6 +187,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   }
   if (!check(state, command.name, command.spec)) return {.verdict = Verdict::invalid};
 
+  change_volumes(state, command.volumes, command.at_ms);
   if (state.cluster.supports(feature::kInheritedHomes)) {
     state.homes.merge(inherited_homes(state, command.name, command.spec));
   }
@@ -178,14 +199,32 @@ Outcome apply_one(State& state, const DeployStack& command) {
                .variables = command.variables,
                .deployed_ms = command.at_ms,
                .inputs = command.inputs,
-               .cause = command.cause};
+               .cause = command.cause,
+               .is_stopped = command.stops,
+               .follows_sources = is_there ? found->second.follows_sources
+                                           : state.cluster.supports(feature::kVolumeRows)};
+  if (is_there) carry_stops(found->second, row);
   if (is_there) supersede(state, command, row);
   state.stacks.insert_or_assign(command.name, std::move(row));
   settle_slots(state, command.name);
+  if (command.stops) withdraw_stopped(state, command.name);
   forget_homes(state, command.name);
   if (command.cause.kind != DeployCause::Kind::run) note_backup_change(state, command.at_ms);
   note(state, command.at_ms, "stack-deployed", command.name);
   return {.verdict = Verdict::applied, .value = core::raw(version)};
+}
+
+}  // namespace
+
+Outcome apply_one(State& state, const DeployStack& command) {
+  if (!state.cluster.supports(feature::kVolumeRows)) return deploy_resolved(state, command);
+  if (!is_current(state.volumes, command.volumes)) return {.verdict = Verdict::changed_since};
+  // The proposer may have taken the spec from the history, or from a view before a volume moved.
+  VolumeTable volumes = state.volumes;
+  edit_volumes(volumes, command.volumes, next(state.applied));
+  DeployStack resolved = command;
+  resolve_volumes(volumes, resolved.name, resolved.spec);
+  return deploy_resolved(state, resolved);
 }
 
 Outcome apply_one(State& state, const RemoveStack& command) {
@@ -199,6 +238,8 @@ Outcome apply_one(State& state, const RemoveStack& command) {
   state.network = *networks_after_deploy(state, command.name, StackSpec());
   if (state.stacks.at(command.name).cause.kind == DeployCause::Kind::run) {
     std::erase_if(state.homes, [&](const auto& home) { return home.first.stack == command.name; });
+    std::erase_if(state.volumes.aliases,
+                  [&](const auto& alias) { return alias.first.starts_with(command.name + "."); });
   } else {
     note_backup_change(state, command.at_ms);
   }
@@ -227,11 +268,9 @@ Outcome apply_one(State& state, const MoveInstance& command) {
   for (const InstanceKey& key : beside(stack, command.instance)) {
     const auto member = state.instances.find(key);
     const ServiceSpec& spec = stack.services.at(key.service);
-    const auto home = state.homes.find(key);
-    const bool leaves_data =
-        home != state.homes.end() && home->second != command.to && is_tied(spec);
+    const bool leaves_data = !pins_against(state, key, command.to).empty();
     if (find_missing_drive(to->second, spec) != nullptr ||
-        (leaves_data && !command.leaves_volumes)) {
+        (leaves_data && !command.leaves_volumes) || !find_hold(state, key).empty()) {
       return {.verdict = Verdict::changed_since};
     }
     if (!is_completed(member->second)) group.push_back(member);
@@ -243,7 +282,9 @@ Outcome apply_one(State& state, const MoveInstance& command) {
                                         pace_of(state.stacks.at(key.stack), key.service));
     withdraw(state, key, row, may_serve ? Exit::when_replaced : Exit::after_balancing);
     member->second.wanted = command.to;
-    if (command.leaves_volumes) state.homes.erase(member->first);
+    if (!command.leaves_volumes) continue;
+    state.homes.erase(key);
+    assign_volumes(state, key, command.to);
   }
   note(state, command.at_ms, "instance-moved", text_of(command.instance), to->second.name);
   return {};

@@ -16,6 +16,8 @@ constexpr std::uint8_t kInstances = 2;
 constexpr std::uint8_t kLeaving = 3;
 constexpr std::uint8_t kHomes = 4;
 constexpr std::uint8_t kFiles = 5;
+constexpr std::uint8_t kVolumes = 6;
+constexpr std::uint8_t kVolumeAliases = 7;
 
 /// What the first part says: all that is small, and how many rows must follow.
 struct Head {
@@ -44,6 +46,8 @@ struct Head {
   std::string default_drive;
   NetworkState network;
   std::map<std::string, RegistryLogin> logins;
+  std::uint64_t volumes = 0;  // Rows and aliases.
+  std::map<core::Index, VolumeJob> volume_jobs;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -73,7 +77,9 @@ Head head_of(const State& state) {
           state.rotation,
           state.default_drive,
           state.network,
-          state.logins};
+          state.logins,
+          state.volumes.rows.size() + state.volumes.aliases.size(),
+          state.volume_jobs};
 }
 
 State state_of(Head head) {
@@ -98,6 +104,7 @@ State state_of(Head head) {
   state.default_drive = std::move(head.default_drive);
   state.network = std::move(head.network);
   state.logins = std::move(head.logins);
+  state.volume_jobs = std::move(head.volume_jobs);
   return state;
 }
 
@@ -125,6 +132,8 @@ bool decode_part(core::CborReader& in, std::uint8_t kind, State& state) {
     case kLeaving: return decode_rows(in, state.leaving);
     case kHomes: return decode_rows(in, state.homes);
     case kFiles: return decode_rows(in, state.files);
+    case kVolumes: return decode_rows(in, state.volumes.rows);
+    case kVolumeAliases: return decode_rows(in, state.volumes.aliases);
     default: return in.fail_newer("unknown type of snapshot part", kind);
   }
 }
@@ -151,7 +160,9 @@ SnapshotWriter::SnapshotWriter(StatePtr state, std::size_t part_bytes)
       instance_(state_->instances.begin()),
       leaving_(state_->leaving.begin()),
       home_(state_->homes.begin()),
-      file_(state_->files.begin()) {
+      file_(state_->files.begin()),
+      volume_(state_->volumes.rows.begin()),
+      alias_(state_->volumes.aliases.begin()) {
   parts_.put_head(head_of(*state_));
 }
 
@@ -160,7 +171,9 @@ bool SnapshotWriter::step(std::size_t rows) {
          encode_rows(kInstances, state_->instances, instance_, rows) &&
          encode_rows(kLeaving, state_->leaving, leaving_, rows) &&
          encode_rows(kHomes, state_->homes, home_, rows) &&
-         encode_rows(kFiles, state_->files, file_, rows);
+         encode_rows(kFiles, state_->files, file_, rows) &&
+         encode_rows(kVolumes, state_->volumes.rows, volume_, rows) &&
+         encode_rows(kVolumeAliases, state_->volumes.aliases, alias_, rows);
 }
 
 template <class Map>
@@ -179,13 +192,15 @@ bool SnapshotWriter::encode_rows(std::uint8_t kind, const Map& map,
 core::Result<State> decode_snapshot(const std::vector<std::string>& parts) {
   TRY(const std::string_view first, cmdlog::head_in(kSnapshotVersion, parts));
   TRY(Head head, core::decoded<Head>(first));
-  const std::uint64_t rows = head.stacks + head.instances + head.leaving + head.homes + head.files;
+  const std::uint64_t rows =
+      head.stacks + head.instances + head.leaving + head.homes + head.files + head.volumes;
   State state = state_of(std::move(head));
   TRY_VOID(cmdlog::read_rows(kSnapshotVersion, parts, [&](core::CborReader& in, std::uint8_t kind) {
     return decode_part(in, kind, state);
   }));
   const std::uint64_t found = state.stacks.size() + state.instances.size() + state.leaving.size() +
-                              state.homes.size() + state.files.size();
+                              state.homes.size() + state.files.size() + state.volumes.rows.size() +
+                              state.volumes.aliases.size();
   if (found != rows) {
     return core::fail(
         core::Errc::corrupt,

@@ -38,6 +38,8 @@ class SnapshotWriter {
   std::map<Run, LeavingRow>::const_iterator leaving_;
   std::map<InstanceKey, core::NodeId>::const_iterator home_;
   std::map<FileKey, FileRow>::const_iterator file_;
+  VolumeRows::const_iterator volume_;
+  Texts::const_iterator alias_;
 };
 
 /// corrupt: damaged, incomplete, contradicting itself, or of another version; the line says which

@@ -11,6 +11,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_users.h"
 
 namespace container {
 namespace {
@@ -91,6 +92,8 @@ void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId 
   hold(state, {key, row.epoch}, row.claims);
   row.addresses = assign_addresses(state, {key, row.epoch});
   if (is_tied(*spec)) state.homes.insert_or_assign(key, node);
+  assign_volumes(state, key, node);
+  add_volume_writer(state, {key, row.epoch});
 }
 
 void withdraw(State& state, const InstanceKey& key, InstanceRow& row, Exit exit) {
@@ -158,6 +161,7 @@ void forget(State& state, std::map<Run, LeavingRow>::iterator leaving) {
   const core::NodeId node = leaving->second.node;
   drop_claims(state, leaving);
   release_addresses(state, leaving->second.addresses);
+  remove_volume_writer(state, leaving->first);
   state.leaving.erase(leaving);
   if (!state.removed.contains(node)) return;
   const auto is_there = [node](const auto& entry) { return entry.second.node == node; };

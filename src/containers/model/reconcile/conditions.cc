@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -89,6 +90,7 @@ std::string find_obstacle(const State& state, const Run& run,
         "waiting for containers from before the forced quorum recovery to stop writing to drive {}",
         *drive);
   }
+  if (std::string volume = find_volume_obstacle(state, run); !volume.empty()) return volume;
   return waits_for_others ? find_dependency(state, run.instance, *spec) : std::string();
 }
 

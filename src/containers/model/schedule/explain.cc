@@ -11,6 +11,7 @@
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/unit.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -105,6 +106,7 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
   if (row == state.instances.end()) return {"the instance does not exist"};
   if (row->second.node != core::NodeId{}) return {""};
   if (is_completed(row->second)) return {"the instance has completed"};
+  if (std::string hold = find_hold(state, instance); !hold.empty()) return {std::move(hold)};
 
   if (const std::string full = find_full_network(state, instance); !full.empty()) {
     return explain_full_network(state, full);

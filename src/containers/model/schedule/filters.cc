@@ -6,6 +6,7 @@
 
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -153,9 +154,8 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
     lasting.uses_cluster_network = true;
   }
   if (spec.is_global) need.only.push_back(core::NodeId{static_cast<std::uint32_t>(slot.key->slot)});
-  if (is_tied(spec)) {
-    const auto home = board.state().homes.find(*slot.key);
-    if (home != board.state().homes.end()) need.only.push_back(home->second);
+  for (const DataPin& pin : data_pins(board.state(), *slot.key)) {
+    if (!pin.may_fail_over) need.only.push_back(pin.node);
   }
   need.reserved.nano_cpus += spec.reservations.nano_cpus;
   need.reserved.memory_bytes += spec.reservations.memory_bytes;

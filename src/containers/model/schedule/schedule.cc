@@ -11,6 +11,7 @@
 #include "containers/model/schedule/standby.h"
 #include "containers/model/schedule/unit.h"
 #include "containers/model/schedule/updates.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -172,6 +173,11 @@ class Scheduler {
       }
     };
     look_at(&InstanceRow::wanted);
+    for (const Member& member : unit.waiting) {
+      for (const DataPin& pin : data_pins(state_, *board_.slots()[member.slot].key)) {
+        if (board_.seat_of(pin.node) != kNowhere) seats.push_back(board_.seat_of(pin.node));
+      }
+    }
     look_at(&InstanceRow::last);
     for (const Member& member : unit.waiting) {
       const Slot& slot = board_.slots()[member.slot];
@@ -213,6 +219,7 @@ class Scheduler {
       const ServiceSpec& spec = *board_.services()[member.service].spec;
       const Slot& slot = board_.slots()[member.slot];
       const Seat& node = board_.seats()[seat];
+      if (!find_hold(state_, *slot.key).empty()) continue;
       const std::vector<Claim> claims = claims_of(spec, node.row->facts.drives);
       if (find_contested_drive(state_, claims) != nullptr) continue;
       if (find_writer(state_.writers, claims) || find_writer(planned_, claims)) continue;

@@ -23,6 +23,7 @@
 #include "containers/model/state/seen.h"
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
+#include "containers/model/volumes/volume_commands.h"
 
 namespace container {
 
@@ -229,6 +230,8 @@ struct DeployStack {
   DeployCause cause = {};
   /// The version from which the proposer derived this one; 0: any. changed_since: it is outdated.
   core::Index base{};
+  VolumeChanges volumes = {};  // changed_since: they are outdated.
+  bool stops = false;          // The stack is deployed stopped.
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };
@@ -389,7 +392,8 @@ using Command =
                  SetDefaultDrive, SetNetworkSettings, CreateNetwork, RemoveNetwork, SetSuspect,
                  WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService,
                  SetUpdatePhase, ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount,
-                 RequestFence, BeginFence, CompleteFence, ReleaseFencedClaims>;
+                 RequestFence, BeginFence, CompleteFence, ReleaseFencedClaims, ChangeVolumes,
+                 ReportVolumes, SetStopped, BeginVolumeJob, EndVolumeJob>;
 
 }  // namespace container
 

@@ -67,12 +67,17 @@ inline constexpr EventType kEventTypes[] = {
     {"rollback-started", "the {operation} of {stack}.{service} {}"},
     {"run-given-up", "{instance} {}"},
     {"service-restarted", "an operator requested a restart of {stack}.{service}"},
+    {"service-started", "an operator started {stack}.{service}", InBackup::yes},
+    {"service-stopped", "an operator stopped {stack}.{service}", InBackup::yes},
     {"settings-changed", "{}", InBackup::yes},
     {"stack-deployed", "stack {stack} was deployed", InBackup::yes},
     {"stack-removed", "stack {stack} was removed", InBackup::yes},
+    {"stack-started", "stack {stack} was started", InBackup::yes},
+    {"stack-stopped", "stack {stack} was stopped", InBackup::yes},
     {"update-completed", "the {operation} of {stack}.{service} {}"},
     {"update-paused", "the {operation} of {stack}.{service} {}"},
     {"update-resumed", "the {operation} of {stack}.{service} {}"},
+    {"volume-left-behind", "{instance} starts on node {node} without the data of volume {}"},
 };
 
 /// Returns null for an event that only another release records.

@@ -35,5 +35,9 @@ inline constexpr auto kClusterNetwork = since(6, "the cluster network");
 inline constexpr auto kOperations = since(7, "this operation");
 /// MountRow and its commands, Drive::client, and the drive timeout.
 inline constexpr auto kStorageFencing = since(8, "storage fencing of a reachable node");
+/// State::volumes and volume_jobs, their commands, and stopped services.
+inline constexpr auto kVolumeRows = since(9, "this volume operation");
+/// Stacks refer to their uploads by content hash.
+inline constexpr auto kUploadStore = since(9, "storing uploads outside the command log");
 
 }  // namespace container::feature

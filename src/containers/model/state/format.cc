@@ -49,6 +49,7 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
   }
   if (deploy.inputs) need(feature::kImagePins.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
+  if (deploy.volumes != VolumeChanges() || deploy.stops) need(feature::kVolumeRows.level);
   const bool has_new_inputs =
       deploy.inputs && core::codec::fields_of(*deploy.inputs) > StackInputs::kFieldsAtFirst;
   if (deploy.cause != DeployCause() || deploy.base != core::Index{} || has_new_inputs) {
@@ -82,7 +83,7 @@ std::uint32_t format_of(const Command& command) {
     return feature::kStorageFencing.level;
   }
   // Commands are only ever appended. These are the numbers of commands at levels 1, 2 and so on.
-  constexpr std::array<std::size_t, kNewestFormat> kCommands{25, 32, 34, 35, 35, 42, 47, 52};
+  constexpr std::array<std::size_t, kNewestFormat> kCommands{25, 32, 34, 35, 35, 42, 47, 52, 57};
   static_assert(kCommands.back() == std::variant_size_v<Command>, "a new command needs a level");
   const auto earlier = std::ranges::upper_bound(kCommands, command.index()) - kCommands.begin();
   return kOldestFormat + static_cast<std::uint32_t>(earlier);

@@ -27,6 +27,7 @@
 #include "containers/model/state/seen.h"
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
+#include "containers/model/volumes/volume_job.h"
 
 namespace container {
 
@@ -93,6 +94,9 @@ struct StackRow {
   DeployCause cause = {};
   std::vector<core::Shared<StackVersion>> history = {};  // Earlier versions, oldest first.
   std::map<std::string, UpdateRow> updates = {};         // By service.
+  bool is_stopped = false;
+  Words stopped = {};            // Services that were stopped individually.
+  bool follows_sources = false;  // Its unchanged seeded binds follow their sources.
   bool operator==(const StackRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };
@@ -193,7 +197,7 @@ struct State {
   std::map<InstanceKey, InstanceRow> instances;
   std::map<Run, LeavingRow> leaving;
   /// Where the local volumes of an instance were made. Outlives it, so that a stack that is
-  /// deployed again finds its data (rule Q13).
+  /// deployed again finds its data (rule Q13). From kVolumeRows it binds only for host paths.
   std::map<InstanceKey, core::NodeId> homes;
   std::map<FileKey, FileRow> files;
   /// Replicated drives to which nobody of an earlier generation writes any more, and since which
@@ -214,6 +218,8 @@ struct State {
   /// The addresses of all runs that may be running, placed or leaving. Derived from their rows.
   std::map<Ipv4, Run> leases;
   std::map<std::string, RegistryLogin> logins;  // By registry.
+  VolumeTable volumes;
+  std::map<core::Index, VolumeJob> volume_jobs;
   bool operator==(const State&) const = default;
 };
 

@@ -1,0 +1,70 @@
+#include "containers/model/apply/apply_areas.h"
+#include "containers/model/apply/backup_change.h"
+#include "containers/model/state/events.h"
+#include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_users.h"
+
+namespace container {
+namespace {
+
+using cmdlog::Outcome;
+using cmdlog::Verdict;
+
+/// Returns whether the table has changed.
+bool confirm_volume(State& state, const VolumeKey& key, const VolumeRow& found, core::Index seen) {
+  if (is_being_retired(state.volumes, key, found.storage)) return false;
+  for (const auto& [other, row] : copies_of(state.volumes, key.name)) {
+    const bool is_stale = row.changed > seen && (other == key || !state.volumes.rows.contains(key));
+    if (is_stale || row.storage != found.storage) return false;
+  }
+  const auto [at, is_new] = state.volumes.rows.try_emplace(key, found);
+  VolumeRow& row = at->second;
+  if (!is_new && row.phase != VolumePhase::expected && row.phase != VolumePhase::missing) {
+    return false;
+  }
+  if (is_new) row.writers.clear();
+  if (is_new) row.job = {};
+  if (row.seed == VolumeSeed()) row.seed = found.seed;
+  row.phase = VolumePhase::present;
+  row.changed = next(state.applied);
+  return true;
+}
+
+}  // namespace
+
+Outcome apply_one(State& state, const ChangeVolumes& command) {
+  if (!state.cluster.supports(feature::kVolumeRows)) return {.verdict = Verdict::invalid};
+  if (command.changes.empty()) return {.verdict = Verdict::redundant};
+  if (!is_current(state.volumes, command.changes)) return {.verdict = Verdict::changed_since};
+
+  change_volumes(state, command.changes, command.at_ms);
+  return {.verdict = Verdict::applied, .value = core::raw(next(state.applied))};
+}
+
+Outcome apply_one(State& state, const ReportVolumes& command) {
+  if (!state.cluster.supports(feature::kVolumeRows)) return {.verdict = Verdict::invalid};
+  if (command.run) {
+    const auto row = state.instances.find(command.run->instance);
+    const bool is_placed = row != state.instances.end() && row->second.node == command.life.node &&
+                           row->second.epoch == command.run->epoch && !row->second.is_outdated;
+    if (!is_placed) return {.verdict = Verdict::changed_since};
+  }
+
+  bool changes = false;
+  for (const auto& [key, found] : command.found) {
+    changes = confirm_volume(state, key, found, command.seen) || changes;
+    if (!command.run || found.target.empty() || !state.volumes.rows.contains(key)) continue;
+    std::string& name = state.volumes.aliases[address_of(command.run->instance, found.target)];
+    changes = std::exchange(name, key.name) != key.name || changes;
+  }
+  if (!changes) return {.verdict = Verdict::redundant};
+  if (command.run) {
+    assign_volumes(state, command.run->instance, command.life.node);
+    add_volume_writer(state, *command.run);
+  }
+  const bool is_one_off = command.run && find_spec(state, command.run->instance)->runs_once;
+  if (!is_one_off) note_backup_change(state, command.at_ms);
+  return {};
+}
+
+}  // namespace container

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <compare>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace container {
+
+// Stored, or sent between nodes: fields are only ever appended.
+
+/// Where a node finds a volume's files.
+struct Storage {
+  std::string drive = {};  // Empty: a Docker volume.
+  std::string path = {};   // The path on the drive, or the name of the Docker volume.
+  auto operator<=>(const Storage&) const = default;
+};
+
+/// A container that mounts a storage, whoever created it.
+struct StorageUser {
+  std::string name;
+  std::string cluster = {};  // The value of its cluster label; empty: it has none.
+  bool is_running = false;   // Also if it is paused or restarting.
+  bool is_writer = false;
+  bool operator==(const StorageUser&) const = default;
+};
+
+/// A storage as a node finds it.
+struct StorageState {
+  bool exists = false;
+  bool is_empty = false;                           // False if the node cannot read the directory.
+  bool is_file = false;                            // It holds the single file of a relative bind.
+  std::map<std::string, std::string> labels = {};  // Of a Docker volume.
+  std::vector<StorageUser> users = {};
+  bool operator==(const StorageState&) const = default;
+};
+
+}  // namespace container

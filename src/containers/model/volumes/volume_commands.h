@@ -1,0 +1,58 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/core/ids.h"
+#include "base/core/time.h"
+#include "containers/model/volumes/volume_job.h"
+#include "containers/model/volumes/volume_row.h"
+
+namespace container {
+
+/// Edits the volume table, and withdraws the runs that use a retired or dropped copy.
+struct ChangeVolumes {
+  VolumeChanges changes;
+  core::WallMs at_ms = 0;
+  bool operator==(const ChangeVolumes&) const = default;
+};
+
+/// A node confirms that storage exists. With a run, it does so before it creates the run's
+/// container. changed_since: the run is no longer placed on the node.
+struct ReportVolumes {
+  core::Life life;
+  core::Index seen{};  // Rows that have changed since are left alone.
+  VolumeRows found = {};
+  std::optional<Run> run = std::nullopt;
+  core::WallMs at_ms = 0;
+  bool operator==(const ReportVolumes&) const = default;
+};
+
+/// Stops or starts a stack or one of its services. The instances keep their rows.
+struct SetStopped {
+  std::string stack;
+  std::string service = {};  // Empty: the whole stack.
+  bool is_stopped = true;
+  VolumeChanges volumes = {};  // Of a start.
+  core::WallMs at_ms = 0;
+  bool operator==(const SetStopped&) const = default;
+};
+
+/// Withdraws the users of the job's volumes, and keeps them from being placed. Outcome's value: the
+/// job's ID, which is the index of this entry.
+struct BeginVolumeJob {
+  VolumeJob job;
+  core::Index seen{};  // changed_since: one of the volumes has changed since, or has a job.
+  bool operator==(const BeginVolumeJob&) const = default;
+};
+
+/// Ends a job, and lets the users of its volumes start again.
+struct EndVolumeJob {
+  core::Index job{};
+  bool switches = false;  // The staged data replaces the volumes, whose old copies are retired.
+  std::string why = {};   // Not empty: the job has failed.
+  core::WallMs at_ms = 0;
+  bool operator==(const EndVolumeJob&) const = default;
+};
+
+}  // namespace container

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <optional>
+#include <ranges>
+#include <string>
+#include <vector>
+
+#include "containers/model/volumes/volume_row.h"
+
+namespace container {
+
+// Lookups and edits that need only the volume table.
+//
+// An address is how a stack refers to data: the name of a Docker volume, `drive:DRIVE/PATH`, or
+// `INSTANCE:TARGET` for an anonymous or image volume. A volume keeps all its earlier addresses.
+
+std::string address_of(const Storage& storage);
+std::string address_of(const InstanceKey& instance, const std::string& target);
+
+/// Returns none unless the mount is a named volume or a path on a drive.
+std::optional<Storage> storage_of(const StackSpec& stack, const std::string& stack_name,
+                                  const Mount& mount);
+
+/// The name of the volume at an address, whether or not it has a row.
+std::string volume_at(const VolumeTable& table, const std::string& address);
+
+/// The rows with this name. Retired copies have names of their own.
+template <class Table>
+auto copies_of(Table& table, const std::string& name) {
+  return std::ranges::subrange(table.rows.lower_bound({name, ""}),
+                               table.rows.lower_bound({name + '\0', ""}));
+}
+
+/// The names of the instance's anonymous and image volumes that have rows, by target.
+Texts instance_volumes_of(const VolumeTable& table, const InstanceKey& instance);
+
+/// A volume as one instance mounts it.
+struct VolumeUse {
+  std::string name;  // Empty: an anonymous volume that has no row yet.
+  Storage storage;
+  VolumeKind kind = VolumeKind::named;
+  std::string target;
+  bool is_written = false;
+
+  bool is_of_instance() const { return kind == VolumeKind::anonymous || kind == VolumeKind::image; }
+};
+
+/// The volumes of an instance of a service in `stack`. An image volume is included once it has a
+/// row, and a read-only drive path only if it has a row or a name.
+std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& stack,
+                                  const InstanceKey& instance);
+
+/// Changes each mount to the storage that its volume has now. Idempotent.
+void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack);
+
+/// `NAME.retired-INDEX` on the same node.
+VolumeKey retired_key(const VolumeKey& key, core::Index index);
+
+/// Whether an old copy of the volume still occupies `storage`.
+bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Storage& storage);
+
+/// Whether the edit applies to the state that its proposer saw.
+bool is_current(const VolumeTable& table, const VolumeChanges& changes);
+
+/// Carries out the edit as the log entry `index`. The retired rows must exist.
+void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::Index index);
+
+/// `node a`, `drive:shared/db`, or `drive:ssd/db on node a`.
+std::string location_text(const VolumeKey& key, const Storage& storage);
+
+const char* name_of(VolumeKind kind);
+const char* name_of(VolumePhase phase);
+
+}  // namespace container

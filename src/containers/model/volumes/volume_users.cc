@@ -1,0 +1,203 @@
+#include "containers/model/volumes/volume_users.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/apply/backup_change.h"
+#include "containers/model/placement/runs.h"
+#include "containers/model/reconcile/instance_volumes.h"
+#include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
+
+namespace container {
+namespace {
+
+/// A one-off run has a stack of its own, but its volumes belong to the service's stack.
+std::string owning_stack(const State& state, const std::string& stack) {
+  const DeployCause& cause = state.stacks.at(stack).cause;
+  const bool is_one_off = cause.kind == DeployCause::Kind::run;
+  return is_one_off ? cause.service.substr(0, cause.service.find('.')) : stack;
+}
+
+/// Makes `key` the user's only copy. The user takes the place of removed services with its slot.
+void assign_copy(State& state, const InstanceKey& user, const VolumeKey& key) {
+  std::vector<InstanceKey>& users = state.volumes.rows.at(key).users;
+  if (std::ranges::binary_search(users, user)) return;
+  for (auto& [other, row] : copies_of(state.volumes, key.name)) {
+    if (user.slot == 0 && other != key) continue;
+    std::erase_if(row.users, [&](const InstanceKey& one) {
+      return one == user ||
+             (one.slot == user.slot && one.stack == user.stack && find_spec(state, one) == nullptr);
+    });
+  }
+  users.insert(std::ranges::lower_bound(users, user), user);
+}
+
+void leave_instance_volumes(State& state, const InstanceKey& instance, const std::string& node) {
+  for (const VolumeUse& use : volumes_of(state, instance)) {
+    if (!use.is_of_instance() || state.volumes.rows.contains({use.name, node})) continue;
+    state.volumes.aliases.erase(address_of(instance, use.target));
+    for (auto& [key, row] : copies_of(state.volumes, use.name)) row.users.clear();
+  }
+}
+
+std::string new_anonymous_name(const State& state, const InstanceKey& instance, core::NodeId node,
+                               const std::string& target) {
+  const auto row = state.instances.find(instance);
+  const bool is_there = row != state.instances.end() && row->second.last == node;
+  const std::uint64_t arrived = is_there ? row->second.arrived : core::raw(next(state.applied));
+  return new_volume_record(state.cluster.identity, {instance, 0}, arrived, target).volume.name;
+}
+
+/// An instance that no longer exists gets the volume of its latest arrival.
+void infer_instance_volumes(State& state) {
+  std::map<std::string, std::uint64_t> latest;
+  for (const auto& [id, node] : state.nodes) {
+    for (const InstanceVolume& volume : node.facts.volumes) {
+      const ServiceSpec* service = find_spec(state, volume.instance);
+      const bool is_anonymous =
+          service != nullptr &&
+          std::ranges::count(instance_volume_targets(*service, {}), volume.target) > 0;
+      VolumeRow& row = state.volumes.rows[{volume.name, node.name}];
+      row = {.kind = is_anonymous ? VolumeKind::anonymous : VolumeKind::image,
+             .phase = VolumePhase::present,
+             .storage = {"", volume.name},
+             .stack = volume.instance.stack,
+             .changed = next(state.applied),
+             .target = volume.target,
+             .image = service == nullptr ? "" : service->image};
+      const std::string address = address_of(volume.instance, volume.target);
+      const auto instance = state.instances.find(volume.instance);
+      const bool has_run = instance != state.instances.end() && instance->second.epoch != 0;
+      if (has_run ? !is_in_use(state, id, volume) : volume.arrived < latest[address]) continue;
+      latest[address] = volume.arrived;
+      state.volumes.aliases[address] = volume.name;
+      row.users = {volume.instance};
+    }
+  }
+}
+
+/// A home on a removed node must still keep its instance from starting empty.
+void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
+               const std::string& node) {
+  const ServiceSpec& service = *find_spec(state, instance);
+  leave_instance_volumes(state, instance, node);
+  for (VolumeUse& use : volumes_of(state, instance)) {
+    if (use.name.empty()) {
+      use.name = use.storage.path = new_anonymous_name(state, instance, id, use.target);
+      state.volumes.aliases[address_of(instance, use.target)] = use.name;
+    }
+    const auto others = copies_of(state.volumes, use.name);
+    const VolumeRow fresh{.kind = use.kind,
+                          .storage = use.storage,
+                          .stack = owning_stack(state, instance.stack),
+                          .changed = next(state.applied),
+                          .is_inferred = !others.empty() && others.front().second.is_inferred};
+    const VolumeKey key = copy_on(state, use.name, use.storage, node);
+    VolumeRow& row = state.volumes.rows.try_emplace(key, fresh).first->second;
+    InstanceKey user = instance;
+    if (use.is_of_instance()) {
+      row.kind = use.kind;
+      row.target = use.target;
+      row.image = service.image;
+    } else if (service.is_global) {
+      user.slot = 0;
+    }
+    if (!service.runs_once) assign_copy(state, user, key);
+  }
+}
+
+}  // namespace
+
+void assign_volumes(State& state, const InstanceKey& instance, core::NodeId node) {
+  const NodeRow* row = find_node(state, node);
+  assign_on(state, instance, node,
+            row != nullptr ? row->name : "#" + std::to_string(core::raw(node)));
+}
+
+void add_volume_writer(State& state, const Run& run) {
+  const std::string& node = state.nodes.at(state.instances.at(run.instance).node).name;
+  for (const VolumeUse& use : volumes_of(state, run.instance)) {
+    if (!use.is_written) continue;
+    VolumeRow& row = state.volumes.rows.at(copy_on(state, use.name, use.storage, node));
+    if (std::ranges::count(row.writers, run) == 0) row.writers.push_back(run);
+  }
+}
+
+void remove_volume_writer(State& state, const Run& run) {
+  for (auto& [key, row] : state.volumes.rows) std::erase(row.writers, run);
+}
+
+void withdraw_volume_users(State& state, const VolumeKey& key) {
+  const auto volume = state.volumes.rows.find(key);
+  if (volume == state.volumes.rows.end()) return;
+  const std::vector<Run>& writers = volume->second.writers;
+  for (auto& [instance, row] : state.instances) {
+    if (row.node == core::NodeId{}) continue;
+    if (!key.node.empty() && state.nodes.at(row.node).name != key.node) continue;
+    if (std::ranges::count(writers, Run{instance, row.epoch}) > 0 ||
+        std::ranges::count(volumes_of(state, instance), key.name, &VolumeUse::name) > 0) {
+      withdraw(state, instance, row);
+    }
+  }
+  for (const Run& run : writers) {
+    const auto leaving = state.leaving.find(run);
+    if (leaving != state.leaving.end() && leaving->second.is_serving) {
+      release(state, run, leaving->second);
+    }
+  }
+}
+
+void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_ms) {
+  if (changes.empty()) return;
+  for (const VolumeKey& key : changes.retired) withdraw_volume_users(state, key);
+  for (const VolumeKey& key : changes.dropped) withdraw_volume_users(state, key);
+  edit_volumes(state.volumes, changes, next(state.applied));
+  for (auto& [name, stack] : state.stacks) {
+    StackSpec resolved = stack.spec;
+    resolve_volumes(state.volumes, name, resolved);
+    for (auto at = state.instances.lower_bound({name, "", 0});
+         at != state.instances.end() && at->first.stack == name; ++at) {
+      auto& [key, row] = *at;
+      if (row.node == core::NodeId{}) continue;
+      const bool is_remounted =
+          resolved.services.at(key.service).mounts != stack.spec.services.at(key.service).mounts;
+      const auto is_put = [&](const DataPin& pin) { return changes.put.contains(pin.volume); };
+      if (is_remounted || std::ranges::any_of(pins_against(state, key, row.node), is_put)) {
+        withdraw(state, key, row);
+      }
+    }
+    stack.spec = std::move(resolved);
+  }
+  note_backup_change(state, at_ms);
+}
+
+void infer_volume_rows(State& state) {
+  infer_instance_volumes(state);
+  for (const auto& [key, node] : state.homes) {
+    const ServiceSpec* service = find_spec(state, key);
+    if (service != nullptr && is_tied(*service)) assign_volumes(state, key, node);
+  }
+  for (const auto& [key, row] : state.instances) {
+    const bool is_placed = row.node != core::NodeId{};
+    if (is_placed || (state.nodes.contains(row.last) && !is_tied(*find_spec(state, key)))) {
+      assign_volumes(state, key, row.last);
+    }
+    if (is_placed) add_volume_writer(state, {key, row.epoch});
+  }
+  for (auto& [key, row] : state.volumes.rows) {
+    row.is_inferred = true;
+    const bool is_lost = !key.node.empty() && member_named(state, key.node) == core::NodeId{};
+    if (is_lost) row.phase = VolumePhase::missing;
+  }
+}
+
+void lose_volumes_of_node(State& state, const std::string& node) {
+  for (auto& [key, row] : state.volumes.rows) {
+    if (key.node != node || row.phase != VolumePhase::present) continue;
+    row.phase = VolumePhase::missing;
+    row.changed = next(state.applied);
+  }
+}
+
+}  // namespace container

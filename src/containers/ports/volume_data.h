@@ -1,0 +1,25 @@
+#pragma once
+
+#include <vector>
+
+#include "base/core/result.h"
+#include "base/ports/task.h"
+#include "containers/model/volumes/storage.h"
+
+namespace ports {
+
+/// The data of volumes on this machine, in Docker volumes and on drives.
+class VolumeData {
+ public:
+  VolumeData() = default;
+  VolumeData(const VolumeData&) = delete;
+  VolumeData& operator=(const VolumeData&) = delete;
+  virtual ~VolumeData() = default;
+
+  /// Returns the state of each storage, in order. Fails if Docker or one of the drives does not
+  /// respond. The users of a drive path include containers that bind it or a path inside it.
+  virtual Task<core::Result<std::vector<container::StorageState>>> inspect(
+      std::vector<container::Storage> storages) = 0;
+};
+
+}  // namespace ports
