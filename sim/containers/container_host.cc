@@ -19,6 +19,7 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       guard_(shared.world, machine_),
       files_(shared.world, shared.marks, machine_.missing_paths),
       drives_(shared.world, options_.node, machine_, files_, shared.storage),
+      volumes_(shared.world, machine_, files_, shared.contents),
       memory_(shared.world),
       raft_(shared.world, shared.judge, options_.node),
       has_guard_(has_guard) {
@@ -74,7 +75,9 @@ void ContainerHost::start_daemon() {
                                     .secrets = container::SecretBox(kSealingKey),
                                     .backups = shared_.backups,
                                     .storage = &drives_,
-                                    .network = network_link_.get()};
+                                    .network = network_link_.get(),
+                                    .volumes = &volumes_,
+                                    .data = &volumes_};
   daemon_ = std::make_unique<drivers::ContainerNode>(std::move(ports), options_);
   daemon_->log_line = [this](const std::string& line) { log_line(line); };
   daemon_->log_warning = daemon_->log_line;

@@ -23,6 +23,7 @@
 #include "sim/containers/peers.h"
 #include "sim/containers/raft.h"
 #include "sim/containers/storage_fence.h"
+#include "sim/containers/volumes/sim_volumes.h"
 
 namespace sim {
 
@@ -37,7 +38,8 @@ struct ContainerWorld {
   DriveMarks* marks = nullptr;
   SimBackupRemote* backups = nullptr;
   SimStorageFence* storage = nullptr;
-  SimLan* lan = nullptr;  // Null: the daemons take no part in the cluster network.
+  SimLan* lan = nullptr;              // Null: the daemons take no part in the cluster network.
+  DriveContents* contents = nullptr;  // Null: machines do not share the files of their drives.
 };
 
 /// One machine: its containers, the guard's process and the daemon. Each of them dies, stands still
@@ -87,6 +89,7 @@ class ContainerHost {
   SimGuardProcess& guard() { return guard_; }
   SimHostFiles& files() { return files_; }
   SimDriveClient& drives() { return drives_; }
+  SimVolumes& volumes() { return volumes_; }
   SimMemoryFiles& memory() { return memory_; }
   SimTimers& timers() { return timers_; }
   /// Of this daemon's calls, and of those that come after it.
@@ -121,6 +124,7 @@ class ContainerHost {
   SimGuardProcess guard_;
   SimHostFiles files_;
   SimDriveClient drives_;
+  SimVolumes volumes_;
   SimMemoryFiles memory_;
   SimRaft raft_;
   EngineFaults engine_faults_;

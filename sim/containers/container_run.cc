@@ -83,6 +83,7 @@ void ContainerRun::make_host(std::size_t index) {
   }
   const bool has_guard = index + options_.without_guard < options_.nodes || index == 0;
   ContainerWorld shared{world_, net_, raft_judge_, &marks_};
+  shared.contents = &contents_;
   shared.lan = &lan_;
   shared.storage = &storage_;
   auto host = std::make_unique<ContainerHost>(shared, std::move(node), has_guard);

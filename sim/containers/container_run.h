@@ -154,6 +154,7 @@ class ContainerRun {
   std::set<core::NodeId> unwanted_;      // That an operator has tried to remove.
   std::set<core::NodeId> on_their_way_;  // Into a later generation.
   DriveMarks marks_;
+  DriveContents contents_;
   SimStorageFence storage_{world_};
   const core::ClusterIdentity identity_{1, 2};
   ContainerHosts hosts_;

@@ -32,6 +32,9 @@ class SimHostFiles final : public ports::HostFiles {
   std::map<std::string, ports::HostDrive> mounted;     // What is not in here is not there.
   std::uint64_t generation = 1;                        // Of the node that runs here.
   std::function<bool(const std::string&)> responds = [](const std::string&) { return true; };
+  /// Called with the drive and the path of each directory that prepare() provides.
+  std::function<void(const std::string&, const std::string&)> on_directory =
+      [](const std::string&, const std::string&) {};
 
   /// Looks at the marks now and then, as long as the daemon runs.
   ports::Task<void> run() {
@@ -66,6 +69,7 @@ class SimHostFiles final : public ports::HostFiles {
     if (found == mounted.end() || !responds(drive)) {
       co_return core::fail(core::Errc::unavailable, "drive " + drive + " is not mounted");
     }
+    on_directory(drive, path);
     co_return found->second.path + "/" + path;
   }
 

@@ -204,6 +204,7 @@ core::Result<void> SimMachine::start(const std::string& id) {
   spans_.push_back({.id = id, .config = container.config, .began = world_.now(), .ended = {}});
   spans_.back().endpoints = std::move(endpoints);
   spans_.back().generation = container.generation;
+  on_started(spans_.back());
   container.seen.state = State::running;
   container.seen.exit_code = 0;
   if (program.ends_after) {
@@ -285,6 +286,19 @@ std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
     }
   }
   return found;
+}
+
+std::vector<std::pair<const ports::ContainerConfig*, bool>> SimMachine::all_containers() const {
+  std::vector<std::pair<const ports::ContainerConfig*, bool>> all;
+  all.reserve(containers_.size());
+  for (const auto& [id, one] : containers_) all.emplace_back(&one.config, one.span.has_value());
+  return all;
+}
+
+std::string SimMachine::run_foreign(const ports::ContainerConfig& config) {
+  const auto id = create(config);
+  CHECK(id.has_value() && start(*id).has_value());
+  return *id;
 }
 
 void SimMachine::make_unhealthy(const std::string& id) {

@@ -93,6 +93,16 @@ class SimMachine {
   };
   const std::vector<Span>& spans() const { return spans_; }
 
+  /// Called for each new span.
+  std::function<void(const Span&)> on_started = [](const Span&) {};
+
+  /// Each container that exists, and whether it runs.
+  std::vector<std::pair<const ports::ContainerConfig*, bool>> all_containers() const;
+  bool responds() const { return !is_hung_ && !is_gone_; }
+
+  /// Starts a container without the daemon, as `docker run` does. Returns its ID.
+  std::string run_foreign(const ports::ContainerConfig& config);
+
   /// What a guard does: ends all that was created under this parent, at once and for good.
   void kill_group(const std::string& parent);
   bool is_populated(const std::string& parent) const;

@@ -45,6 +45,7 @@ class ContainerNodeWorld : public testing::Test {
                                               .format_level = founding_level_};
     }
     ContainerWorld shared{world_, net_, judge_};
+    shared.contents = &contents_;
     shared.backups = &remote_;
     shared.marks = &marks_;
     if (lan_) shared.lan = &*lan_;
@@ -170,6 +171,7 @@ class ContainerNodeWorld : public testing::Test {
   std::optional<SimLan> lan_;  // Set it before make_host() to give the host a cluster network.
   RaftJudge judge_;
   DriveMarks marks_;
+  DriveContents contents_;
   SimBackupRemote remote_{world_};
   SimStorageFence storage_{world_};
   ContainerHosts hosts_;
