@@ -161,7 +161,16 @@ void forget_homes(State& state, const std::string& stack) {
   });
 }
 
-void carry_stops(const StackRow& before, StackRow& after) {
+/// What a stack starts with in place of an earlier version's stops.
+StackRow first_operator_state(const State& state, const DeployStack& command) {
+  StackRow row;
+  row.stopped = command.stopped_services;
+  row.follows_sources = state.cluster.supports(feature::kVolumeRows) && !command.ignores_sources;
+  return row;
+}
+
+void carry_operator_state(const StackRow& before, StackRow& after) {
+  after.follows_sources = before.follows_sources;
   after.is_stopped = after.is_stopped || before.is_stopped;
   for (const std::string& name : before.stopped) {
     if (after.spec.services.contains(name)) after.stopped.push_back(name);
@@ -200,10 +209,9 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
                .deployed_ms = command.at_ms,
                .inputs = command.inputs,
                .cause = command.cause,
-               .is_stopped = command.stops,
-               .follows_sources = is_there ? found->second.follows_sources
-                                           : state.cluster.supports(feature::kVolumeRows)};
-  if (is_there) carry_stops(found->second, row);
+               .is_stopped = command.stops};
+  if (is_there) carry_operator_state(found->second, row);
+  if (!is_there) carry_operator_state(first_operator_state(state, command), row);
   if (is_there) supersede(state, command, row);
   state.stacks.insert_or_assign(command.name, std::move(row));
   settle_slots(state, command.name);

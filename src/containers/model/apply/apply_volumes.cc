@@ -2,6 +2,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_removal.h"
 #include "containers/model/volumes/volume_users.h"
 
 namespace container {
@@ -35,7 +36,9 @@ bool confirm_volume(State& state, const VolumeKey& key, const VolumeRow& found, 
 Outcome apply_one(State& state, const ChangeVolumes& command) {
   if (!state.cluster.supports(feature::kVolumeRows)) return {.verdict = Verdict::invalid};
   if (command.changes.empty()) return {.verdict = Verdict::redundant};
-  if (!is_current(state.volumes, command.changes)) return {.verdict = Verdict::changed_since};
+  if (!is_current(state.volumes, command.changes) || !has_valid_deletions(state, command.changes)) {
+    return {.verdict = Verdict::changed_since};
+  }
 
   change_volumes(state, command.changes, command.at_ms);
   return {.verdict = Verdict::applied, .value = core::raw(next(state.applied))};

@@ -10,6 +10,7 @@
 #include "containers/model/spec/way_out.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
+#include "containers/model/volumes/volume_removal.h"
 
 namespace container {
 namespace {
@@ -148,6 +149,7 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
   if (const auto networks = networks_after_deploy(state, stack, spec); !networks) {
     return tl::unexpected(networks.error());
   }
+  TRY_VOID(check_no_deleted_mounts(state, stack, spec));
   return check_writers(state, stack, spec);
 }
 

@@ -232,6 +232,9 @@ struct DeployStack {
   core::Index base{};
   VolumeChanges volumes = {};  // changed_since: they are outdated.
   bool stops = false;          // The stack is deployed stopped.
+  // These two come from a backup, and apply only to a stack that is not deployed yet.
+  Words stopped_services = {};
+  bool ignores_sources = false;  // StackRow::follows_sources is false.
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };

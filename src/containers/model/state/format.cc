@@ -49,7 +49,10 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
   }
   if (deploy.inputs) need(feature::kImagePins.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
-  if (deploy.volumes != VolumeChanges() || deploy.stops) need(feature::kVolumeRows.level);
+  if (deploy.volumes != VolumeChanges() || deploy.stops || !deploy.stopped_services.empty() ||
+      deploy.ignores_sources) {
+    need(feature::kVolumeRows.level);
+  }
   const bool has_new_inputs =
       deploy.inputs && core::codec::fields_of(*deploy.inputs) > StackInputs::kFieldsAtFirst;
   if (deploy.cause != DeployCause() || deploy.base != core::Index{} || has_new_inputs) {

@@ -17,6 +17,7 @@ enum class Affinity : std::uint8_t { none, any_copy, same_slot, old_home, same_s
 Affinity affinity_of(const State& state, const InstanceKey& instance, const ServiceSpec& service,
                      const VolumeRows::value_type& copy) {
   const auto& [key, row] = copy;
+  if (row.phase == VolumePhase::deleting) return Affinity::none;
   if (key.node.empty() || std::ranges::binary_search(row.users, instance)) {
     return Affinity::assigned;
   }

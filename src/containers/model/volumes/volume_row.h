@@ -39,6 +39,7 @@ enum class VolumePhase : std::uint8_t {
   staged,    // Its data is complete in `staging`, and a node must still rename it to `storage`.
   retiring,  // Its data is still at `storage`, and a node must rename it out of the way.
   retired,   // An old copy, which no container mounts.
+  deleting,  // `volume rm` has begun, so some or all of its data may be gone.
 };
 
 /// The upload from which a writable relative bind got its data.

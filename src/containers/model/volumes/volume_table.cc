@@ -233,6 +233,7 @@ const char* name_of(VolumePhase phase) {
     case VolumePhase::staged: return "staged";
     case VolumePhase::retiring: return "retiring";
     case VolumePhase::retired: return "retired";
+    case VolumePhase::deleting: return "deleting";
   }
   return "unknown";
 }
