@@ -15,6 +15,9 @@ struct StoredVolume {
   std::map<std::string, std::string> labels = {};
   std::string path = {};    // The directory on this machine that holds its files.
   bool is_mounted = false;  // A container, running or not, mounts it. Only list() sets this.
+  /// False: it has another driver than `local`, or driver options, so `path` may not hold its
+  /// files.
+  bool is_plain = true;
   bool operator==(const StoredVolume&) const = default;
 };
 

@@ -77,6 +77,7 @@ class ContainerNode final : public ContainerService {
   void give_up(std::string why) { reconciler_.give_up(std::move(why)); }
 
   ModuleContext module_context();
+  const ContainerNodePorts& node_ports() const { return ports_; }
   /// Runs the task until the node stops.
   void spawn(ports::Task<void> task) { loops_.spawn(std::move(task)); }
 

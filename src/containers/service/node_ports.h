@@ -19,6 +19,10 @@
 #include "containers/ports/volume_data.h"
 #include "containers/ports/volume_store.h"
 
+namespace ports {
+class VolumeCopies;
+}
+
 namespace drivers {
 
 /// What a container node works on. All of it outlives the node.
@@ -40,6 +44,7 @@ struct ContainerNodePorts {
   ports::HostNetwork* network = nullptr;   // Null: this node takes no part in the cluster network.
   ports::VolumeStore* volumes = nullptr;   // Null: named volumes get no labels and no seed.
   ports::VolumeData* data = nullptr;       // Null: the node cannot inspect or replace volumes.
+  ports::VolumeCopies* copies = nullptr;   // Null: the node cannot copy, rename or erase volumes.
 };
 
 }  // namespace drivers

@@ -25,6 +25,8 @@ StoredVolume stored_volume_of(const nlohmann::json& json) {
                       .path = json.value("Mountpoint", "")};
   const nlohmann::json labels = json.value("Labels", nlohmann::json());
   if (!labels.is_null()) volume.labels = labels.get<std::map<std::string, std::string>>();
+  volume.is_plain =
+      json.value("Driver", "local") == "local" && json.value("Options", nlohmann::json()).empty();
   return volume;
 }
 

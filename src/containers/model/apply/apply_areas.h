@@ -94,6 +94,8 @@ cmdlog::Outcome apply_one(State& state, const ReportVolumes& command);
 // apply_volume_jobs.cc
 cmdlog::Outcome apply_one(State& state, const BeginVolumeJob& command);
 cmdlog::Outcome apply_one(State& state, const EndVolumeJob& command);
+cmdlog::Outcome apply_one(State& state, const AttemptVolumeJob& command);
+cmdlog::Outcome apply_one(State& state, const SettleVolume& command);
 
 // apply_stops.cc
 cmdlog::Outcome apply_one(State& state, const SetStopped& command);

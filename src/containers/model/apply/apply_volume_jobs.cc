@@ -1,55 +1,197 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
 #include "containers/model/apply/apply_areas.h"
+#include "containers/model/apply/backup_change.h"
+#include "containers/model/state/events.h"
+#include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/volume_table.h"
 #include "containers/model/volumes/volume_users.h"
 
 namespace container {
+namespace {
 
 using cmdlog::Outcome;
 using cmdlog::Verdict;
 
-Outcome apply_one(State& state, const BeginVolumeJob& command) {
-  for (const auto& [id, job] : state.volume_jobs) {
-    if (job.token != command.job.token) continue;
-    return {.verdict = Verdict::redundant, .value = core::raw(id)};
+bool is_export_job(const VolumeJob& job) {
+  return job.kind == VolumeJob::Kind::export_archive;
+}
+
+bool is_valid_job(const VolumeJob& job) {
+  std::set<std::string> names;
+  for (const VolumeTransfer& one : job.transfers) {
+    const bool may_be_new = job.kind == VolumeJob::Kind::import_archive;
+    if (!names.insert(one.volume.name).second || (one.is_new && !may_be_new)) return false;
+    if (!is_export_job(job) && one.to.path.empty()) return false;
   }
-  if (command.job.transfers.empty() || command.job.phase != VolumeJob::Phase::running) {
+  return job.is_running() && job.attempt == 0 && !job.token.empty() && !names.empty() &&
+         job.kind <= VolumeJob::Kind::follow_source && names.size() <= kMaxVolumeTransfers &&
+         (!job.is_live || is_export_job(job));
+}
+
+bool may_begin_transfer(const State& state, const BeginVolumeJob& command,
+                        const VolumeTransfer& one) {
+  const auto copies = copies_of(state.volumes, one.volume.name);
+  for (const auto& [key, row] : copies) {
+    if (row.changed > command.seen || row.job != core::Index{}) return false;
+  }
+  if (!is_export_job(command.job) && !find_destination_conflict(state, one).empty()) return false;
+  if (one.is_new) return copies.empty();
+  const auto row = state.volumes.rows.find(one.volume);
+  if (row == state.volumes.rows.end()) return false;
+  const VolumePhase phase = row->second.phase;
+  return phase < VolumePhase::staged ||
+         (phase == VolumePhase::retired && is_export_job(command.job));
+}
+
+bool may_switch(const State& state, const VolumeJob& job) {
+  return std::ranges::all_of(job.transfers, [&state](const VolumeTransfer& one) {
+    return state.volumes.rows.at(one.volume).writers.empty() &&
+           find_destination_conflict(state, one).empty();
+  });
+}
+
+void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
+  VolumeChanges changes;
+  for (std::size_t i = 0; i < job.transfers.size(); ++i) {
+    const VolumeTransfer& one = job.transfers[i];
+    changes.retired.push_back(one.volume);
+    VolumeRow& row = changes.put[destination_of(one)] = state.volumes.rows.at(one.volume);
+    const std::string from = location_text(one.volume, row.storage);
+    const std::string to = location_text(destination_of(one), one.to);
+    if (job.kind == VolumeJob::Kind::move) {
+      note(state, at_ms, "volume-moved",
+           fmt::format("{} from {} to {}", one.volume.name, from, to));
+    } else {
+      row.seed.digest = one.seed.digest;
+      if (!one.seed.source.empty()) row.seed.source = one.seed.source;
+      note(state, at_ms, "volume-replaced", fmt::format("{} on {}", one.volume.name, to));
+    }
+    row.phase = VolumePhase::staged;
+    row.storage = one.to;
+    row.staging = job.staging(i);
+    row.is_inferred = false;
+  }
+  change_volumes(state, changes, at_ms);
+}
+
+/// Removes the jobs that ended first.
+void trim_volume_jobs(State& state) {
+  std::map<core::Index, core::Index> ended;
+  for (const auto& [id, job] : state.volume_jobs) {
+    if (!job.is_running()) ended[job.ended] = id;
+  }
+  for (; ended.size() > kKeptVolumeJobs; ended.erase(ended.begin())) {
+    state.volume_jobs.erase(ended.begin()->second);
+  }
+}
+
+}  // namespace
+
+Outcome apply_one(State& state, const BeginVolumeJob& command) {
+  if (!state.cluster.supports(feature::kVolumeRows) || !is_valid_job(command.job)) {
     return {.verdict = Verdict::invalid};
   }
-  VolumeChanges touched{.seen = command.seen};
-  for (const VolumeTransfer& one : command.job.transfers) touched.retired.push_back(one.volume);
-  if (!is_current(state.volumes, touched)) return {.verdict = Verdict::changed_since};
+  std::size_t running = 0;
+  for (const auto& [id, job] : state.volume_jobs) {
+    if (job.token == command.job.token) {
+      return {.verdict = Verdict::redundant, .value = core::raw(id)};
+    }
+    if (job.is_running()) ++running;
+  }
+  const auto may_begin = [&](const VolumeTransfer& one) {
+    return may_begin_transfer(state, command, one);
+  };
+  if (running >= kMaxRunningVolumeJobs || !std::ranges::all_of(command.job.transfers, may_begin)) {
+    return {.verdict = Verdict::changed_since};
+  }
 
   const core::Index id = next(state.applied);
-  for (const VolumeKey& key : touched.retired) {
-    withdraw_volume_users(state, key);
-    state.volumes.rows.at(key).job = id;
+  for (const VolumeTransfer& one : command.job.transfers) {
+    if (command.job.is_live) break;
+    if (one.is_new) {
+      const VolumeKind kind = one.to.drive.empty() ? VolumeKind::named : VolumeKind::drive_path;
+      state.volumes.rows[one.volume] = {.kind = kind, .storage = one.to, .changed = id};
+    }
+    withdraw_volume_users(state, one.volume);
+    state.volumes.rows.at(one.volume).job = id;
   }
   state.volume_jobs.emplace(id, command.job);
   return {.verdict = Verdict::applied, .value = core::raw(id)};
+}
+
+Outcome apply_one(State& state, const AttemptVolumeJob& command) {
+  const auto found = state.volume_jobs.find(command.job);
+  if (found == state.volume_jobs.end()) return {.verdict = Verdict::not_found};
+  VolumeJob& job = found->second;
+  if (!job.is_running() || command.attempt != job.attempt + 1) {
+    return {.verdict = Verdict::changed_since};
+  }
+  job.attempt = command.attempt;
+  return {};
 }
 
 Outcome apply_one(State& state, const EndVolumeJob& command) {
   const auto found = state.volume_jobs.find(command.job);
   if (found == state.volume_jobs.end()) return {.verdict = Verdict::not_found};
   VolumeJob& job = found->second;
-  if (job.phase != VolumeJob::Phase::running) return {.verdict = Verdict::changed_since};
-
-  VolumeChanges changes;
-  for (const VolumeTransfer& one : job.transfers) {
-    VolumeRow& old = state.volumes.rows.at(one.volume);
-    old.job = {};
-    if (!command.switches) continue;
-    changes.retired.push_back(one.volume);
-    VolumeRow& row = changes.put[{one.volume.name, one.to_node}] = old;
-    row.phase = VolumePhase::staged;
-    row.storage = one.to;
-    row.staging = job.token;
-    if (job.kind != VolumeJob::Kind::move) row.seed = one.seed;
+  const bool has_failed = !command.why.empty();
+  if (command.switches && (has_failed || is_export_job(job))) return {.verdict = Verdict::invalid};
+  if (!job.is_running() || (!has_failed && command.attempt != job.attempt) ||
+      (command.switches && !may_switch(state, job))) {
+    return {.verdict = Verdict::changed_since};
   }
-  change_volumes(state, changes, command.at_ms);
-  job.phase = command.why.empty() ? VolumeJob::Phase::done : VolumeJob::Phase::failed;
+
+  for (const VolumeTransfer& one : job.transfers) {
+    if (job.is_live) break;
+    VolumeRow& row = state.volumes.rows.at(one.volume);
+    row.job = {};
+    const bool is_unused = one.is_new && row.phase == VolumePhase::expected;
+    if (is_unused && !command.switches) state.volumes.rows.erase(one.volume);
+  }
+  const std::string& name = job.transfers.front().volume.name;
+  if (command.switches) {
+    switch_to_staged(state, job, command.at_ms);
+  } else if (has_failed) {
+    note(state, command.at_ms, "volume-job-failed", name_of(job.kind),
+         fmt::format("{} failed: {}", name, command.why));
+  } else if (is_export_job(job)) {
+    note(state, command.at_ms, "volume-exported", name);
+  }
+  job.phase = has_failed ? VolumeJob::Phase::failed : VolumeJob::Phase::done;
   job.why = command.why;
+  job.warnings = command.warnings;
   job.changed_ms = command.at_ms;
+  job.ended = next(state.applied);
+  trim_volume_jobs(state);
+  return {};
+}
+
+Outcome apply_one(State& state, const SettleVolume& command) {
+  const auto found = state.volumes.rows.find(command.volume);
+  if (found == state.volumes.rows.end()) return {.verdict = Verdict::not_found};
+  VolumeRow& row = found->second;
+  if (row.changed != command.changed || !is_ready_to_settle(state, command.volume)) {
+    return {.verdict = Verdict::changed_since};
+  }
+  const bool is_staged = row.phase == VolumePhase::staged;
+  if (command.step == SettleVolume::Step::check) return {.verdict = Verdict::redundant};
+  if (command.step != SettleVolume::Step::renamed && is_staged) {
+    return {.verdict = Verdict::invalid};
+  }
+
+  if (command.step == SettleVolume::Step::renamed) {
+    if (!is_staged) row.storage.path += retired_suffix(command.volume);
+    row.phase = is_staged ? VolumePhase::present : VolumePhase::retired;
+    row.staging.clear();
+    row.changed = next(state.applied);
+  } else {
+    state.volumes.rows.erase(found);
+  }
+  note_backup_change(state, command.at_ms);
   return {};
 }
 

@@ -385,18 +385,17 @@ struct SetDefaultDrive {
   bool operator==(const SetDefaultDrive&) const = default;
 };
 
-using Command =
-    std::variant<FoundCluster, IssueToken, RevokeToken, AddNode, RemoveNode, SetRole,
-                 SetAvailability, StartNode, DescribeNode, TakeLead, SetReachable, PlaceInstance,
-                 WithdrawInstance, GiveUpRun, ReportInstances, ConfirmStopped, AcknowledgeSettings,
-                 SetFailoverSettings, DeployStack, RemoveStack, MoveInstance, ConfirmDown, PutFile,
-                 RemoveFile, ReclaimDrive, SetFormatLevel, StopNode, SetRecoveryKey, SetBackup,
-                 ReportBackup, GrantAccess, RevokeAccess, RotateKeys, ReportRotation,
-                 SetDefaultDrive, SetNetworkSettings, CreateNetwork, RemoveNetwork, SetSuspect,
-                 WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService,
-                 SetUpdatePhase, ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount,
-                 RequestFence, BeginFence, CompleteFence, ReleaseFencedClaims, ChangeVolumes,
-                 ReportVolumes, SetStopped, BeginVolumeJob, EndVolumeJob>;
+using Command = std::variant<
+    FoundCluster, IssueToken, RevokeToken, AddNode, RemoveNode, SetRole, SetAvailability, StartNode,
+    DescribeNode, TakeLead, SetReachable, PlaceInstance, WithdrawInstance, GiveUpRun,
+    ReportInstances, ConfirmStopped, AcknowledgeSettings, SetFailoverSettings, DeployStack,
+    RemoveStack, MoveInstance, ConfirmDown, PutFile, RemoveFile, ReclaimDrive, SetFormatLevel,
+    StopNode, SetRecoveryKey, SetBackup, ReportBackup, GrantAccess, RevokeAccess, RotateKeys,
+    ReportRotation, SetDefaultDrive, SetNetworkSettings, CreateNetwork, RemoveNetwork, SetSuspect,
+    WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService, SetUpdatePhase,
+    ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount, RequestFence, BeginFence,
+    CompleteFence, ReleaseFencedClaims, ChangeVolumes, ReportVolumes, SetStopped, BeginVolumeJob,
+    EndVolumeJob, AttemptVolumeJob, SettleVolume>;
 
 }  // namespace container
 

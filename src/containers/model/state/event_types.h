@@ -77,7 +77,11 @@ inline constexpr EventType kEventTypes[] = {
     {"update-completed", "the {operation} of {stack}.{service} {}"},
     {"update-paused", "the {operation} of {stack}.{service} {}"},
     {"update-resumed", "the {operation} of {stack}.{service} {}"},
+    {"volume-exported", "an operator exported volume {}"},
+    {"volume-job-failed", "the {operation} of volume {}"},
     {"volume-left-behind", "{instance} starts on node {node} without the data of volume {}"},
+    {"volume-moved", "an operator moved volume {}", InBackup::yes},
+    {"volume-replaced", "new data replaced volume {}", InBackup::yes},
 };
 
 /// Returns null for an event that only another release records.

@@ -52,7 +52,32 @@ struct EndVolumeJob {
   bool switches = false;  // The staged data replaces the volumes, whose old copies are retired.
   std::string why = {};   // Not empty: the job has failed.
   core::WallMs at_ms = 0;
+  std::uint32_t attempt = 0;  // The attempt that succeeded. A failure needs none.
+  Words warnings = {};
   bool operator==(const EndVolumeJob&) const = default;
+};
+
+/// Begins the next attempt of a job. Once it has applied, no earlier attempt can switch, so the
+/// worker may delete the data that one has staged. changed_since: `attempt` is not the next one.
+struct AttemptVolumeJob {
+  core::Index job{};
+  std::uint32_t attempt = 1;
+  bool operator==(const AttemptVolumeJob&) const = default;
+};
+
+/// Takes a row from `staged` to `present`, or from `retiring` to `retired`. changed_since: the
+/// entry `changed` is not the row's latest, or the row is not ready for its rename.
+struct SettleVolume {
+  enum class Step : std::uint8_t {
+    check,    // Changes nothing. It proves to a node that its view of the row is current.
+    renamed,  // The data has its final name.
+    no_data,  // A retiring row had no storage, and is removed.
+  };
+  VolumeKey volume;
+  core::Index changed{};
+  Step step = Step::check;
+  core::WallMs at_ms = 0;
+  bool operator==(const SettleVolume&) const = default;
 };
 
 }  // namespace container

@@ -17,6 +17,7 @@ struct VolumeTransfer {
   std::string to_node = {};  // Empty on a replicated drive.
   Storage to = {};
   VolumeSeed seed = {};  // The origin of the new data, if it is the source of a relative bind.
+  bool is_new = false;   // The job created the volume's row, and removes it if it fails.
   bool operator==(const VolumeTransfer&) const = default;
 };
 
@@ -30,7 +31,15 @@ struct VolumeJob {
   std::string token = {};                      // Random; it makes a repeated command redundant.
   std::string why = {};                        // Of a failed job.
   core::WallMs changed_ms = 0;
+  bool is_live = false;       // An export that leaves the volume's users running.
+  std::uint32_t attempt = 0;  // Only the latest attempt can switch. 0: none has begun.
+  core::Index ended{};        // The entry that ended the job.
+  Words warnings = {};
   bool operator==(const VolumeJob&) const = default;
+
+  bool is_running() const { return phase == Phase::running; }
+  /// Identifies the staged data of one transfer.
+  std::string staging(std::size_t transfer) const { return token + "-" + std::to_string(transfer); }
 };
 
 }  // namespace container

@@ -194,7 +194,9 @@ void infer_volume_rows(State& state) {
 
 void lose_volumes_of_node(State& state, const std::string& node) {
   for (auto& [key, row] : state.volumes.rows) {
-    if (key.node != node || row.phase != VolumePhase::present) continue;
+    const bool has_data = row.phase == VolumePhase::present || row.phase == VolumePhase::staged;
+    if (key.node != node || !has_data) continue;
+    row.staging.clear();
     row.phase = VolumePhase::missing;
     row.changed = next(state.applied);
   }

@@ -12,6 +12,7 @@ class ImagesModule;
 class VolumesModule;
 class DrivesModule;
 class RunModule;
+class VolumeJobsModule;
 
 /// The modules of a node. A daemon has all of them. A test may omit a module if it calls none of
 /// that module's routes.
@@ -23,6 +24,7 @@ struct ModuleSet {
   VolumesModule* volumes = nullptr;
   DrivesModule* drives = nullptr;
   RunModule* run = nullptr;
+  VolumeJobsModule* volume_jobs = nullptr;
 
   std::vector<Module*> all() const;
 };
