@@ -21,6 +21,7 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
       drives_(shared.world, options_.node, machine_, files_, shared.storage),
       volumes_(shared.world, machine_, files_, shared.contents),
       memory_(shared.world),
+      uploads_(shared.world),
       raft_(shared.world, shared.judge, options_.node),
       has_guard_(has_guard) {
   raft_.options.on_fatal = [this](const std::string& why) {
@@ -69,6 +70,8 @@ void ContainerHost::start_daemon() {
                                     .files = files_,
                                     .mounts = drives_,
                                     .memory = memory_,
+                                    .uploads = uploads_,
+                                    .worker = executor,
                                     .guard = guard_link_.get(),
                                     .timers = timers_,
                                     .random = shared_.world.random(),

@@ -20,6 +20,7 @@
 #include "sim/containers/host_network.h"
 #include "sim/containers/machine.h"
 #include "sim/containers/memory_files.h"
+#include "sim/containers/modules/upload_store.h"
 #include "sim/containers/peers.h"
 #include "sim/containers/raft.h"
 #include "sim/containers/storage_fence.h"
@@ -91,6 +92,7 @@ class ContainerHost {
   SimDriveClient& drives() { return drives_; }
   SimVolumes& volumes() { return volumes_; }
   SimMemoryFiles& memory() { return memory_; }
+  SimUploadStore& uploads() { return uploads_; }
   SimTimers& timers() { return timers_; }
   /// Of this daemon's calls, and of those that come after it.
   void set_engine_faults(const EngineFaults& faults) {
@@ -126,6 +128,7 @@ class ContainerHost {
   SimDriveClient drives_;
   SimVolumes volumes_;
   SimMemoryFiles memory_;
+  SimUploadStore uploads_;
   SimRaft raft_;
   EngineFaults engine_faults_;
   const bool has_guard_;

@@ -72,9 +72,15 @@ Task<Result<std::string>> BackupKeeper::save(StatePtr view) {
   if (newest) {
     CO_TRY(head, container::read_stamp(newest->files));
   }
-  const container::Backup backup = backup_of(*view);
+  container::Backup backup = backup_of(*view);
   CO_TRY(const bool is_behind, needs_commit(head, backup.stamp, view->backup));
   if (!is_behind) co_return std::move(newest->id);
+  for (auto& stack : backup.stacks) {
+    std::optional<container::StackInputs>& inputs = stack.second.inputs;
+    if (!inputs) continue;
+    CO_TRY(inputs,
+           co_await inline_inputs(stack.first, *inputs, options_.read_upload, ports_.secrets));
+  }
   const bool is_next = head && head->cluster == backup.stamp.cluster;
   ports::NewGitCommit commit{.parent = newest ? std::move(newest->id) : "",
                              .files = files_of(backup),

@@ -7,6 +7,7 @@
 #include "containers/model/backup/backup_plan.h"
 #include "containers/service/node_ports.h"
 #include "containers/service/proposer.h"
+#include "containers/service/uploads/inline_uploads.h"
 
 namespace drivers {
 
@@ -16,6 +17,7 @@ class BackupKeeper {
  public:
   struct Options {
     std::function<std::optional<core::Life>()> life;
+    ReadUpload read_upload;
   };
 
   BackupKeeper(const ContainerNodePorts& ports, ContainerProposer& proposer, Options options);

@@ -12,6 +12,7 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
+#include "containers/service/uploads/deploy_uploads.h"
 
 namespace drivers {
 
@@ -43,6 +44,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       proposer_(ports_.executor, ports_.log, ports_.timers, options_.proposer),
       pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
       requests_(ports_.peers, options_.node, [this] { return proposer_.view(); }),
+      uploads_(ports_, requests_, options_.node, [this] { return proposer_.view(); }),
       images_(ports_.engine),
       network_(ports_, options_.node, [this] { return proposer_.view(); }),
       balancer_exit_(ports_, requests_, network_, options_.node,
@@ -75,7 +77,9 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
               {.node = options_.node,
                .life = [this] { return registration_.life(); },
                .probe = [this] { return answer_probe(); }}),
-      backup_keeper_(ports_, proposer_, {.life = [this] { return registration_.life(); }}),
+      backup_keeper_(ports_, proposer_,
+                     {.life = [this] { return registration_.life(); },
+                      .read_upload = std::bind_front(&LocalUploads::read, &uploads_)}),
       images_ahead_(ports_, images_, options_.node, [this] { return proposer_.view(); }),
       prefetch_(ports_, images_),
       loops_(ports_.executor) {
@@ -107,6 +111,10 @@ void ContainerNode::wire() {
   floating_ip_.log_warning = warn;
   backup_keeper_.log_warning = warn;
   balancer_exit_.log_warning = warn;
+  uploads_.log_warning = warn;
+  uploads_.on_change = [this] { reconciler_.wake(); };
+  reconciler_.upload_obstacle = std::bind_front(&LocalUploads::obstacle, &uploads_);
+  reconciler_.sources().read_upload = std::bind_front(&LocalUploads::read, &uploads_);
   balancer_exit_.on_left = [this] { reconciler_.wake(); };
   reconciler_.has_left_balancing = [this](const container::Run& run) {
     return balancer_exit_.has_left(run);
@@ -142,6 +150,9 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(leader_.run());
   loops_.spawn(backup_keeper_.run());
   loops_.spawn(images_ahead_.run());
+  loops_.spawn(uploads_.run_fetches());
+  loops_.spawn(
+      uploads_.run_sweeps([this] { return reconciler_.fence().has_quorum(ports_.timers.now()); }));
   loops_.spawn(learn_capacity());
   co_return Result<void>();
 }
@@ -239,8 +250,9 @@ Task<void> ContainerNode::learn_capacity() {
 
 // ---- what others are told --------------------------------------------------------------------
 
-void ContainerNode::on_view(const container::State&) {
+void ContainerNode::on_view(const container::State& view) {
   update_members();
+  uploads_.see(view);
   reconciler_.wake();
   network_.wake();
   balancer_exit_.wake();
@@ -424,6 +436,11 @@ Task<Result<cmdlog::Outcome>> ContainerNode::propose(Command command) {
   const std::uint32_t level = proposer_.view()->cluster.format_level;
   if (level != 0) {
     CO_TRY_VOID(container::feature::since(format_of(command), "this change").require(level));
+  }
+  auto* deploy = std::get_if<container::DeployStack>(&command);
+  if (deploy != nullptr && level >= container::feature::kUploadStore.level) {
+    const UploadContext context{ports_, requests_, uploads_, options_.node};
+    CO_TRY(*deploy, co_await store_deploy_uploads(context, view(), std::move(*deploy)));
   }
   co_return co_await proposer_.propose(std::move(command));
 }

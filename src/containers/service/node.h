@@ -22,6 +22,7 @@
 #include "containers/service/runtime/images_ahead.h"
 #include "containers/service/runtime/reconciler.h"
 #include "containers/service/service.h"
+#include "containers/service/uploads/local_uploads.h"
 
 namespace drivers {
 
@@ -33,7 +34,8 @@ struct ContainerNodeOptions {
   /// Who is reached before the view knows anybody: the leader that let this node join.
   std::map<core::NodeId, std::string> first_peers;
   std::optional<container::FoundCluster> founding;  // Of the cluster's first node.
-  ProposerOptions proposer;
+  /// The command log is in memory up to the next snapshot, and a deploy can have a MiB.
+  ProposerOptions proposer{.snapshot_bytes = std::uint64_t{4} << 20};
 };
 
 /// One life of a container node, without its adapters: what the daemon and the simulator run alike.
@@ -68,6 +70,9 @@ class ContainerNode final : public ContainerService {
   }
   ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                              container::ImageRequest request) override;
+  ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
+    return uploads_.read(std::move(upload));
+  }
 
   /// The machine is about to go off: what runs here goes to others at once, and they are told that
   /// it has stopped (rule Q39). Returns when there is nothing left to wait for.
@@ -118,6 +123,7 @@ class ContainerNode final : public ContainerService {
   ContainerProposer proposer_;
   Pulse pulse_;
   NodeRequests requests_;
+  LocalUploads uploads_;
   Images images_;
   NetworkKeeper network_;
   BalancerExit balancer_exit_;

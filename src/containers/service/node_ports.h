@@ -16,6 +16,7 @@
 #include "containers/ports/memory_files.h"
 #include "containers/ports/peers.h"
 #include "containers/ports/storage_fence.h"
+#include "containers/ports/upload_store.h"
 #include "containers/ports/volume_data.h"
 #include "containers/ports/volume_store.h"
 
@@ -35,6 +36,8 @@ struct ContainerNodePorts {
   ports::HostFiles& files;
   ports::DriveMounts& mounts;
   ports::MemoryFiles& memory;
+  ports::UploadStore& uploads;
+  ports::asio::any_io_executor worker;  // For long computations, such as encrypting an upload.
   ports::FenceGuard* guard = nullptr;  // Null: nothing that writes to a replicated drive runs here.
   ports::Timers& timers;               // That go on while the machine is suspended (rule Q06).
   core::Random& random;  // For names and counters that must not be guessed, nor repeated.

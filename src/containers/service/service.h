@@ -74,6 +74,9 @@ class ContainerService {
   /// `pulling`. An error means that the node could not be asked.
   virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                                      container::ImageRequest request) = 0;
+
+  /// Returns the content of an upload, and fetches it from another node if necessary.
+  virtual ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) = 0;
 };
 
 }  // namespace drivers

@@ -27,6 +27,10 @@ class FakeContainerService final : public drivers::ContainerService {
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<drivers::PullStatus>> pull(core::NodeId node,
                                                       container::ImageRequest request) override;
+  /// Proposals keep their files inline, so there are no uploads.
+  ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
+    co_return core::fail(core::Errc::not_found, "no upload " + upload.digest);
+  }
 
   ContainerWorld world;
   drivers::ContainerStatus now;

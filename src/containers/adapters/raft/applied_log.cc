@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/crc64.h"
+#include "containers/adapters/raft/raft_options.h"
 
 namespace adapters {
 namespace {
@@ -38,6 +39,7 @@ core::Index AppliedLog::apply(std::vector<std::string> batch) {
   for (std::string& payload : batch) {
     const std::uint64_t before = entries_.empty() ? base_checksum_ : entries_.back().checksum;
     const std::uint64_t checksum = core::extend_crc64(before, payload);
+    bytes_ += payload.size();
     entries_.push_back(
         {core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
   }
@@ -78,6 +80,7 @@ void AppliedLog::keep_snapshot(ports::LogSnapshot snapshot) {
   const std::lock_guard lock(mutex_);
   if (snapshot_ && snapshot_->index >= snapshot.index) return;
   snapshot_ = std::move(snapshot);
+  drop_truncated();
 }
 
 core::Result<void> AppliedLog::truncate(core::Index upto) {
@@ -92,7 +95,10 @@ core::Result<void> AppliedLog::truncate(core::Index upto) {
 }
 
 void AppliedLog::drop_truncated() {
-  while (truncated_ < core::raw(truncate_to_) && !entries_.empty()) {
+  while (!entries_.empty()) {
+    const bool is_covered = snapshot_ && truncated_ < core::raw(snapshot_->index);
+    if (truncated_ >= core::raw(truncate_to_) && (!is_covered || bytes_ <= kRaftKeptBytes)) return;
+    bytes_ -= entries_.front().payload.size();
     base_checksum_ = entries_.front().checksum;
     entries_.pop_front();
     ++truncated_;
@@ -121,9 +127,11 @@ core::Result<void> AppliedLog::restore(std::string_view bytes) {
   truncated_ = stored.truncated;
   base_checksum_ = stored.base_checksum;
   entries_.clear();
+  bytes_ = 0;
   std::uint64_t checksum = base_checksum_;
   for (std::string& payload : stored.payloads) {
     checksum = core::extend_crc64(checksum, payload);
+    bytes_ += payload.size();
     entries_.push_back(
         {core::Index{truncated_ + entries_.size() + 1}, std::move(payload), checksum});
   }

@@ -14,7 +14,8 @@
 namespace adapters {
 
 /// The command log as far as raft has committed it, in memory: the newest snapshot and the entries
-/// behind it. Raft's own snapshots are its encoding.
+/// behind it. Raft's own snapshots are its encoding. While the entries exceed kRaftKeptBytes, those
+/// that the snapshot covers are dropped without a call of truncate().
 ///
 /// Called from any thread.
 class AppliedLog {
@@ -47,6 +48,7 @@ class AppliedLog {
   std::uint64_t truncated_ = 0;      // How many entries were dropped from the front.
   std::uint64_t base_checksum_ = 0;  // The running one at the last of those.
   std::deque<ports::LogEntry> entries_;
+  std::size_t bytes_ = 0;  // Of the payloads in `entries_`.
   std::optional<ports::LogSnapshot> snapshot_;
   core::Index truncate_to_{0};  // May be ahead of the entries, after a start.
 };

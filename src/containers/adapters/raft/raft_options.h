@@ -10,6 +10,11 @@
 
 namespace adapters {
 
+/// Raft takes a snapshot after this many bytes of entries, even if they are few.
+inline constexpr std::size_t kRaftSnapshotBytes = std::size_t{4} << 20;
+/// Limits the entries that stay behind a snapshot, in raft's log and in the command log.
+inline constexpr std::size_t kRaftKeptBytes = std::size_t{2} << 20;
+
 /// How one member of a raft group keeps its log, docs/internals/raft.md.
 struct RaftOptions {
   std::string directory;  // Of this member and this group alone.

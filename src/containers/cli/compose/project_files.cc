@@ -1,6 +1,7 @@
 #include "containers/cli/compose/project_files.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <system_error>
@@ -127,9 +128,23 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
   return NearbyFile{.content = core::encoded(upload)};
 }
 
+core::Result<NearbyFile> ProjectFiles::read_mode(const std::string& path) {
+  TRY(const fs::path full, locate(path, container::compose::file_upload_name(path)));
+  struct stat status {};
+  if (::stat(full.c_str(), &status) != 0 || (status.st_mode & S_IROTH) != 0) {
+    return core::fail(core::Errc::not_found, full.string() + " is not a private file");
+  }
+  return NearbyFile{
+      .content = fmt::format("{:o} {} {}", status.st_mode & 0777, status.st_uid, status.st_gid)};
+}
+
 core::Result<NearbyFile> ProjectFiles::read(const std::string& name) {
   if (const auto known = uploads_.find(name); known != uploads_.end()) return known->second;
   const auto source = container::compose::read_upload_name(name);
+  if (source.is_mode) {
+    TRY(NearbyFile mode, read_mode(source.path));
+    return uploads_[name] = std::move(mode);
+  }
   TRY(NearbyFile file, source.is_tree ? read_tree(source.path) : read_single(source.path));
   if (!source.is_tree) {
     listing_.push_back(fmt::format("{} ({} bytes)", listed_path(source.path), file.content.size()));

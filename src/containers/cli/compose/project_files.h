@@ -38,6 +38,7 @@ class ProjectFiles {
  private:
   core::Result<std::filesystem::path> locate(const std::string& path, const std::string& name);
   core::Result<container::compose::NearbyFile> read_single(const std::string& path);
+  core::Result<container::compose::NearbyFile> read_mode(const std::string& path);
   core::Result<container::compose::NearbyFile> read_tree(const std::string& path);
 
   std::filesystem::path directory_;  // Absolute, without symbolic links.

@@ -157,6 +157,7 @@ void ContainerDaemon::make_node() {
       adapters::LinuxNetwork::Options{.docker_socket = config.docker_socket, .key_secret = [this] {
                                         return tunnel_secret(peers_->identity());
                                       }});
+  uploads_ = std::make_unique<adapters::UploadDirectory>(config.data_dir + "/upload-store");
 
   drivers::ContainerNodeOptions node;
   node.node = identity_.node;
@@ -180,6 +181,8 @@ void ContainerDaemon::make_node() {
                                   .files = drives_->files(),
                                   .mounts = drives_->files(),
                                   .memory = *memory_,
+                                  .uploads = *uploads_,
+                                  .worker = api_worker_.get_executor(),
                                   .guard = fence_guard_.get(),
                                   .timers = timers_,
                                   .random = random_,

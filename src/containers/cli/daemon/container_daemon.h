@@ -21,6 +21,7 @@
 #include "containers/adapters/network/linux_network.h"
 #include "containers/adapters/peers/tls_peers.h"
 #include "containers/adapters/raft/raft_log.h"
+#include "containers/adapters/uploads/upload_directory.h"
 #include "containers/cli/daemon/api_door.h"
 #include "containers/cli/daemon/cluster_keys.h"
 #include "containers/cli/daemon/daemon_modules.h"
@@ -96,6 +97,7 @@ class ContainerDaemon {
   std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.
   std::unique_ptr<adapters::GitWorker> backups_;
   std::unique_ptr<adapters::LinuxNetwork> network_;
+  std::unique_ptr<adapters::UploadDirectory> uploads_;
   std::unique_ptr<drivers::ContainerNode> node_;
   std::optional<DaemonModules> modules_;
   std::unique_ptr<drivers::ContainerApi> api_;

@@ -287,6 +287,9 @@ class Planner {
     const std::string joined = owner.empty() ? "" : network_owner_container(run);
     std::string obstacle =
         find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, !tried.has_started);
+    for (const Mount& mount : find_spec(facts_.state, run.instance)->mounts) {
+      if (obstacle.empty() && facts_.upload_obstacle) obstacle = facts_.upload_obstacle(mount);
+    }
     if (obstacle.empty() && !row.claims.empty() && leftover_ != nullptr) {
       obstacle = fmt::format("an old container of {} has not stopped on this node",
                              text_of(leftover_->run.instance));

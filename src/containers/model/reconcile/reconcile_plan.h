@@ -96,6 +96,8 @@ struct ReconcileFacts {
   std::function<bool(const Run&)> has_left_balancing = {};
   /// When each drive last stalled without being lost. Null: none did.
   const std::map<std::string, core::Time>* last_stalls = nullptr;
+  /// Why this node lacks the upload of a mount; empty: it has the upload. Unset: it has all.
+  std::function<std::string(const Mount&)> upload_obstacle = {};
 };
 
 /// Makes the engine have exactly the runs that the view gives to this node. Everything of an

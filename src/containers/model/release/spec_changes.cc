@@ -9,6 +9,7 @@
 
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/service_fields.h"
+#include "containers/model/uploads/upload_refs.h"
 
 namespace container {
 namespace {
@@ -104,8 +105,9 @@ void add_input_changes(const StackVersion& before, const StackVersion& after, Wo
 
 Words changed_settings(const SecretBox& secrets, const std::string& stack, const StackSpec& before,
                        const StackSpec& after, const std::string& service) {
-  const ServiceSpec& old = before.services.at(service);
-  const ServiceSpec& now = after.services.at(service);
+  ServiceSpec old = before.services.at(service);
+  ServiceSpec now = after.services.at(service);
+  match_upload_forms(old, now);
   Words settings{image_change(old, now), environment_change(secrets, stack, old, now)};
   std::erase(settings, std::string());
   zip_service_fields(old, now, [&](const ServiceField& field, const auto& was, const auto& is) {
@@ -135,7 +137,13 @@ Words version_changes(const SecretBox& secrets, const std::string& stack,
   for (const auto& [name, service] : before.spec.services) {
     if (!after.spec.services.contains(name)) lines.push_back(name + ": removed");
   }
-  add_input_changes(before, after, lines);
+  if (uploads_of(before.spec, before.inputs).empty() ==
+      uploads_of(after.spec, after.inputs).empty()) {
+    add_input_changes(before, after, lines);
+  } else {
+    add_input_changes(with_upload_refs(stack, before, secrets),
+                      with_upload_refs(stack, after, secrets), lines);
+  }
   if (lines.empty() && before.source != after.source) {
     lines.emplace_back("compose file: no effect on services");
   }

@@ -9,6 +9,7 @@
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/reconcile/network_change.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/uploads/upload_refs.h"
 
 namespace container {
 namespace {
@@ -22,11 +23,19 @@ bool was_rolled_back_automatically(const StackRow& row, core::Index version) {
          std::ranges::any_of(row.history, [&](const auto& later) { return undoes(*later); });
 }
 
+bool is_same_stack_spec(StackSpec left, StackSpec right) {
+  for (auto& [name, service] : left.services) {
+    if (right.services.contains(name)) match_upload_forms(service, right.services.at(name));
+  }
+  return left == right;
+}
+
 core::Result<const StackVersion*> default_rollback_target(const std::string& stack,
                                                           const StackRow& row) {
   for (auto at = row.history.rbegin(); at != row.history.rend(); ++at) {
     const StackVersion& earlier = **at;
-    if (earlier.spec != row.spec && !was_rolled_back_automatically(row, earlier.version)) {
+    if (!is_same_stack_spec(earlier.spec, row.spec) &&
+        !was_rolled_back_automatically(row, earlier.version)) {
       return &earlier;
     }
   }

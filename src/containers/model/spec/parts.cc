@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "containers/model/spec/service_fields.h"
+#include "containers/model/uploads/upload_refs.h"
 
 namespace container {
 namespace {
@@ -58,10 +59,14 @@ void drop_first_start_options(Mount& mount) {
   mount.creates_source = false;
   if (mount.kind == MountKind::drive) mount.is_uncopied = false;
   if (mount.kind != MountKind::directory) mount.upload = {};
+  if (mount.kind != MountKind::directory && mount.kind != MountKind::file) mount.stored = {};
 }
 
 bool makes_same_containers(const ServiceSpec& left, const ServiceSpec& right) {
-  return container_part(left) == container_part(right);
+  ServiceSpec left_part = container_part(left);
+  ServiceSpec right_part = container_part(right);
+  match_upload_forms(left_part, right_part);
+  return left_part == right_part;
 }
 
 std::string sent_image_name(const std::string& image_id) {

@@ -43,7 +43,7 @@ enum class MountKind : std::uint8_t {
   bind,    // `source` is an absolute path on the node.
   tmpfs,
   file,       // `content` travels with the spec: a read-only file that lay beside the compose file.
-  directory,  // `upload` is a read-only directory from the project.
+  directory,  // `upload` is a read-only directory or private file from the project.
 };
 
 struct Mount {
@@ -58,8 +58,11 @@ struct Mount {
   bool is_uncopied = false;       // volume, drive: a new one is not seeded from the image.
   bool creates_source = false;    // bind: the instance's first start creates a missing directory.
   core::Shared<Upload> upload = {};  // directory: its content. volume, drive: the first content.
+  UploadRef stored = {};  // Replaces `content` of a file, and the encoded `upload` of other kinds.
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
+
+  bool has_upload() const { return upload || (kind != MountKind::file && !stored.empty()); }
 };
 
 /// A stored spec has only `unspecified`, which then means host mode, and `ingress`.

@@ -50,10 +50,17 @@ std::string field_text(const Mount& mount) {
     case MountKind::bind: source = "path " + mount.source; break;
     case MountKind::tmpfs: source = "memory"; break;
     case MountKind::file:
-      source = fmt::format("file {} of {} bytes{}", mount.source, mount.content.size(),
+      source = fmt::format("file {} of {} bytes{}", mount.source,
+                           mount.stored.empty() ? mount.content.size() : mount.stored.bytes,
                            mount.is_executable ? ", executable" : "");
       break;
     case MountKind::directory: source = "directory " + mount.source; break;
+  }
+  if (mount.kind == MountKind::directory && mount.upload && mount.upload->entries.contains("")) {
+    const UploadEntry& root = mount.upload->entries.at("");
+    if (root.kind == UploadEntry::Kind::file) {
+      source = fmt::format("file {} with mode {:04o}", mount.source, root.mode);
+    }
   }
   if (mount.upload) source += fmt::format(", {} uploaded entries", mount.upload->entries.size());
   if (mount.tmpfs_bytes != 0) source += fmt::format(" of {} bytes", mount.tmpfs_bytes);

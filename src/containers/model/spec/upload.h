@@ -1,5 +1,6 @@
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -22,6 +23,15 @@ struct UploadEntry {
 struct Upload {
   std::map<std::string, UploadEntry> entries;  // By relative path; "" is the source itself.
   bool operator==(const Upload&) const = default;
+};
+
+/// Refers to bytes in the nodes' upload stores; see model/uploads/upload_refs.h.
+struct UploadRef {
+  std::string digest = {};  // Empty: there is no reference.
+  std::uint64_t bytes = 0;
+  auto operator<=>(const UploadRef&) const = default;
+
+  bool empty() const { return digest.empty(); }
 };
 
 }  // namespace container

@@ -8,6 +8,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/service_fields.h"
 #include "containers/model/state/features.h"
+#include "containers/model/uploads/upload_refs.h"
 
 namespace container {
 namespace {
@@ -48,6 +49,7 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
     if (network.is_cluster) need(feature::kClusterNetwork.level);
   }
   if (deploy.inputs) need(feature::kImagePins.level);
+  if (!uploads_of(deploy.spec, deploy.inputs).empty()) need(feature::kUploadStore.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
   if (deploy.volumes != VolumeChanges() || deploy.stops || !deploy.stopped_services.empty() ||
       deploy.ignores_sources) {

@@ -14,7 +14,10 @@ struct StackFile {
   std::string content;
   bool is_sealed = false;  // At place_of_file(). All are but those that the stack shows anyway.
   bool is_executable = false;
+  UploadRef stored = {};    // Replaces `content`.
+  bool is_private = false;  // The stored bytes are not sealed, and a backup must seal them.
   bool operator==(const StackFile&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 3;
 };
 
 /// All that a stack was deployed with beside its compose file: with both the same deployment can be

@@ -68,7 +68,8 @@ bool was_deployed_without_project_name(const std::string& stack, const StackRow&
   if (!before.inputs) return false;
   return std::ranges::any_of(before.inputs->files, [&](const auto& entry) {
     const auto& [path, file] = entry;
-    if (!file.is_sealed) return false;  // Files with variables (env_file) are always sealed.
+    // Files with variables (env_file) are always sealed, and inline if they mention this one.
+    if (!file.is_sealed || !file.stored.empty()) return false;
     const auto text = secrets.open(container::place_of_file(stack, path), file.content);
     return !text || mentions_project_name(*text);
   });

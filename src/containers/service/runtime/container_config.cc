@@ -36,7 +36,7 @@ Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
     case MountKind::volume:
       if (source.starts_with('/')) break;  // A single file in the volume is mounted as a bind.
       made.kind = Config::Mount::Kind::volume;
-      made.is_uncopied = mount.is_uncopied || static_cast<bool>(mount.upload);
+      made.is_uncopied = mount.is_uncopied || mount.has_upload();
       if (!mount.source.empty()) made.source = volume_name(stack, stack_name, mount.source);
       break;
     case MountKind::tmpfs:

@@ -58,6 +58,7 @@ class EngineSteps {
   /// Who ended what has exited: to be known before `found` says so.
   Endings& endings() { return endings_; }
 
+  MountSources& sources() { return sources_; }
   VolumeRegistry& volumes() { return volumes_; }
   const VolumeRegistry& volumes() const { return volumes_; }
 

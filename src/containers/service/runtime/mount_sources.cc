@@ -36,7 +36,8 @@ std::vector<Mount> seeded_mounts(const container::ServiceSpec& service) {
 Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr view,
                                                              container::Run run,
                                                              container::Words image_volumes) {
-  const container::ServiceSpec& service = *find_spec(*view, run.instance);
+  CO_TRY(const container::ServiceSpec service,
+         co_await inline_mounts(*find_spec(*view, run.instance), read_upload));
   const container::InstanceRow& row = view->instances.at(run.instance);
   const std::vector<Mount> seeded = seeded_mounts(service);
   for (const Mount& mount : seeded) {

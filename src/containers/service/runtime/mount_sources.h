@@ -6,6 +6,7 @@
 
 #include "containers/model/state/state.h"
 #include "containers/service/node_ports.h"
+#include "containers/service/uploads/inline_uploads.h"
 
 namespace drivers {
 
@@ -23,6 +24,8 @@ class MountSources {
   ports::Task<core::Result<std::vector<std::string>>> prepare(container::StatePtr view,
                                                               container::Run run,
                                                               container::Words image_volumes);
+
+  ReadUpload read_upload;
 
  private:
   /// A new directory on a drive, and the image whose files it gets.

@@ -133,7 +133,8 @@ void Reconciler::plan(const StatePtr& view) {
       .at_ms = ports_.timers.wall_now(),
       .busy_runs = &busy_ones.overlapping,
       .has_left_balancing = has_left_balancing,
-      .last_stalls = &drives_.last_stalls()};
+      .last_stalls = &drives_.last_stalls(),
+      .upload_obstacle = upload_obstacle};
   container::ReconcilePlan plan = plan_reconcile(facts, tries_);
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {

@@ -58,6 +58,7 @@ class Reconciler {
   /// Closes the fence for good.
   void give_up(std::string why);
 
+  MountSources& sources() { return steps_.sources(); }
   VolumeRegistry& volumes() { return steps_.volumes(); }
   const VolumeRegistry& volumes() const { return steps_.volumes(); }
   const container::Fence& fence() const { return fence_; }
@@ -80,6 +81,7 @@ class Reconciler {
                                   std::vector<container::StoppedRun>)>
       report;
   std::function<bool(const container::Run&)> has_left_balancing;
+  std::function<std::string(const container::Mount&)> upload_obstacle;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "containers/adapters/raft/raft_options.h"
+
 namespace adapters {
 
 core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& entry) {
@@ -34,7 +36,8 @@ core::Result<void> RaftApplier::restore(const RaftSnapshot& snapshot) {
 std::optional<std::string> RaftApplier::take_snapshot_if_due() {
   const bool has_enough_entries = index_ > snapshot_index_ &&  //
                                   index_ - snapshot_index_ >= snapshot_entries_;
-  if (!has_enough_entries || bytes_since_snapshot_ < snapshot_bytes_) return std::nullopt;
+  const bool has_enough = has_enough_entries || bytes_since_snapshot_ >= kRaftSnapshotBytes;
+  if (!has_enough || bytes_since_snapshot_ < snapshot_bytes_) return std::nullopt;
   std::string bytes = encode();
   note_snapshot(bytes.size());
   return bytes;

@@ -25,7 +25,8 @@ class RaftApplier {
 
   /// The applied state, as the content of a snapshot.
   std::string encode() const { return log_.encode(); }
-  /// The same, if enough entries, and as many bytes as the last snapshot had, were applied since.
+  /// The same, if enough entries or bytes were applied since the last snapshot, and at least as
+  /// many bytes as that snapshot had.
   std::optional<std::string> take_snapshot_if_due();
 
  private:

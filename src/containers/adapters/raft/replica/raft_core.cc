@@ -211,9 +211,9 @@ CoreUpdate RaftCore::snapshot_is_installed(const SnapshotPoint& point) {
   return step(event);
 }
 
-CoreUpdate RaftCore::snapshot_is_taken(const SnapshotPoint& point) {
+CoreUpdate RaftCore::snapshot_is_taken(const SnapshotPoint& point, unsigned kept_entries) {
   raft_event event = event_of(RAFT_SNAPSHOT);
-  event.snapshot = {library_metadata(point), settings_.kept_entries};
+  event.snapshot = {library_metadata(point), kept_entries};
   return step(event);
 }
 

@@ -66,7 +66,7 @@ class RaftCore {
 
   CoreUpdate entries_are_durable(std::uint64_t index);
   CoreUpdate snapshot_is_installed(const SnapshotPoint& point);
-  CoreUpdate snapshot_is_taken(const SnapshotPoint& point);
+  CoreUpdate snapshot_is_taken(const SnapshotPoint& point, unsigned kept_entries);
   /// Has no effect unless this is the library's one uncommitted configuration.
   CoreUpdate configuration_is_committed(const RaftConfiguration& configuration);
 

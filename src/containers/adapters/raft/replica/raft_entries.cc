@@ -45,6 +45,16 @@ void RaftEntries::push(RaftEntry entry) {
   entries_.push_back(std::move(entry));
 }
 
+unsigned RaftEntries::count_within(std::uint64_t index, unsigned max_entries,
+                                   std::size_t max_bytes) const {
+  std::size_t bytes = 0;
+  for (unsigned count = 0; count < max_entries && index - count > offset_; ++count) {
+    bytes += at(index - count).data.size();
+    if (bytes > max_bytes) return count == 0 ? 1 : count;
+  }
+  return max_entries;
+}
+
 void RaftEntries::compact(std::uint64_t index, std::uint64_t kept) {
   CHECK(index > snapshot_index_ && index <= last_index());
   snapshot_term_ = term_at(index);

@@ -34,6 +34,8 @@ class RaftEntries {
 
   /// Replaces the entries from `first_index` on.
   void append(std::uint64_t first_index, std::vector<RaftEntry> entries);
+  /// Lowers `max_entries` until that many entries up to `index` fit `max_bytes`, but not below 1.
+  unsigned count_within(std::uint64_t index, unsigned max_entries, std::size_t max_bytes) const;
   /// Records a snapshot at `index`, and drops all but the last `kept` entries that it covers.
   void compact(std::uint64_t index, std::uint64_t kept);
 

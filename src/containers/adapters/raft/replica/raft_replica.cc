@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/adapters/raft/raft_options.h"
 #include "containers/adapters/raft/replica/raft_filters.h"
 
 namespace adapters {
@@ -144,9 +145,10 @@ void RaftReplica::take_snapshot_if_due() {
   std::optional<std::string> bytes = applier_.take_snapshot_if_due();
   if (!bytes) return;
   const SnapshotPoint point = entries_.point_at(applier_.index());
-  writer_->save_snapshot({point, std::move(*bytes)}, settings_.kept_entries);
-  entries_.compact(point.index, settings_.kept_entries);
-  carry_out(core_.snapshot_is_taken(point));
+  const unsigned kept = entries_.count_within(point.index, settings_.kept_entries, kRaftKeptBytes);
+  writer_->save_snapshot({point, std::move(*bytes)}, kept);
+  entries_.compact(point.index, kept);
+  carry_out(core_.snapshot_is_taken(point, kept));
 }
 
 void RaftReplica::submit(std::uint8_t kind, std::vector<std::string> data) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
@@ -41,6 +42,20 @@ core::Result<Upload> decode_upload(const std::string& bytes) {
   return upload;
 }
 
+std::optional<UploadEntry> parse_file_mode(std::string_view text) {
+  UploadEntry entry;
+  for (std::uint32_t* number : {&entry.mode, &entry.uid, &entry.gid}) {
+    if (number != &entry.mode && !text.starts_with(' ')) return std::nullopt;
+    if (number != &entry.mode) text.remove_prefix(1);
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number,
+                                              number == &entry.mode ? 8 : 10);
+    if (error != std::errc()) return std::nullopt;
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  }
+  if (!text.empty() || entry.mode > 0777) return std::nullopt;
+  return entry;
+}
+
 std::string shown_source(const std::string& path) {
   return shown(leaves_project(path) ? path : "./" + path);
 }
@@ -78,7 +93,7 @@ class RelativeBinds {
     place.refuse(fmt::format("cannot upload {} with the stack: {}", shown_source(path), why));
   }
 
-  /// Every mount stores its own copy in the command log, so every mount counts.
+  /// Without the upload store every mount has its own copy, so every mount counts.
   void attach(const Place& place, const std::string& path, const Source& source, Mount& mount) {
     bytes_ += source.bytes;
     if (source.bytes == 0 || bytes_ <= kMaxUploadBytes) {
@@ -141,12 +156,30 @@ class RelativeBinds {
     if (!file) {
       reject(place, path, file.error().context);
     } else if (may_travel(place, file->content.size(), leaves_project(path) ? path : "./" + path)) {
-      place.reading().shown_files.insert(name);
       mount.source = name;
       mount.content = std::move(file->content);
       mount.is_executable = file->is_executable;
+      const auto mode = place.reading().files(mode_upload_name(path));
+      if (!mode) place.reading().shown_files.insert(name);
+      if (mode && !mode->content.empty()) make_private(place, path, mode->content, mount);
     }
     return true;
+  }
+
+  /// Only an upload carries a mode and an owner.
+  static void make_private(const Place& place, const std::string& path, const std::string& mode,
+                           Mount& mount) {
+    std::optional<UploadEntry> entry = parse_file_mode(mode);
+    if (!entry) {
+      reject(place, path, "its mode " + shown(mode) + " must be like `600 1000 1000`");
+      return;
+    }
+    entry->content = std::exchange(mount.content, {});
+    Upload upload;
+    upload.entries[""] = std::move(*entry);
+    mount.kind = MountKind::directory;
+    mount.is_executable = false;
+    mount.upload = std::move(upload);
   }
 
   void settle_directory(const Place& place, const std::string& path, Mount& mount) {

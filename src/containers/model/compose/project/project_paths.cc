@@ -17,6 +17,7 @@ struct NameForm {
 
 constexpr NameForm kOutsideForm{".clouduler/outside/", ".file"};
 constexpr NameForm kTreeForm{".clouduler/uploads/", ".upload"};
+constexpr NameForm kModeForm{".clouduler/modes/", ".mode"};
 
 std::string name_in_form(const NameForm& form, const std::string& path) {
   return fmt::format("{}{}{}", form.prefix, core::percent_encode(path), form.suffix);
@@ -72,7 +73,14 @@ std::string tree_upload_name(const std::string& path) {
   return name_in_form(kTreeForm, path);
 }
 
+std::string mode_upload_name(const std::string& path) {
+  return name_in_form(kModeForm, path);
+}
+
 UploadName read_upload_name(const std::string& name) {
+  if (const auto path = path_in_form(kModeForm, name)) {
+    return {.path = project_path("", *path), .is_mode = true};
+  }
   if (const auto path = path_in_form(kTreeForm, name)) return {project_path("", *path), true};
   return {project_path("", path_in_form(kOutsideForm, name).value_or(name)), false};
 }

@@ -27,12 +27,18 @@ std::string file_upload_name(const std::string& path);
 /// if the source does not exist.
 std::string tree_upload_name(const std::string& path);
 
+/// The upload name of a read-only bind's mode. It exists only for a file that other users cannot
+/// read, and contains `MODE UID GID`, such as `600 1000 1000`. If it is empty, the file is
+/// encrypted like a private one, but mounted like any other.
+std::string mode_upload_name(const std::string& path);
+
 struct UploadName {
   std::string path;  // A project path.
   bool is_tree = false;
+  bool is_mode = false;
 };
 
-/// Reverses file_upload_name() and tree_upload_name().
+/// Reverses file_upload_name(), tree_upload_name() and mode_upload_name().
 UploadName read_upload_name(const std::string& name);
 
 }  // namespace container::compose

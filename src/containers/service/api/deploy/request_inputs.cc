@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/core/encoding/base64.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/compose/project/project_paths.h"
 
 namespace drivers {
 namespace {
@@ -93,6 +95,44 @@ core::Result<void> check_default_merge(const std::string& stack, const container
                           stack));
 }
 
+bool mounts_public_file(const container::StackSpec& spec, const std::string& name) {
+  return std::ranges::any_of(spec.services, [&name](const auto& service) {
+    return std::ranges::any_of(service.second.mounts, [&name](const container::Mount& mount) {
+      return mount.kind == container::MountKind::file && mount.source == name;
+    });
+  });
+}
+
+/// A file that the stack already mounts stays readable for all users, because its containers may
+/// run as a user who is not the file's owner.
+void restrict_file_modes(const container::State& state, const std::string& stack,
+                         RequestInputs& inputs) {
+  const bool is_supported = state.cluster.supports(container::feature::kUploadStore);
+  const auto row = state.stacks.find(stack);
+  for (auto& [name, file] : inputs.plain.files) {
+    const auto source = container::compose::read_upload_name(name);
+    if (!source.is_mode || file.content.empty()) continue;
+    const std::string mounted = container::compose::file_upload_name(source.path);
+    if (!is_supported) {
+      inputs.warnings.push_back(fmt::format(
+          "warning: {} is a private file, but all users in the container can read it and the git "
+          "backup has it unencrypted; use `secrets`, or run `clouduler node finalize-upgrade` and "
+          "rename the file",
+          source.path));
+    } else if (row != state.stacks.end() && mounts_public_file(row->second.spec, mounted)) {
+      file.content.clear();
+      inputs.warnings.push_back(
+          fmt::format("warning: {} is a private file, but all users in the container can read it, "
+                      "as in the stack's earlier deploys; to keep its mode and owner, rename it",
+                      source.path));
+    }
+  }
+  if (is_supported) return;
+  std::erase_if(inputs.plain.files, [](const auto& file) {
+    return container::compose::read_upload_name(file.first).is_mode;
+  });
+}
+
 }  // namespace
 
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
@@ -112,6 +152,7 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
   TRY_VOID(add_request_variables(asked, keeps, variables));
   TRY_VOID(add_request_files(asked, inputs.plain.files));
   TRY_VOID(check_paths(inputs.plain.files));
+  restrict_file_modes(state, stack, inputs);
 
   inputs.settings = container::compose::decode_settings(variables);
   std::optional<std::string>& location = inputs.settings.volumes;

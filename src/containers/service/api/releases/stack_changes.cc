@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <functional>
+#include <memory>
 #include <utility>
 
 #include "base/ports/concurrency.h"
@@ -13,12 +15,14 @@
 #include "containers/model/release/versions.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/state/features.h"
+#include "containers/model/uploads/upload_refs.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/deploy_request.h"
 #include "containers/service/api/releases/image_pins.h"
 #include "containers/service/api/releases/image_pulls.h"
 #include "containers/service/api/releases/release_json.h"
 #include "containers/service/api/releases/release_requests.h"
+#include "containers/service/uploads/inline_uploads.h"
 
 namespace drivers {
 namespace {
@@ -36,10 +40,12 @@ container::StackSpec deployed_spec(const container::State& state, const std::str
 }
 
 /// `new`, `changed` or `none`. Ignores digests, so `command` must not have any.
-const char* definition_change(const container::State& state, const DeployStack& command) {
+const char* definition_change(const container::State& state, const DeployStack& requested,
+                              const container::SecretBox& secrets) {
+  const DeployStack command = with_upload_refs(requested.name, requested, secrets);
   const auto found = state.stacks.find(command.name);
   if (found == state.stacks.end()) return "new";
-  const container::StackRow& row = found->second;
+  const container::StackRow row = with_upload_refs(command.name, found->second, secrets);
   container::StackSpec spec = row.spec;
   for (auto& [name, service] : spec.services) service.digest.clear();
   // The specs show whether a scaled service differs.
@@ -92,7 +98,11 @@ void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
   const container::StatePtr view = call.service.view();
   const auto row = view->stacks.find(draft.command.name);
   if (row == view->stacks.end()) return;
-  keep_matching_scale(row->second, draft.command);
+  if (draft.command.inputs && row->second.inputs && !row->second.inputs->replicas.empty()) {
+    DeployStack command = with_upload_refs(row->first, draft.command, call.options.secrets);
+    keep_matching_scale(with_upload_refs(row->first, row->second, call.options.secrets), command);
+    draft.command.inputs->replicas = command.inputs->replicas;
+  }
   const Words resets = scale_reset_warnings(row->first, row->second, draft.command.spec);
   draft.warnings.insert(draft.warnings.end(), resets.begin(), resets.end());
 }
@@ -102,8 +112,9 @@ void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
 ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   CO_TRY(const DryRunOptions options, read_dry_run_options(call.body));
   const DeployStack& command = requested.command;
-  ApiJson response{{"name", command.name},
-                   {"change", definition_change(*call.service.view(), command)}};
+  ApiJson response{
+      {"name", command.name},
+      {"change", definition_change(*call.service.view(), command, call.options.secrets)}};
   Words skipped = options.unbuilt;
   if (!options.resolves_images) {
     for (const auto& [name, service] : command.spec.services) skipped.push_back(name);
@@ -188,6 +199,21 @@ ports::Task<void> await_registration(const ApiCall& call) {
   }
 }
 
+/// The node's view, in which the stack's files are inline if the request keeps them.
+ports::Task<core::Result<container::StatePtr>> view_for_deploy(const ApiCall& call) {
+  const container::StatePtr view = call.service.view();
+  const auto name = text_in(call.body, "name");
+  const auto row = view->stacks.find(name && *name ? **name : call.name);
+  const bool keeps = call.body.value("keep_inputs", ApiJson()) == true;
+  if (!keeps || row == view->stacks.end() || !row->second.inputs) co_return view;
+  const ReadUpload read = std::bind_front(&ContainerService::read_upload, &call.service);
+  auto whole = std::make_shared<container::State>(*view);
+  CO_TRY(auto inputs,
+         co_await inline_inputs(row->first, *row->second.inputs, read, call.options.secrets));
+  whole->stacks.at(row->first).inputs = std::move(inputs);
+  co_return whole;
+}
+
 ports::Task<core::Result<DeployRequest>> parse_deploy(ApiCall& call, container::StatePtr view) {
   co_return read_deploy_request(*view, call.name, call.body, call.options.secrets,
                                 &call.diagnostics);
@@ -195,7 +221,8 @@ ports::Task<core::Result<DeployRequest>> parse_deploy(ApiCall& call, container::
 
 ApiTask run_deploy(ApiCall& call, bool is_dry) {
   co_await await_registration(call);
-  auto parsing = parse_deploy(call, call.service.view());
+  CO_TRY(container::StatePtr base, co_await view_for_deploy(call));
+  auto parsing = parse_deploy(call, std::move(base));
   CO_TRY(DeployRequest requested, co_await ports::run_on(call.options.worker, std::move(parsing)));
   CO_TRY(const auto pull_wait, pull_wait_in(call.body));
   encrypt_environments(call, requested.command);
