@@ -132,7 +132,7 @@ CommandSpec restore_command() {
                {.name = "stack",
                 .value = "NAME",
                 .fallback = "",
-                .help = "Restore only this stack and the configs and secrets that it uses",
+                .help = "Restore only this stack and the configs, secrets and volume records that it uses",
                 .repeats = true},
                {"dry-run", "", "", "Show the changes without applying them"},
                yes_flag("Apply the changes without asking for confirmation")})),
@@ -144,7 +144,8 @@ CommandSpec restore_command() {
           .run = calls(kContainerApi, restore),
           .details =
               "Items that are not in the backup are left unchanged. The backup does not include "
-              "cluster membership. You can safely repeat an interrupted restore. See "
+              "cluster membership or the data of volumes. A stack whose volumes are missing is "
+ "restored stopped. You can safely repeat an interrupted restore. See "
               "docs/how-to/containers-backup.md."};
 }
 

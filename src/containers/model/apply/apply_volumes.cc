@@ -40,6 +40,12 @@ Outcome apply_one(State& state, const ChangeVolumes& command) {
     return {.verdict = Verdict::changed_since};
   }
 
+  for (const VolumeKey& key : command.changes.dropped) {
+    const VolumeRow& row = state.volumes.rows.at(key);
+    note(state, command.at_ms, "volume-removed",
+         key.name + " from " + location_text(key, row.storage) +
+             (row.phase == VolumePhase::deleting ? "" : ", and no data was deleted"));
+  }
   change_volumes(state, command.changes, command.at_ms);
   return {.verdict = Verdict::applied, .value = core::raw(next(state.applied))};
 }

@@ -7,6 +7,7 @@
 #include "base/core/check.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
+#include "containers/model/backup/volume_backup.h"
 
 namespace container {
 namespace {
@@ -62,9 +63,10 @@ Backup backup_of(const State& state) {
   }
   for (const auto& [name, row] : state.stacks) {
     if (row.cause.kind == DeployCause::Kind::run) continue;
-    backup.stacks[name] = {.source = row.source, .inputs = row.inputs};
+    backup.stacks[name] = {.source = row.source, .inputs = row.inputs, .state = {row.is_stopped, row.stopped, row.follows_sources}};
   }
   add_networks_to_backup(state, backup);
+  backup.volumes = saved_volumes(state.volumes);
   return backup;
 }
 

@@ -41,11 +41,21 @@ struct NetworkBackup {
   bool operator==(const NetworkBackup&) const = default;
 };
 
+/// The state of a stack that its compose file does not determine. The defaults are those of a stack
+/// from before volume rows.
+struct StackStateBackup {
+  bool is_stopped = false;
+  Words stopped_services = {};
+  bool follows_sources = false;
+  bool operator==(const StackStateBackup&) const = default;
+};
+
 struct StackBackup {
   std::string source;
   std::optional<StackInputs>
       inputs;  // None: an earlier version deployed it, and did not keep them.
   std::optional<StackNetworkBackup> network = {};  // None: it has single-node networks.
+  StackStateBackup state = {};
   bool operator==(const StackBackup&) const = default;
 };
 
@@ -60,6 +70,7 @@ struct Backup {
   Texts configs;
   Texts secrets;  // Sealed.
   std::map<std::string, StackBackup> stacks;
+  VolumeTable volumes;  // Each row is `missing` or `retired`, as a restore adds it.
   bool operator==(const Backup&) const = default;
 };
 

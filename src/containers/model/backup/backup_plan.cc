@@ -98,6 +98,12 @@ std::string commit_message(const State& state, std::uint64_t after) {
     if (is_new && is_told(event)) told.push_back(&event);
   }
   const std::string& name = state.cluster.label;
+  const bool has_new_volumes = std::ranges::any_of(state.volumes.rows, [after](const auto& row) {
+    return core::raw(row.second.changed) > after;
+  });
+  if (after != 0 && told.empty() && has_new_volumes) {
+    return fmt::format("{}: the volume records changed\n", name);
+  }
   if (after == 0 || told.empty()) return fmt::format("{}: full backup\n", name);
   if (told.size() == 1) return fmt::format("{}: {}\n", name, told.front()->text);
   std::string message = fmt::format("{}: {} changes\n\n", name, told.size());

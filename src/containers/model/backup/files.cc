@@ -8,6 +8,7 @@
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
+#include "containers/model/backup/volume_backup.h"
 
 namespace container {
 namespace {
@@ -24,6 +25,8 @@ constexpr const char* kReadMe =
     "- `stacks/NAME/files/` holds the files that were deployed with the compose file.\n"
     "- `configs/` and `settings.json` hold the cluster's configs and settings.\n"
     "- `networks.json` and each stack's `network.json` describe the cluster networks, if any.\n"
+    "- `volumes.json` records where each volume is. It does not contain the volumes' data.\n"
+    "- `stacks/NAME/state.json` records whether the stack or its services are stopped.\n"
     "- `secrets/` and each stack's `sealed/` and `variables.json` are encrypted. The recovery key\n"
     "  decrypts them.\n"
     "\n"
@@ -91,6 +94,7 @@ core::FileTree files_of(const Backup& backup) {
     if (stack.inputs) add_inputs(files, folder, *stack.inputs);
   }
   write_network_files(backup, files);
+  write_volume_files(backup, files);
   return files;
 }
 

@@ -14,6 +14,7 @@ constexpr std::uint64_t kBackupLayout = 1;
 
 constexpr const char* kSettingsFile = "settings.json";
 constexpr const char* kNetworksFile = "networks.json";
+constexpr const char* kVolumesFile = "volumes.json";
 constexpr const char* kSealingKeyFile = "sealing-key";
 
 inline const std::string kConfigsFolder = "configs/";
@@ -29,6 +30,7 @@ class StackFolder {
   std::string variables() const { return path_ + "variables.json"; }
   std::string replicas() const { return path_ + "replicas.json"; }
   std::string network() const { return path_ + "network.json"; }
+  std::string state() const { return path_ + "state.json"; }
   /// Of a file that lay at `path` beside the compose file.
   std::string open_file(std::string_view path) const;
   std::string sealed_file(std::string_view path) const;

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <limits>
 #include <set>
 
 #include "base/core/json/json_reader.h"
+#include "containers/model/backup/json_fields.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/spec/parts.h"
@@ -14,8 +13,6 @@
 
 namespace container {
 namespace {
-
-using NetworkJson = nlohmann::ordered_json;
 
 std::optional<StackNetworkBackup> network_use_of(const State& state, const std::string& stack,
                                                  const StackSpec& spec) {
@@ -40,61 +37,7 @@ std::optional<StackNetworkBackup> network_use_of(const State& state, const std::
   return use;
 }
 
-core::TreeFile network_file(const NetworkJson& json) {
-  return {.content = json.dump(2, ' ', false, NetworkJson::error_handler_t::replace) + "\n"};
-}
-
-/// Reads the fields of one JSON object and keeps the first error.
-class FieldReader {
- public:
-  FieldReader(NetworkJson object, std::string place)
-      : object_(std::move(object)), place_(std::move(place)) {
-    if (!object_.is_object()) error_ = place_ + ": the value must be a JSON object";
-  }
-
-  NetworkJson field(const char* key) const {
-    return object_.contains(key) ? object_.at(key) : NetworkJson();
-  }
-
-  bool expect(bool holds, const char* key, const char* wanted) {
-    if (!holds && error_.empty()) error_ = fmt::format("{}: '{}' must be {}", place_, key, wanted);
-    return holds;
-  }
-
-  bool flag(const char* key) {
-    return expect(field(key).is_boolean(), key, "true or false") && field(key).get<bool>();
-  }
-
-  std::uint16_t number(const char* key) {
-    const NetworkJson value = field(key);
-    const bool fits = value.is_number_unsigned() &&
-                      value.get<std::uint64_t>() <= std::numeric_limits<std::uint16_t>::max();
-    return expect(fits, key, "a number up to 65535") ? value.get<std::uint16_t>() : 0;
-  }
-
-  std::string text(const char* key) {
-    return expect(field(key).is_string(), key, "a string") ? field(key).get<std::string>() : "";
-  }
-
-  Words words(const char* key) {
-    const NetworkJson list = field(key);
-    const auto is_text = [](const NetworkJson& item) { return item.is_string(); };
-    const bool is_list = list.is_array() && std::all_of(list.begin(), list.end(), is_text);
-    return expect(is_list, key, "a list of strings") ? list.get<Words>() : Words();
-  }
-
-  core::Result<void> finish() const {
-    if (error_.empty()) return {};
-    return core::fail(core::Errc::corrupt, error_);
-  }
-
- private:
-  NetworkJson object_;
-  std::string place_;
-  std::string error_;
-};
-
-core::Result<NetworkSettings> read_saved_settings(const NetworkJson& object) {
+core::Result<NetworkSettings> read_saved_settings(const BackupJson& object) {
   FieldReader in(object, fmt::format("{}, network", kSettingsFile));
   NetworkSettings settings;
   settings.is_enabled = in.flag("enabled");
@@ -120,7 +63,7 @@ core::Result<NetworkSettings> read_saved_settings(const NetworkJson& object) {
 }
 
 core::Result<void> read_saved_networks(const std::string& text, Backup& backup) {
-  const NetworkJson networks = core::json_or_null<NetworkJson>(text);
+  const BackupJson networks = core::json_or_null<BackupJson>(text);
   TRY_VOID(FieldReader(networks, kNetworksFile).finish());
   for (const auto& [name, value] : networks.items()) {
     FieldReader in(value, fmt::format("{}, {}", kNetworksFile, name));
@@ -132,7 +75,7 @@ core::Result<void> read_saved_networks(const std::string& text, Backup& backup) 
 
 core::Result<StackNetworkBackup> read_saved_use(const std::string& path, const std::string& text,
                                                 const Backup& backup) {
-  FieldReader in(core::json_or_null<NetworkJson>(text), path);
+  FieldReader in(core::json_or_null<BackupJson>(text), path);
   StackNetworkBackup use{in.words("creates"), in.words("joins"), in.words("ingress_ports")};
   TRY_VOID(in.finish());
   for (const std::string& name : use.joins) {
@@ -160,33 +103,33 @@ void add_networks_to_backup(const State& state, Backup& backup) {
   }
 }
 
-NetworkJson network_settings_object(const NetworkSettings& settings) {
+BackupJson network_settings_object(const NetworkSettings& settings) {
   return {{"enabled", settings.is_enabled},
           {"port_mode", settings.is_ingress_default ? "ingress" : "host"},
           {"range", text_of(settings.range)},
           {"subnet_prefix", settings.subnet_prefix},
           {"tunnel_port", settings.tunnel_port},
-          {"mtu", settings.mtu == 0 ? NetworkJson("auto") : NetworkJson(settings.mtu)},
+          {"mtu", settings.mtu == 0 ? BackupJson("auto") : BackupJson(settings.mtu)},
           {"floating_ip", settings.floating_ip == 0 ? "" : ipv4_text(settings.floating_ip)}};
 }
 
 void write_network_files(const Backup& backup, core::FileTree& files) {
-  NetworkJson networks = NetworkJson::object();
+  BackupJson networks = BackupJson::object();
   for (const auto& [name, network] : backup.networks) {
     networks[name] = {{"internal", network.is_internal}, {"standalone", network.is_standalone}};
   }
-  if (!networks.empty()) files[kNetworksFile] = network_file(networks);
+  if (!networks.empty()) files[kNetworksFile] = json_tree_file(networks);
   for (const auto& [name, stack] : backup.stacks) {
     if (!stack.network) continue;
-    NetworkJson use;
+    BackupJson use;
     use["creates"] = stack.network->creates;
     use["joins"] = stack.network->joins;
     use["ingress_ports"] = stack.network->ingress_ports;
-    files[StackFolder(name).network()] = network_file(use);
+    files[StackFolder(name).network()] = json_tree_file(use);
   }
 }
 
-core::Result<void> read_network_files(const core::FileTree& files, const NetworkJson& settings,
+core::Result<void> read_network_files(const core::FileTree& files, const BackupJson& settings,
                                       Backup& backup) {
   if (settings.contains("network")) {
     TRY(backup.network, read_saved_settings(settings.at("network")));

@@ -12,6 +12,7 @@
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
+#include "containers/model/backup/volume_backup.h"
 #include "containers/model/state/names.h"
 
 namespace container {
@@ -104,6 +105,7 @@ class BackupReader {
       if (!files.contains(compose)) return refuse_file(compose, "the file is missing");
     }
     TRY_VOID(read_network_files(files, settings, backup_));
+    TRY_VOID(read_volume_files(files, backup_));
     return std::move(backup_);
   }
 

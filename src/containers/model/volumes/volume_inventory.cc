@@ -81,6 +81,13 @@ const char* name_of(VolumeEntry::Kind kind) {
   return "unknown";
 }
 
+std::string recorded_name(const State& state, const std::string& node, const std::string& volume) {
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (key.node == node && row.storage == Storage{"", volume}) return key.name;
+  }
+  return "";
+}
+
 std::vector<VolumeEntry> volume_inventory(const State& state, core::NodeId node,
                                           const std::vector<FoundVolume>& volumes) {
   if (!state.nodes.contains(node)) return {};
@@ -97,6 +104,10 @@ std::vector<VolumeEntry> volume_inventory(const State& state, core::NodeId node,
                                                    .stack = std::move(stack),
                                                    .kind = VolumeEntry::Kind::unlabelled});
     }
+  }
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (key.node != state.nodes.at(node).name || !row.storage.drive.empty()) continue;
+    entries.try_emplace(row.storage.path, VolumeEntry{.name = {}, .stack = row.stack});
   }
   std::vector<VolumeEntry> present;
   for (const FoundVolume& volume : volumes) {

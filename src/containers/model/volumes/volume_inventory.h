@@ -37,6 +37,9 @@ struct VolumeEntry {
 
 const char* name_of(VolumeEntry::Kind kind);
 
+/// The name of the row whose storage is this Docker volume of the node; empty: there is none.
+std::string recorded_name(const State& state, const std::string& node, const std::string& volume);
+
 /// The cluster's volumes among all volumes of `node`, sorted by name.
 std::vector<VolumeEntry> volume_inventory(const State& state, core::NodeId node,
                                           const std::vector<FoundVolume>& volumes);

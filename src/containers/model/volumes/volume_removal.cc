@@ -49,8 +49,11 @@ core::Result<void> check_unused(const State& state, const VolumeKey& key) {
     return refuse_removal(key, "is mounted by a container of {}; retry when it has stopped",
                           text_of(row.writers.front().instance));
   }
-  for (const auto& [other, copy] : copies_of(state.volumes, key.name)) {
-    if (copy.job != core::Index{}) return refuse_removal(key, "is being copied; retry afterwards");
+  for (const auto& [id, job] : state.volume_jobs) {
+    const auto is_its = [&key](const VolumeTransfer& one) { return one.volume.name == key.name; };
+    if (job.is_running() && std::ranges::any_of(job.transfers, is_its)) {
+      return refuse_removal(key, "is being copied; see `clouduler volume jobs`, and retry later");
+    }
   }
   const bool is_renamed = row.phase == VolumePhase::staged || row.phase == VolumePhase::retiring;
   if (is_renamed && !is_on_removed_node(state, key)) {
@@ -97,7 +100,7 @@ core::Result<void> check_holds_no_other_volume(const State& state, const VolumeK
   }
   for (const auto& [id, job] : state.volume_jobs) {
     for (const VolumeTransfer& transfer : job.transfers) {
-      if (job.phase != VolumeJob::Phase::running) continue;
+      if (!job.is_running()) continue;
       if (!may_be_same_node(key.node, transfer.to_node) || !encloses(storage, transfer.to))
         continue;
       return refuse_removal(key, "is the destination of a copy of volume '{}'; retry afterwards",

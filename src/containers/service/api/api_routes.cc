@@ -21,6 +21,7 @@
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volumes/volume_restore.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 
 namespace drivers {
@@ -302,11 +303,21 @@ Section file_section() {
 Section storage_section() {
   return {"Volumes and drives", {
     {kRead, "/v1/volumes", kViewer, kNoBody, with<list_volumes>,
-     "Lists the volumes of one node or of all nodes. Warns about nodes that did not respond.",
+     "Lists the volumes of one node or of all nodes. Warns about nodes that did not respond. "
+     "Only a volume that the cluster has recorded has `type` and the fields after it. `node` is "
+     "empty on a replicated drive.",
      {.query = "{node?:str}", .response = "{volumes:[Volume], warnings:[str]}"}},
+    {kPost, "/v1/volumes", kOperator, kListenerLimit, with<restore_volume_rows>,
+     "Adds up to 10,000 volume records from a backup, as `missing` or `retired`. A volume that "
+     "the cluster already has keeps its record.",
+     {.request = "{volumes:[SavedVolume], aliases?:{*:str}, dry_run?:bool}",
+      .response = "{change:Change, added:[{name:str, location:str}], warnings:[str]}"}},
     {kDelete, "/v1/volumes/{name}", kOperator, kListenerLimit, with<remove_volume>,
-     "Removes a volume. Returns 409 if the volume is in use or the name is ambiguous.",
-     {.query = "{node?:str}", .response = "{removed:str, node:str}"}},
+     "Deletes a volume's data and then its record. Returns 409 if the volume is in use or the "
+     "name is ambiguous. For data on a drive, `confirm` must repeat the name. With `forget=true`, "
+     "only the record is dropped.",
+     {.query = "{node?:str, confirm?:str, forget?:'true'|'false'}",
+      .response = "{removed:str, node:str, location?:str, forgotten?:bool, warnings?:[str]}"}},
     {kRead, "/v1/drives", kViewer, kNoBody, with<list_drives>,
      "Lists the drives with their state on each node.", {.response = "{drives:[Drive]}"}},
   }};

@@ -39,6 +39,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Deploy", "{name?:str, compose:str, variables?:{*:str|null}, files?:{*:{base64:str, "
     "executable?:bool}}, keep_inputs?:bool, merged_by_default?:bool, pull_wait?:str, "
     "cluster_network?:bool, ingress_ports?:[str], image_ids?:{*:str}, replicas?:{*:uint}, "
+    "stopped_services?:[str], follows_sources?:bool, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str]}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
     "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic]}"},
@@ -77,7 +78,12 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "backends:[{instance:str, node:str, address:str, state:str}]}]}"},
   {"File", "{name:str, version:uint, changed_at:str|null, used_by:[str], base64?:str}"},
   {"FileResult", "{name:str, version?:uint, change?:Change, warnings?:[str]}"},
-  {"Volume", "{name:str, node:str, stack:str, kind:str, in_use:bool, used_by:[str]}"},
+  {"Volume", "{name:str, node:str, stack:str, kind:str, in_use:bool, used_by:[str], "
+    "type?:str, phase?:str, writers?:[str], location?:str, drive?:str|null, path?:str, "
+    "target?:str|null, job?:{id:uint, kind:str, to:str|null}|null}"},
+  {"SavedVolume", "{name:str, type:str, stack?:str, node?:str, drive?:str, path:str, "
+    "users?:[str], target?:str, image?:str, seed_source?:str, seed_digest?:str, inferred?:bool, "
+    "retired?:bool}"},
   {"Drive", "{name:str, replicated:bool, default:bool, fence:'none'|'command'|'cephfs', "
     "nodes:[{node:str, state:str, free_bytes:uint|null, total_bytes:uint|null, client:str, "
     "problem:str}]}"},

@@ -360,6 +360,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   request.command.name = stack;
   request.command.spec = std::move(parsed.spec);
   request.command.source = std::move(source);
+  TRY_VOID(set_restored_state(state, asked, request.command));
   return request;
 }
 

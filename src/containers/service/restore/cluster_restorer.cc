@@ -61,6 +61,34 @@ ports::Task<core::Result<void>> compare_joined_networks(AdminClient& client, Res
   co_return core::Result<void>();
 }
 
+ports::Task<core::Result<void>> compare_volumes(AdminClient& client, RestoreStep& step) {
+  ApiJson request = step.body;
+  request["dry_run"] = true;
+  CO_TRY(const ApiJson response, co_await client.post(step.target, std::move(request)));
+  step.change = json_field::text(response, "change");
+  for (const ApiJson& volume : json_field::list(response, "added")) {
+    step.difference += fmt::format("  {}: {}\n", json_field::text(volume, "name"),
+                                   json_field::text(volume, "location"));
+  }
+  step.note =
+      fmt::format("{}", fmt::join(response.value("warnings", container::Words()), "\nnote: "));
+  co_return core::Result<void>();
+}
+
+/// Adds to the difference of a stack whether it will be stopped.
+void describe_stops(const ApiJson& response, RestoreStep& step) {
+  const container::Words missing = missing_volume_lines(response);
+  if (!missing.empty()) {
+    step.difference += "  the stack will be stopped, because volumes are missing:\n";
+  } else if (step.body.contains("stopped")) {
+    step.difference += "  the stack will be stopped, as it is in the backup\n";
+  }
+  for (const std::string& line : missing) step.difference += "    " + line + "\n";
+  for (const std::string& service : step.body.value("stopped_services", container::Words())) {
+    step.difference += fmt::format("  service {} will be stopped, as it is in the backup\n", service);
+  }
+}
+
 /// The text that the cluster has now; empty for a secret.
 std::string present_text(const ApiJson& response) {
   if (response.contains("compose")) return response["compose"].get<std::string>();
@@ -74,6 +102,10 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
   if (!present && present.error().code != Errc::not_found) {
     co_return tl::unexpected(present.error());
   }
+  if (present) {  // A restore neither stops nor starts a stack that the cluster has.
+    step.body.erase("stopped");
+    step.body.erase("stopped_services");
+  }
   ApiJson request = step.body;
   request["dry_run"] = true;
   if (request.contains("compose")) request["resolve_images"] = false;
@@ -81,10 +113,13 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
          co_await client.change(HttpMethod::put, step.target, std::move(request)));
   step.change = response.value("change", "changed");
   if (step.change == "none") co_return co_await compare_joined_networks(client, step);
-  if (step.change != "changed" || step.text.empty()) co_return core::Result<void>();
-  step.difference = diff(step.what, present_text(present.value_or(ApiJson())), step.text);
-  if (step.difference.empty())
-    step.difference = "  the stack's variables, files or network modes differ\n";
+  if (step.change == "changed" && !step.text.empty()) {
+    step.difference = diff(step.what, present_text(present.value_or(ApiJson())), step.text);
+    if (step.difference.empty()) {
+      step.difference = "  the stack's variables, files or network modes differ\n";
+    }
+  }
+  describe_stops(response, step);
   co_return core::Result<void>();
 }
 
@@ -116,6 +151,7 @@ ports::Task<core::Result<void>> ClusterRestorer::check_quorum() {
 ports::Task<core::Result<void>> ClusterRestorer::compare_step(RestoreStep& step) {
   if (step.kind == RestoreStep::Kind::settings) return compare_settings(client_, step);
   if (step.kind == RestoreStep::Kind::network) return compare_network(client_, step);
+  if (step.kind == RestoreStep::Kind::volumes) return compare_volumes(client_, step);
   return compare_content(client_, diff_, step);
 }
 
@@ -131,6 +167,7 @@ ports::Task<core::Result<void>> ClusterRestorer::compare(std::vector<RestoreStep
 
 ports::Task<core::Result<ApiJson>> ClusterRestorer::send_step(const RestoreStep& step) {
   if (step.is_network_off) co_return co_await create_while_enabled(client_, step);
+  if (step.kind == RestoreStep::Kind::volumes) co_return co_await client_.post(step.target, step.body);
   const bool makes_file = step.change == "new" && step.kind == RestoreStep::Kind::file;
   ApiJson body = step.body;
   auto done =
@@ -149,7 +186,10 @@ ports::Task<core::Result<void>> ClusterRestorer::apply(const std::vector<Restore
     if (step.change == "none") continue;
     const auto done = co_await send_step(step);
     if (!done) co_return core::fail(done.error(), step.what + ": " + done.error().context);
-    notice_(step.what + " is restored");
+    const container::Words missing = missing_volume_lines(*done);
+    notice_(step.what + (missing.empty() ? " is restored"
+                                         : " is restored but stopped, because volumes are missing:"));
+    for (const std::string& line : missing) notice_("  " + line);
     if (step.kind != RestoreStep::Kind::stack) continue;
     for (const std::string& warning : done->value("warnings", container::Words())) {
       notice_("  " + warning);

@@ -7,7 +7,9 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/percent.h"
+#include "base/drivers/admin/admin_client.h"
 #include "containers/model/backup/network_backup.h"
+#include "containers/model/backup/volume_backup.h"
 #include "containers/model/compose/compose.h"
 #include "containers/model/state/files.h"
 #include "containers/service/api/deploy_request.h"
@@ -34,6 +36,10 @@ ApiJson stack_body(const StackBackup& stack) {
   body["cluster_network"] = stack.network.has_value();  // As it was, whatever the settings are.
   if (stack.network) body["ingress_ports"] = stack.network->ingress_ports;
   if (!stack.inputs->replicas.empty()) body["replicas"] = stack.inputs->replicas;
+  body["stop_if_volumes_missing"] = true;
+  if (stack.state.is_stopped) body["stopped"] = true;
+  if (!stack.state.stopped_services.empty()) body["stopped_services"] = stack.state.stopped_services;
+  body["follows_sources"] = stack.state.follows_sources;
   return body;
 }
 
@@ -71,6 +77,13 @@ RestoreStep network_step(const std::string& name, const container::NetworkBackup
           .what = "network " + name,
           .target = "/v1/networks/" + core::percent_encode(name),
           .body = {{"internal", network.is_internal}}};
+}
+
+RestoreStep volumes_step(const container::VolumeTable& volumes) {
+  return {.kind = RestoreStep::Kind::volumes,
+          .what = "the record of volumes",
+          .target = "/v1/volumes",
+          .body = volumes_object(volumes)};
 }
 
 /// Orders stacks so that each one finds the cluster networks that it joins.
@@ -217,12 +230,33 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
       if (is_wanted(file)) steps.push_back(file_step(file, text));
     }
   }
+  const container::VolumeTable volumes =
+      stacks.empty() ? backup.volumes : volumes_of_stacks(backup.volumes, stacks);
+  if (!volumes.rows.empty()) steps.push_back(volumes_step(volumes));
   StackOrder order(backup, stacks, steps);
   for (const auto& [name, network] : backup.networks) {
     if (stacks.empty() && network.is_standalone) order.add_network(name);
   }
   order.add_stacks();
   return steps;
+}
+
+container::Words missing_volume_lines(const ApiJson& response) {
+  container::Words lines;
+  std::string flags;
+  for (const ApiJson& volume : json_field::list(response, "volumes")) {
+    if (json_field::text(volume, "action") != "missing") continue;
+    lines.push_back(json_field::text(volume, "name") + ": " + json_field::text(volume, "text"));
+    flags += " --new-volume " + json_field::text(volume, "name");
+  }
+  if (lines.empty()) return lines;
+  lines.push_back(fmt::format(
+      "To restore the data, run `clouduler volume import NAME FILE` for each volume, and then "
+      "`clouduler stack start {}`",
+      json_field::text(response, "name")));
+  lines.push_back(fmt::format("To start with empty volumes instead, run `clouduler stack start {}{}`",
+                              json_field::text(response, "name"), flags));
+  return lines;
 }
 
 std::string describe(const std::vector<RestoreStep>& steps) {

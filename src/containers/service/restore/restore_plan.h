@@ -12,7 +12,7 @@ namespace drivers {
 
 /// One item of a backup, as the API request that restores it.
 struct RestoreStep {
-  enum class Kind { settings, network, file, stack };
+  enum class Kind { settings, network, file, stack, volumes };
 
   Kind kind = Kind::settings;
   std::string what;  // `stack shop`
@@ -28,10 +28,14 @@ struct RestoreStep {
 };
 
 /// The steps for a decrypted backup, each after its dependencies. If `stacks` is not empty, only
-/// those are included, with the configs, secrets and networks that they use. not_found: the backup
+/// those are included, with the configs, secrets, networks and volumes that they use. not_found: the backup
 /// has no such stack.
 core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& backup,
                                                      const std::set<std::string>& stacks);
+
+/// If the response to a deploy shows that missing volumes kept the stack from starting: the lines
+/// that name them and the remedies. Otherwise empty.
+container::Words missing_volume_lines(const nlohmann::ordered_json& response);
 
 /// The result of the comparison, as text and as JSON.
 std::string describe(const std::vector<RestoreStep>& steps);

@@ -106,7 +106,7 @@ def test_writable_binds_are_seeded_once_and_read_only_ones_follow_the_source(clu
         file.write_text("two\n")
     node = deploy(cluster, tmp_path, stack, text)
     assert inside(node, stack, "cat /site/sub/index /state.json; ls -A /data") == ["two", "mine"]
-    assert [volume["in_use"] for volume in volumes(cluster, stack)] == ([] if drive else [True, True])
+    assert [volume["in_use"] for volume in volumes(cluster, stack)] == [True, True]
     cluster.remove(stack)
 
 

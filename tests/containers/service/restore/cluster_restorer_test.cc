@@ -78,5 +78,45 @@ TEST_F(ClusterRestorerTest, TheDifferenceOfASecretIsNotShown) {
   EXPECT_FALSE(changes_anything(compared()));
 }
 
+TEST_F(ClusterRestorerTest, ANewStackGetsItsStoppedServicesAndADeployedOneKeepsItsOwn) {
+  backup.stacks["web"].state.stopped_services = {"a"};
+  const std::vector<RestoreStep> steps = compared();
+  EXPECT_THAT(describe(steps), testing::HasSubstr("service a will be stopped"));
+  ASSERT_TRUE(channel->run(restorer.apply(steps)));
+  EXPECT_THAT(service.view()->stacks.at("web").stopped, testing::ElementsAre("a"));
+  EXPECT_FALSE(service.view()->stacks.at("web").follows_sources);
+
+  service.world.apply(container::SetStopped{.stack = "web", .is_stopped = false});
+  backup.stacks["web"].state.is_stopped = true;
+  backup.stacks["web"].source += "# changed\n";
+  ASSERT_TRUE(channel->run(restorer.apply(compared())));
+  EXPECT_FALSE(service.view()->stacks.at("web").is_stopped);
+  EXPECT_TRUE(service.view()->stacks.at("web").stopped.empty());
+}
+
+TEST_F(ClusterRestorerTest, VolumeRecordsAreAddedAsMissingUnlessTheClusterHasTheVolume) {
+  using container::VolumePhase;
+  for (const char* name : {"old_db", "old_files"}) {
+    backup.volumes.rows[{name, "a"}] = {.phase = VolumePhase::missing, .storage = {"", name}};
+  }
+  container::VolumeChanges own;
+  own.put[{"old_db", "b"}] = {.phase = VolumePhase::present, .storage = {"", "old_db"}};
+  service.world.apply(container::ChangeVolumes{own});
+
+  const std::vector<RestoreStep> steps = compared();
+  EXPECT_THAT(describe(steps),
+              testing::EndsWith("new: the record of volumes\n  old_files: node a\nnew: stack web\n"
+                                "note: volume old_db keeps its current location, node b, instead "
+                                "of the backup's, node a\n"));
+  EXPECT_EQ(service.view()->volumes.rows.size(), 1u);
+  ASSERT_TRUE(channel->run(restorer.apply(steps)));
+  EXPECT_EQ(service.view()->volumes.rows.size(), 2u);
+  EXPECT_EQ(service.view()->volumes.rows.at({"old_files", "a"}).phase, VolumePhase::missing);
+  EXPECT_FALSE(changes_anything(compared()));
+  const auto metrics = call(core::HttpMethod::get, "/metrics");
+  EXPECT_THAT(std::string(metrics.body.at(0).view()),
+              testing::HasSubstr("clouduler_container_volumes{phase=\"missing\"} 1\n"));
+}
+
 }  // namespace
 }  // namespace drivers

@@ -37,7 +37,9 @@ class StorageModulesTest : public ContainerNodeWorld {
     ASSERT_NO_FATAL_FAILURE(start_all());
     for (std::uint32_t i = 1; i <= 3; ++i) {
       volumes_.push_back(std::make_unique<drivers::VolumesModule>(
-          host(i).daemon()->module_context(), stores_.at(i), [this] { removals_ += 1; }));
+          host(i).daemon()->module_context(),
+          drivers::VolumePorts{&stores_.at(i), &host(i).volumes(), nullptr},
+          [this] { removals_ += 1; }));
     }
     runs_ = std::make_unique<drivers::RunModule>(host(1).daemon()->module_context());
     world_.run_for(std::chrono::seconds(3));
@@ -125,7 +127,7 @@ TEST_F(StorageModulesTest, ANodeThatIsDownIsReportedAndMakesEveryNameAmbiguous) 
   ASSERT_TRUE(wait([this] { return !view()->nodes.at(NodeId{3}).is_reachable; }));
   const std::string listed = call(HttpMethod::get, "/v1/volumes");
   EXPECT_THAT(listed, HasSubstr("old_db"));
-  EXPECT_THAT(listed, HasSubstr("cannot list the volumes of node n3"));
+  EXPECT_THAT(listed, HasSubstr("cannot check the volumes of node n3"));
   EXPECT_THAT(remove("old_db"), HasSubstr("select a node with --node"));
   EXPECT_THAT(remove("old_db?node=n2"), StartsWith("200"));
 }

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "containers/model/compose/limits.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/service/api/asked.h"
 
 namespace drivers {
 namespace {
@@ -107,6 +109,28 @@ core::Result<void> set_requested_replicas(const ApiJson& asked, container::Stack
     service->second.replicas = replicas;
     inputs.replicas[name] = replicas;
   }
+  return {};
+}
+
+core::Result<void> set_restored_state(const container::State& state, const ApiJson& asked,
+                                      container::DeployStack& command) {
+  TRY(const bool follows_sources, flag_in(asked, "follows_sources", true));
+  command.ignores_sources =
+      !follows_sources && state.cluster.supports(container::feature::kVolumeRows);
+  if (!asked.contains("stopped_services")) return {};
+  if (!is_text_list(asked.at("stopped_services"))) {
+    return core::fail(core::Errc::invalid, "'stopped_services' must be a list of service names");
+  }
+  TRY_VOID(state.cluster.require(container::feature::kVolumeRows.named("a stopped service")));
+  const auto names = asked.at("stopped_services").get<std::set<std::string>>();
+  for (const std::string& name : names) {
+    if (command.spec.services.contains(name)) continue;
+    return core::fail(core::Errc::invalid,
+                      fmt::format("'stopped_services' lists '{}', which is not a service of the "
+                                  "compose file",
+                                  name));
+  }
+  command.stopped_services.assign(names.begin(), names.end());
   return {};
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/core/result.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/state/command.h"
 #include "containers/model/state/state.h"
 #include "containers/service/api/json/view_json.h"
 
@@ -25,6 +26,11 @@ core::Result<void> set_image_ids(const ApiJson& asked,
 /// Applies the request's `replicas` to the spec and records them in `inputs`.
 core::Result<void> set_requested_replicas(const ApiJson& asked, container::StackSpec& spec,
                                           container::StackInputs& inputs);
+
+/// Applies the request's `stopped_services` and `follows_sources`, with which `clouduler restore`
+/// gives a new stack the state that it had in a backup.
+core::Result<void> set_restored_state(const container::State& state, const ApiJson& asked,
+                                      container::DeployStack& command);
 
 /// Warns about start-first updates that a port in host mode overrules. The parser cannot, because
 /// choose_network() decides the mode.

@@ -9,6 +9,7 @@
 #include "containers/model/network/network_settings.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/timing_warnings.h"
+#include "containers/model/volumes/volume_table.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/network/network_json.h"
 
@@ -94,6 +95,19 @@ void add_update_samples(const container::State& state, std::vector<Sample>& samp
       [](const container::UpdateRow& update) { return is_rollback(update.phase); });
 }
 
+void add_volume_samples(const container::State& state, std::vector<Sample>& samples) {
+  using container::VolumePhase;
+  if (!state.cluster.supports(container::feature::kVolumeRows)) return;
+  std::map<VolumePhase, std::size_t> counts;
+  for (const auto& [key, row] : state.volumes.rows) counts[row.phase] += 1;
+  for (const VolumePhase phase :
+       {VolumePhase::expected, VolumePhase::present, VolumePhase::missing, VolumePhase::staged,
+        VolumePhase::retiring, VolumePhase::retired, VolumePhase::deleting}) {
+    samples.push_back(gauge("volumes", "Number of recorded volume copies by phase", counts[phase]));
+    samples.back().labels = {{"phase", name_of(phase)}};
+  }
+}
+
 }  // namespace
 
 std::vector<Sample> container_samples(const ApiMoment& moment) {
@@ -140,6 +154,7 @@ std::vector<Sample> container_samples(const ApiMoment& moment) {
   }
   add_network_samples(state, samples);
   add_update_samples(state, samples);
+  add_volume_samples(state, samples);
   return samples;
 }
 

@@ -2,55 +2,170 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
+#include <utility>
 
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volume_jobs/job_rules.h"
+#include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_removal.h"
 
 namespace drivers {
 
 using container::InstanceVolume;
+using container::VolumeEntry;
+using container::VolumeKey;
+using container::VolumeRow;
 
 namespace {
+
+using NodeAndName = std::pair<std::string, std::string>;
+
+struct InstanceVolumeUse {
+  InstanceVolume volume;
+  bool is_in_use = false;
+};
 
 bool can_move(const container::ServiceSpec& service) {
   return !service.is_global && !is_tied(service);
 }
 
+/// The nodes report these volumes. Where one has a row, the row decides whether it is in use.
+std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::State& state) {
+  std::map<NodeAndName, InstanceVolumeUse> uses;
+  for (const auto& [id, node] : state.nodes) {
+    for (const InstanceVolume& volume : node.facts.volumes) {
+      uses[{node.name, volume.name}] = {volume, is_in_use(state, id, volume)};
+    }
+  }
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (row.target.empty() || !row.storage.drive.empty() || row.is_retired()) continue;
+    const std::vector<container::InstanceKey> users = current_users(state, key);
+    const auto reported = uses.find({key.node, key.name});
+    if (reported != uses.end()) reported->second.is_in_use = !users.empty();
+    if (users.empty() || row.phase != container::VolumePhase::present) continue;
+    uses[{key.node, key.name}] = {
+        {.name = key.name, .instance = users.front(), .target = row.target}, true};
+  }
+  return uses;
+}
+
+const VolumeEntry* find_docker_volume(const NodeVolumes& found, const VolumeKey& key,
+                                      const VolumeRow& row) {
+  const auto node = found.find(key.node);
+  if (node == found.end() || !row.storage.drive.empty()) return nullptr;
+  const auto entry = std::ranges::lower_bound(node->second, row.storage.path, {}, &VolumeEntry::name);
+  return entry != node->second.end() && entry->name == row.storage.path ? &*entry : nullptr;
+}
+
+ApiJson volume_entry_json(const std::string& node, const VolumeEntry& volume) {
+  return {{"name", volume.name},          {"node", node},
+          {"stack", volume.stack},        {"kind", name_of(volume.kind)},
+          {"in_use", volume.is_in_use()}, {"used_by", volume.used_by}};
+}
+
+ApiJson running_job_json(const container::State& state, const VolumeKey& key, core::Index id) {
+  const auto job = state.volume_jobs.find(id);
+  if (job == state.volume_jobs.end()) return nullptr;
+  ApiJson json{{"id", core::raw(id)}, {"kind", name_of(job->second.kind)}, {"to", nullptr}};
+  for (const container::VolumeTransfer& transfer : job->second.transfers) {
+    if (transfer.volume != key || job->second.kind != container::VolumeJob::Kind::move) continue;
+    json["to"] = location_text({key.name, transfer.to_node}, transfer.to);
+  }
+  return json;
+}
+
+ApiJson volume_row_json(const container::State& state, const VolumeKey& key, const VolumeRow& row,
+                        bool is_mounted) {
+  const bool is_of_instance = !row.target.empty();
+  ApiJson json = volume_entry_json(
+      key.node, {.name = key.name,
+                 .stack = row.stack,
+                 .kind = is_of_instance ? VolumeEntry::Kind::instance : VolumeEntry::Kind::named,
+                 .used_by = volume_user_names(state, key),
+                 .is_mounted = is_mounted || !row.writers.empty()});
+  if (row.kind == container::VolumeKind::drive_path) json["kind"] = name_of(row.kind);
+  std::set<std::string> writers;
+  for (const container::Run& run : row.writers) writers.insert(text_of(run.instance));
+  json["type"] = name_of(row.kind);
+  json["phase"] = name_of(row.phase);
+  json["writers"] = writers;
+  json["location"] = location_text(key, row.storage);
+  json["drive"] = row.storage.drive.empty() ? ApiJson() : ApiJson(row.storage.drive);
+  json["path"] = row.storage.path;
+  json["target"] = is_of_instance ? ApiJson(row.target) : ApiJson();
+  json["job"] = running_job_json(state, key, row.job);
+  return json;
+}
+
 }  // namespace
+
+ApiJson volume_list_json(const container::State& state, const std::string& node,
+                         const NodeVolumes& found) {
+  std::map<NodeAndName, ApiJson> listed;
+  std::set<const VolumeEntry*> recorded;
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (!node.empty() && key.node != node) continue;
+    const VolumeEntry* entry = find_docker_volume(found, key, row);
+    recorded.insert(entry);
+    listed[{key.node, key.name}] =
+        volume_row_json(state, key, row, entry != nullptr && entry->is_mounted);
+  }
+  for (const auto& [name, entries] : found) {
+    for (const VolumeEntry& entry : entries) {
+      if (recorded.contains(&entry)) continue;
+      listed.try_emplace({name, entry.name}, volume_entry_json(name, entry));
+    }
+  }
+  ApiJson list = ApiJson::array();
+  for (auto& [place, volume] : listed) list.push_back(std::move(volume));
+  return list;
+}
+
+container::Words lost_volume_warnings(const container::State& state, const NodeVolumes& found) {
+  container::Words warnings;
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (row.phase != container::VolumePhase::present || !row.storage.drive.empty()) continue;
+    if (!found.contains(key.node) || find_docker_volume(found, key, row) != nullptr) continue;
+    warnings.push_back(fmt::format(
+        "volume {} is recorded on node {}, but Docker there does not have it; restore its data "
+        "with `clouduler volume import`, or drop the record with `clouduler volume rm`",
+        key.name, key.node));
+  }
+  return warnings;
+}
 
 ApiJson volumes_json(const container::State& state, const std::string& stack) {
   ApiJson list = ApiJson::array();
-  for (const auto& [id, node] : state.nodes) {
-    for (const InstanceVolume& volume : node.facts.volumes) {
-      if (!stack.empty() && volume.instance.stack != stack) continue;
-      list.push_back(ApiJson{{"name", volume.name},
-                             {"node", node.name},
-                             {"instance", text_of(volume.instance)},
-                             {"path", volume.target},
-                             {"state", is_in_use(state, id, volume) ? "in-use" : "left-behind"}});
-    }
+  for (const auto& [place, use] : all_instance_volumes(state)) {
+    if (!stack.empty() && use.volume.instance.stack != stack) continue;
+    list.push_back(ApiJson{{"name", use.volume.name},
+                           {"node", place.first},
+                           {"instance", text_of(use.volume.instance)},
+                           {"path", use.volume.target},
+                           {"state", use.is_in_use ? "in-use" : "left-behind"}});
   }
   return list;
 }
 
 ApiJson volume_warnings_json(const container::State& state, const std::string& stack) {
   std::set<std::string> warnings;
-  for (const auto& [id, node] : state.nodes) {
-    for (const InstanceVolume& volume : node.facts.volumes) {
-      if (volume.instance.stack != stack) continue;
-      if (!is_in_use(state, id, volume)) {
-        warnings.insert(fmt::format(
-            "warning: node {0} keeps earlier data of {1} ({2}) in the volume {3}. If you no longer "
-            "need it, run `clouduler volume rm {3} --node {0}`",
-            node.name, text_of(volume.instance), volume.target, volume.name));
-      } else if (can_move(*find_spec(state, volume.instance))) {
-        warnings.insert(fmt::format(
-            "warning: the image of service {0} stores data in {1}, and the compose file mounts "
-            "nothing there. After a failover or a move the service starts with an empty {1}. To "
-            "have its data follow it, mount a replicated drive: drive:NAME/{2}/{0}:{1}",
-            volume.instance.service, volume.target, stack));
-      }
+  for (const auto& [place, use] : all_instance_volumes(state)) {
+    const InstanceVolume& volume = use.volume;
+    if (volume.instance.stack != stack) continue;
+    if (!use.is_in_use) {
+      warnings.insert(fmt::format(
+          "warning: node {0} keeps earlier data of {1} ({2}) in the volume {3}. If you no longer "
+          "need it, run `clouduler volume rm {3} --node {0}`",
+          place.first, text_of(volume.instance), volume.target, volume.name));
+    } else if (can_move(*find_spec(state, volume.instance))) {
+      warnings.insert(fmt::format(
+          "warning: the image of service {0} stores data in {1}, and the compose file mounts "
+          "nothing there. After a failover or a move the service starts with an empty {1}. To "
+          "have its data follow it, mount a replicated drive: drive:NAME/{2}/{0}:{1}",
+          volume.instance.service, volume.target, stack));
     }
   }
   return ApiJson(warnings);

@@ -1,12 +1,26 @@
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
+#include "containers/model/volumes/volume_inventory.h"
 #include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
-/// The instance volumes that the nodes report, as a list: those of `stack`, or of all stacks,
+/// The Docker volumes of each node that responded, by the node's name.
+using NodeVolumes = std::map<std::string, std::vector<container::VolumeEntry>>;
+
+/// The `volumes` of `GET /v1/volumes`, sorted by node and name: every row, and the Docker volumes
+/// that have no row. `node` selects one node unless it is empty.
+ApiJson volume_list_json(const container::State& state, const std::string& node,
+                         const NodeVolumes& found);
+
+/// A warning for each `present` row whose node has responded without its Docker volume.
+container::Words lost_volume_warnings(const container::State& state, const NodeVolumes& found);
+
+/// The anonymous and image volumes on nodes, as a list: those of `stack`, or of all stacks,
 /// removed ones included, if `stack` is empty.
 ApiJson volumes_json(const container::State& state, const std::string& stack);
 

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string>
+
+#include "containers/model/backup/backup.h"
+
+namespace container {
+
+// The volume rows and the stopped stacks in a backup. Earlier releases skip all of these files.
+
+/// Bounds the one command that restores the rows. Larger backups are restored with --stack.
+inline constexpr std::size_t kMaxRestoredVolumes = 10'000;
+
+/// The rows that have or had data, without the fields that change when containers restart.
+VolumeTable saved_volumes(const VolumeTable& table);
+
+/// The content of volumes.json. `POST /v1/volumes` accepts the same object.
+nlohmann::ordered_json volumes_object(const VolumeTable& saved);
+
+/// The reverse. corrupt: names `place` and the value.
+core::Result<VolumeTable> read_volumes_object(const nlohmann::ordered_json& object,
+                                              const std::string& place);
+
+/// Adds volumes.json and each stack's state.json, where there is something to record.
+void write_volume_files(const Backup& backup, core::FileTree& files);
+
+/// Reads those files. `backup` has the stacks. corrupt: names the file and the value.
+core::Result<void> read_volume_files(const core::FileTree& files, Backup& backup);
+
+/// The volumes that these stacks created or use, with all their copies and aliases.
+VolumeTable volumes_of_stacks(const VolumeTable& saved, const std::set<std::string>& stacks);
+
+/// The edit that adds the saved volumes which the cluster does not know, by name or by storage. It
+/// changes no existing row or alias, because the cluster's record is the newer one.
+VolumeChanges plan_volume_restore(const State& state, const VolumeTable& saved);
+
+}  // namespace container

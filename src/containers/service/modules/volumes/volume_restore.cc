@@ -1,0 +1,71 @@
+#include "containers/service/modules/volumes/volume_restore.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "containers/model/backup/volume_backup.h"
+#include "containers/model/volumes/volume_table.h"
+#include "containers/service/api/asked.h"
+
+namespace drivers {
+namespace {
+
+constexpr int kMaxRestoreAttempts = 5;  // A node that reports one of the volumes makes one fail.
+
+ApiJson restore_plan_json(const container::State& state, const container::VolumeTable& saved,
+                          const container::VolumeChanges& changes) {
+  ApiJson added = ApiJson::array();
+  ApiJson warnings = ApiJson::array();
+  for (const auto& [key, row] : saved.rows) {
+    const std::string location = location_text(key, row.storage);
+    if (changes.put.contains(key)) {
+      added.push_back(ApiJson{{"name", key.name}, {"location", location}});
+    }
+    const auto copies = copies_of(state.volumes, key.name);
+    if (copies.empty()) continue;
+    const auto same = state.volumes.rows.find(key);
+    if (same != state.volumes.rows.end() && same->second.storage == row.storage) continue;
+    warnings.push_back(fmt::format(
+        "volume {} keeps its current location, {}, instead of the backup's, {}", key.name,
+        location_text(copies.front().first, copies.front().second.storage), location));
+  }
+  return {{"change", changes.empty() ? "none" : "new"},
+          {"added", std::move(added)},
+          {"warnings", std::move(warnings)}};
+}
+
+ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bool is_dry) {
+  for (int attempt = 1;; ++attempt) {
+    const container::StatePtr view = call.service.view();
+    CO_TRY_VOID(
+        view->cluster.require(container::feature::kVolumeRows.named("restoring volume records")));
+    const container::ChangeVolumes command{plan_volume_restore(*view, saved),
+                                           call.timers.wall_now()};
+    ApiJson response = restore_plan_json(*view, saved, command.changes);
+    if (is_dry || command.changes.empty()) co_return response;
+    CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
+    if (outcome.holds()) co_return response;
+    if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxRestoreAttempts) {
+      co_return tl::unexpected(refusal(outcome.verdict, "the volumes"));
+    }
+  }
+}
+
+}  // namespace
+
+core::Result<ApiTask> restore_volume_rows(ApiCall& call) {
+  TRY(const bool is_dry, call.parse_change());
+  TRY_VOID(check_names(call.body, {"volumes", "aliases"}));
+  auto saved = container::read_volumes_object(call.body, "the request");
+  if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
+  if (saved->rows.size() > container::kMaxRestoredVolumes) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("the request has {} volumes, and the limit is {}; restore the "
+                                  "stacks in parts with --stack",
+                                  saved->rows.size(), container::kMaxRestoredVolumes));
+  }
+  return propose_saved_rows(call, std::move(*saved), is_dry);
+}
+
+}  // namespace drivers
