@@ -15,12 +15,14 @@ import { Frame } from "./parts/frame.tsx"
 import { NewStackPage } from "./stacks/new_stack_page.tsx"
 import { StackPage } from "./stacks/stack_page.tsx"
 import { StacksPage } from "./stacks/stacks_page.tsx"
+import { VolumesPage } from "./volumes/volumes_page.tsx"
 
 const PLACES = [
   { path: "failover", title: "Failover" },
   { path: "nodes", title: "Nodes" },
   { path: "stacks", title: "Stacks" },
   { path: "instances", title: "Instances" },
+  { path: "volumes", title: "Volumes" },
   { path: "network", title: "Network" },
   { path: "files", title: "Configs and secrets" },
   { path: "events", title: "Events" },
@@ -33,6 +35,7 @@ function pageOf(ready: Ready, place: string, name: string | undefined) {
     case "stacks": return name === undefined ? <StacksPage /> : <StackPage key={name} name={name} />
     case "new-stack": return <NewStackPage />
     case "instances": return name === undefined ? <InstancesPage /> : <InstancePage key={name} id={name} />
+    case "volumes": return <VolumesPage />
     case "network": return <NetworkPage />
     case "files": return name === undefined ? <FilesPage /> : <ConfigPage key={name} name={name} />
     case "events": return <EventsPage />

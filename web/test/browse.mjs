@@ -57,3 +57,26 @@ export async function open(page, title) {
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: title, exact: true }).click()
   await page.getByRole("heading", { level: 1, name: title }).waitFor()
 }
+
+export const button = (scope, name) => scope.getByRole("button", { name, exact: true })
+export const link = (scope, name) => scope.getByRole("link", { name, exact: true })
+export const agree = (page, name) => button(page.getByRole("dialog"), name).click()
+
+export function rows(page, caption, ...texts) {
+  const all = page.getByRole("table", { name: caption }).locator("tbody tr")
+  return texts.reduce((found, hasText) => found.filter({ hasText }), all)
+}
+
+/** Checks the page. If SCREENSHOTS names a directory, it receives pictures of the page. */
+export async function inspect(page, name) {
+  await check(page, name)
+  if (!process.env.SCREENSHOTS) return
+  const save = variant => page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}${variant}.png`, fullPage: true })
+  const size = page.viewportSize()
+  await save("")
+  await page.emulateMedia({ colorScheme: "dark" })
+  await page.setViewportSize({ width: 380, height: 800 })
+  await save("-narrow")
+  await page.emulateMedia({ colorScheme: "light" })
+  await page.setViewportSize(size)
+}

@@ -3,34 +3,13 @@
 // receives a picture of each view.
 import assert from "node:assert/strict"
 import { createInterface } from "node:readline"
-import { browse, check, open, until } from "./browse.mjs"
+import { agree, browse, button, inspect, link, open, rows, until } from "./browse.mjs"
 
 const [url, task] = process.argv.slice(2)
 const MARKUP = "<img src=x onerror=document.title=1>"
 const CLEANED = `${MARKUP} red \\u202eevil\\x08 end`
 
-const button = (scope, name) => scope.getByRole("button", { name, exact: true })
-const link = (scope, name) => scope.getByRole("link", { name, exact: true })
-const agree = (page, name) => button(page.getByRole("dialog"), name).click()
 const tab = (page, name) => link(page.getByRole("navigation", { name: "Stack" }), name).click()
-
-function rows(page, caption, ...texts) {
-  const all = page.getByRole("table", { name: caption }).locator("tbody tr")
-  return texts.reduce((found, hasText) => found.filter({ hasText }), all)
-}
-
-async function inspect(page, name) {
-  await check(page, name)
-  if (!process.env.SCREENSHOTS) return
-  const save = variant => page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}${variant}.png`, fullPage: true })
-  const size = page.viewportSize()
-  await save("")
-  await page.emulateMedia({ colorScheme: "dark" })
-  await page.setViewportSize({ width: 380, height: 800 })
-  await save("-narrow")
-  await page.emulateMedia({ colorScheme: "light" })
-  await page.setViewportSize(size)
-}
 
 async function assertOnlyText(page) {
   assert.equal(await page.locator("img").count(), 0)

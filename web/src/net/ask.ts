@@ -14,6 +14,10 @@ export class AskError extends Error {
   }
 }
 
+export function isConflict(error: unknown): boolean {
+  return error instanceof AskError && error.status === 409
+}
+
 const READ_PATIENCE_MS = 10_000
 const CHANGE_PATIENCE_MS = 60_000
 

@@ -71,6 +71,7 @@ export interface StackRow {
   service_count: number
   instance_count: number
   up: number
+  stopped?: boolean // Earlier releases cannot stop a stack.
 }
 
 export interface Port {
@@ -81,7 +82,7 @@ export interface Port {
 }
 
 export interface Stack extends StackRow, Instances {
-  services: { name: string, image: string, replicas: number | "global", ports: Port[] }[]
+  services: { name: string, image: string, replicas: number | "global", ports: Port[], stopped?: boolean }[]
   updates: Update[]
   compose: string
   variables: string[]

@@ -1,15 +1,36 @@
 import { useEffect, useState } from "preact/hooks"
-import { AskError, change } from "../net/ask.ts"
+import { AskError, change, isConflict } from "../net/ask.ts"
+import type { VolumeOutcome } from "../net/volumes.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
+import type { Choices } from "../volumes/volume_choices.tsx"
+import { choiceFields, VolumeChoices, VolumeOutcomes } from "../volumes/volume_choices.tsx"
 import { Difference } from "./difference.tsx"
 import { Editor } from "./editor.tsx"
 import type { ComposeMessage, Diagnostic } from "./messages.ts"
 import { locateMessages, parseVariables } from "./messages.ts"
 
+interface Result {
+  warnings: string[]
+  diagnostics?: Diagnostic[]
+  volumes?: VolumeOutcome[]
+  change?: string // Only in a preview.
+  refusal?: string
+}
+
+function Effects({ result: { change: preview, refusal, volumes } }: { result: Result }) {
+  if (refusal !== undefined) return <Notice tone="bad" title="The deploy would be refused: ">{refusal}</Notice>
+  return <>
+    {preview !== undefined && <Notice tone="good" title="Preview: ">
+      {preview === "new" ? "the stack is new." : preview === "none" ? "the stack's definition is unchanged." : "the stack changes."}
+    </Notice>}
+    <VolumeOutcomes outcomes={volumes} />
+  </>
+}
+
 /** Deploys a compose file, and shows what the parser says at its lines. */
 export function DeployForm({ name, compose, variables, onDeployed }: {
-  name: string, compose: string, variables: string[], onDeployed: () => void
+  name: string, compose: string, variables: string[], onDeployed: (hasVolumeLines: boolean) => void
 }) {
   const [edited, setText] = useState<string>()
   const text = edited ?? compose // An unedited file follows deploys and rollbacks by other clients.
@@ -19,32 +40,41 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
   const [values, setValues] = useState("")
   const [messages, setMessages] = useState<ComposeMessage[]>([])
   const [isDone, setDone] = useState(false)
+  const [result, setResult] = useState<Result>()
+  const [choices, setChoices] = useState<Choices>() // Undefined until a refusal.
   const doing = useDoing()
   const edit = (next: string) => {
     setDone(false)
+    setResult(undefined)
     setText(next)
   }
+  const send = (isPreview: boolean) => doing.run(async () => {
+    setDone(false)
+    setMessages([])
+    setResult(undefined)
+    const given = parseVariables(values)
+    if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE or unset NAME.")
+    try {
+      const answer = await change<Result>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
+        { compose: text, variables: given, keep_inputs: true, ...choiceFields(choices ?? {}), ...(isPreview ? { dry_run: true } : {}) })
+      setMessages(locateMessages("warning", answer.warnings, answer.diagnostics))
+      setResult(answer)
+      if (answer.refusal !== undefined) setChoices(choices ?? {})
+      if (isPreview) return
+      setValues("")
+      setChoices(undefined) // A second deploy with --new-volume would replace the data again.
+      setDone(true)
+      onDeployed((answer.volumes ?? []).length > 0)
+    } catch (error) {
+      if (isConflict(error)) setChoices(choices ?? {})
+      if (!(error instanceof AskError) || error.status !== 400) throw error
+      const { diagnostics } = error.body as { diagnostics?: Diagnostic[] }
+      setMessages(locateMessages("error", error.message.split("\n"), diagnostics))
+    }
+  })
   const deploy = (event: Event) => {
     event.preventDefault()
-    void doing.run(async () => {
-      setDone(false)
-      setMessages([])
-      const given = parseVariables(values)
-      if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE or unset NAME.")
-      try {
-        const answer = await change<{ warnings: string[], diagnostics?: Diagnostic[] }>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
-          { compose: text, variables: given, keep_inputs: true })
-        setMessages(locateMessages("warning", answer.warnings, answer.diagnostics))
-      } catch (error) {
-        if (!(error instanceof AskError) || error.status !== 400) throw error
-        const { diagnostics } = error.body as { diagnostics?: Diagnostic[] }
-        setMessages(locateMessages("error", error.message.split("\n"), diagnostics))
-        return
-      }
-      setValues("")
-      setDone(true)
-      onDeployed()
-    })
+    void send(false)
   }
   return <form onSubmit={deploy}>
     <Editor label={`Compose file of ${name || "the new stack"}`} value={text} messages={messages} onInput={edit} />
@@ -58,8 +88,11 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
         spellcheck={false} onInput={event => setValues(event.currentTarget.value)} />
     </details>
     {doing.error && <Notice tone="bad">{doing.error}</Notice>}
+    {result && <Effects result={result} />}
+    {choices && <VolumeChoices id="deploy" choices={choices} onInput={setChoices} />}
     <div class="actions">
-      <button class="primary" disabled={doing.isBusy || name === ""}>{doing.isBusy ? "Deploying …" : "Deploy"}</button>
+      <button class="primary" disabled={doing.isBusy || name === ""}>{doing.isBusy ? "Working …" : "Deploy"}</button>
+      <button type="button" disabled={doing.isBusy || name === ""} onClick={() => void send(true)}>Preview</button>
       <span role="status" class="hint">{isDone ? "Deployed" : text === compose ? "" : "Not deployed"}</span>
     </div>
   </form>

@@ -10,6 +10,9 @@ const EXAMPLE = `services:
 
 export function NewStackPage() {
   const [name, setName] = useState("")
+  const [deployed, setDeployed] = useState<string>()
+  // The page stays if the deploy has reported on volumes, so that the report can be read.
+  const onDeployed = (hasVolumeLines: boolean) => hasVolumeLines ? setDeployed(name) : go("stacks", name)
   return <>
     <h1><a href={linkTo("stacks")}>Stacks</a> / new</h1>
     <div class="field">
@@ -18,6 +21,7 @@ export function NewStackPage() {
       <span class="hint">Use letters, digits, dashes and underscores. If the compose file refers to local files, deploy it
         with <code>clouduler stack deploy</code>, which uploads them.</span>
     </div>
-    <DeployForm name={name} compose={EXAMPLE} variables={[]} onDeployed={() => go("stacks", name)} />
+    <DeployForm name={name} compose={EXAMPLE} variables={[]} onDeployed={onDeployed} />
+    {deployed !== undefined && <p><a href={linkTo("stacks", deployed)}>Open stack {deployed}</a></p>}
   </>
 }

@@ -4,19 +4,23 @@ import { useLive } from "../net/live.ts"
 import type { Service } from "../net/network.ts"
 import { linkTo } from "../net/route.ts"
 import { HealthyBackends, PublishedPorts, VirtualIps } from "../network/service_parts.tsx"
+import { Badge } from "../parts/badge.tsx"
 import { Table } from "../parts/table.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
 import { RestartDialog, ScaleDialog } from "../releases/service_dialogs.tsx"
+import { StartDialog, StopDialog } from "./stop_dialogs.tsx"
 
-type Action = { kind: "restart", service: string } | { kind: "scale", service: string, replicas: number }
+type Action = { kind: "restart" | "stop" | "start", service: string } | { kind: "scale", service: string, replicas: number }
 
-function Buttons({ stack, service: { name, replicas }, onSelect }: {
+function Buttons({ stack, service: { name, replicas, stopped }, onSelect }: {
   stack: string, service: Stack["services"][number], onSelect: (action: Action) => void
 }) {
   return <span class="row-actions">
     <a href={linkTo("stacks", stack, "logs", name)} aria-label={`Logs of ${name}`}>Logs</a>
-    <button aria-label={`Restart ${name}`} onClick={() => onSelect({ kind: "restart", service: name })}>Restart …</button>
+    {!stopped && <button aria-label={`Restart ${name}`} onClick={() => onSelect({ kind: "restart", service: name })}>Restart …</button>}
+    {stopped ? <button aria-label={`Start ${name}`} onClick={() => onSelect({ kind: "start", service: name })}>Start …</button>
+      : <button aria-label={`Stop ${name}`} onClick={() => onSelect({ kind: "stop", service: name })}>Stop …</button>}
     {replicas !== "global" &&
       <button aria-label={`Scale ${name}`} onClick={() => onSelect({ kind: "scale", service: name, replicas })}>Scale …</button>}
   </span>
@@ -43,7 +47,7 @@ export function Services({ stack, onChanged }: { stack: Stack, onChanged: () => 
     <OutcomeNotice outcome={outcome} />
     <Table caption="Services" rows={rows} keyOf={service => service.name} empty="This stack has no services."
       columns={[
-        { title: "service", kind: "name", show: service => service.name },
+        { title: "service", kind: "name", show: service => <>{service.name}{service.stopped && <> <Badge tone="wait">stopped</Badge></>}</> },
         { title: "image", kind: "wide", show: service => <code>{service.image}</code> },
         { title: "replicas", kind: "number", show: service => service.replicas },
         { title: "healthy backends", kind: "number", show: ({ network }) => network && <HealthyBackends service={network} /> },
@@ -52,6 +56,8 @@ export function Services({ stack, onChanged }: { stack: Stack, onChanged: () => 
         { title: "", show: service => <Buttons stack={stack.name} service={service} onSelect={select} /> },
       ]} />
     {action?.kind === "restart" && <RestartDialog {...dialog} service={action.service} />}
+    {action?.kind === "stop" && <StopDialog {...dialog} service={action.service} />}
+    {action?.kind === "start" && <StartDialog {...dialog} service={action.service} />}
     {action?.kind === "scale" && <ScaleDialog {...dialog} service={action.service} replicas={action.replicas} />}
   </>
 }

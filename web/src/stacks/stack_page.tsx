@@ -7,12 +7,15 @@ import { useLive } from "../net/live.ts"
 import { go, linkTo, useRoute } from "../net/route.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
-import { Empty } from "../parts/notice.tsx"
+import { Empty, Notice } from "../parts/notice.tsx"
 import { History } from "../releases/history.tsx"
+import type { Outcome } from "../releases/outcome.tsx"
+import { OutcomeNotice } from "../releases/outcome.tsx"
 import { Updates } from "../releases/updates.tsx"
 import { StackUsage } from "../stats/usage.tsx"
 import { DeployForm } from "./deploy_form.tsx"
 import { Services } from "./services.tsx"
+import { StartDialog, StopDialog } from "./stop_dialogs.tsx"
 
 function RemoveDialog({ name, onClose }: { name: string, onClose: () => void }) {
   const doing = useDoing()
@@ -44,15 +47,30 @@ function Overview({ stack, onChanged }: { stack: Stack, onChanged: () => void })
 }
 
 export function StackPage({ name }: { name: string }) {
-  const [isRemoving, setRemoving] = useState(false)
+  const [action, setAction] = useState<"remove" | "stop" | "start">()
+  const [outcome, setOutcome] = useState<Outcome>()
   const { data: stack, error, refresh } = useLive<Stack>(`/v1/stacks/${encodeURIComponent(name)}`)
   const [, , wanted, service] = useRoute()
   const tab = TABS.find(one => one.path === wanted)?.path ?? ""
+  const onClose = () => setAction(undefined)
+  const onDone = (result: Outcome) => {
+    onClose()
+    setOutcome(result)
+    refresh()
+  }
+  const select = (next: typeof action) => {
+    setOutcome(undefined)
+    setAction(next)
+  }
   return <>
     <header class="bar">
       <h1><a href={linkTo("stacks")}>Stacks</a> / {name}</h1>
-      <button disabled={!stack} onClick={() => setRemoving(true)}>Remove …</button>
+      {stack?.stopped ? <button class="primary" onClick={() => select("start")}>Start …</button>
+        : <button disabled={!stack} onClick={() => select("stop")}>Stop …</button>}
+      <button disabled={!stack} onClick={() => select("remove")}>Remove …</button>
     </header>
+    {stack?.stopped && <Notice tone="wait" title="This stack is stopped. ">Its volumes and replica counts are kept.</Notice>}
+    <OutcomeNotice outcome={outcome} />
     <nav class="tabs" aria-label="Stack">
       {TABS.map(({ path, title }) =>
         <a key={path} href={linkTo("stacks", name, path)} aria-current={path === tab ? "page" : undefined}>{title}</a>)}
@@ -62,6 +80,8 @@ export function StackPage({ name }: { name: string }) {
     {tab === "logs" && <StackLogs key={service} stack={name} services={stack?.services ?? []} service={service} />}
     {stack && tab === "resources" && <StackUsage stack={name} />}
     {stack && tab === "history" && <><History stack={name} /><Updates stack={stack} /></>}
-    {isRemoving && <RemoveDialog name={name} onClose={() => setRemoving(false)} />}
+    {action === "remove" && <RemoveDialog name={name} onClose={onClose} />}
+    {action === "stop" && <StopDialog stack={name} onDone={onDone} onClose={onClose} />}
+    {action === "start" && <StartDialog stack={name} onDone={onDone} onClose={onClose} />}
   </>
 }

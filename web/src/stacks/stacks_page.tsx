@@ -16,7 +16,8 @@ export function StacksPage() {
     {data ? <Table caption="Stacks" rows={data.stacks} keyOf={stack => stack.name} empty="No stacks are deployed yet."
       columns={[
         { title: "stack", kind: "name", show: stack => <a href={linkTo("stacks", stack.name)}>{stack.name}</a> },
-        { title: "instances up", show: stack => <Badge tone={stack.up < stack.instance_count ? "wait" : "good"}>{stack.up} of {stack.instance_count}</Badge> },
+        { title: "instances up", show: stack => stack.stopped ? <Badge tone="plain">stopped</Badge>
+          : <Badge tone={stack.up < stack.instance_count ? "wait" : "good"}>{stack.up} of {stack.instance_count}</Badge> },
         { title: "services", kind: "number", show: stack => stack.service_count },
         { title: "deployed", kind: "number", show: stack => agoText(stack.deployed_at) },
       ]} /> : <Empty error={error} />}

@@ -1,0 +1,85 @@
+import { useState } from "preact/hooks"
+import type { NodeRow } from "../net/container.ts"
+import { useLive } from "../net/live.ts"
+import type { Volume } from "../net/volumes.ts"
+import { locationOf } from "../net/volumes.ts"
+import type { Tone } from "../parts/badge.tsx"
+import { Badge } from "../parts/badge.tsx"
+import { Empty } from "../parts/notice.tsx"
+import { matches, Search } from "../parts/search.tsx"
+import { Table } from "../parts/table.tsx"
+import { Warnings } from "../parts/warnings.tsx"
+import type { Outcome } from "../releases/outcome.tsx"
+import { OutcomeNotice } from "../releases/outcome.tsx"
+import { RemoveVolumeDialog } from "./remove_dialog.tsx"
+
+// Each list asks every node's Docker, and waits up to 12 seconds for a node.
+const EVERY_MS = 2000
+const TIMEOUT_MS = 20_000
+
+const TONES: Record<NonNullable<Volume["phase"]>, Tone> = {
+  expected: "plain", present: "good", missing: "bad", staged: "wait", retiring: "wait", retired: "plain", deleting: "bad",
+}
+
+type Action = { kind: "remove", volume: Volume }
+
+function Phase({ volume: { phase, job } }: { volume: Volume }) {
+  return <>
+    <Badge tone={phase ? TONES[phase] : "plain"}>{phase ?? "unrecorded"}</Badge>
+    {job && <> <Badge tone="wait">{job.kind}{job.to === null ? "" : ` to ${job.to}`}</Badge></>}
+  </>
+}
+
+function usersText(volume: Volume): string {
+  return volume.used_by.join(", ") || (volume.in_use ? "a container" : "unused")
+}
+
+function Buttons({ volume, onSelect }: { volume: Volume, onSelect: (action: Action) => void }) {
+  const which = `${volume.name} on ${locationOf(volume)}`
+  return <span class="row-actions">
+    {!volume.in_use && !volume.job &&
+      <button aria-label={`Remove ${which}`} onClick={() => onSelect({ kind: "remove", volume })}>Remove …</button>}
+  </span>
+}
+
+export function VolumesPage() {
+  const [search, setSearch] = useState("")
+  const [action, setAction] = useState<Action>()
+  const [outcome, setOutcome] = useState<Outcome>()
+  const { data, error, refresh } = useLive<{ volumes: Volume[], warnings: string[] }>("/v1/volumes", EVERY_MS, TIMEOUT_MS)
+  const nodes = useLive<{ nodes: NodeRow[] }>("/v1/nodes", EVERY_MS).data?.nodes
+  const found = data?.volumes.filter(one => matches(search, one.name, one.stack, locationOf(one), one.phase ?? null, usersText(one))) ?? []
+  const select = (next: Action) => {
+    setOutcome(undefined)
+    setAction(next)
+  }
+  const onClose = () => setAction(undefined)
+  const onDone = (result: Outcome) => {
+    onClose()
+    setOutcome(result)
+    refresh()
+  }
+  const isOnMember = ({ node }: Volume) => node === "" || (nodes?.some(one => one.name === node) ?? true)
+  return <>
+    <header class="bar">
+      <h1>Volumes</h1>
+      <Search label="Search by name, stack or location" value={search} onInput={setSearch} />
+    </header>
+    <OutcomeNotice outcome={outcome} />
+    <Warnings warnings={data?.warnings} />
+    {data ? <Table caption="Volumes" rows={found} keyOf={one => `${one.node}/${one.name}`}
+      empty={search ? "No matching volumes." : "No volumes yet."}
+      columns={[
+        { title: "volume", kind: "name", show: one => <span class="volume-name">{one.name}</span> },
+        { title: "type", show: one => (one.type ?? one.kind) + (one.target ? ` at ${one.target}` : "") },
+        { title: "stack", show: one => one.stack },
+        { title: "location", kind: "wide", show: locationOf },
+        { title: "phase", show: one => <Phase volume={one} /> },
+        { title: "used by", kind: "wide", show: usersText },
+        { title: "writers", kind: "wide", show: one => one.writers?.join(", ") },
+        { title: "", show: one => <Buttons volume={one} onSelect={select} /> },
+      ]} /> : <Empty error={error} />}
+    {action?.kind === "remove" &&
+      <RemoveVolumeDialog volume={action.volume} isOnMember={isOnMember(action.volume)} onDone={onDone} onClose={onClose} />}
+  </>
+}
