@@ -91,7 +91,7 @@ std::vector<CommandSpec> all_commands() {
        join_command(), mark_drive_command(), emergency_command(), restore_command(),
        guard_command(), git_worker_command(), drive_worker_command(), stack_check_command()});
   for (const auto list : {node_commands, stack_commands, service_commands, status_commands,
-                          instance_commands, stack_config_commands})
+                          instance_commands, stack_config_commands, stop_commands})
     add(list());
   add({stack_history_command(), stack_rollback_command(), service_restart_command(),
        service_scale_command(), cluster_rebalance_command()});

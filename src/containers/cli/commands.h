@@ -31,6 +31,7 @@ std::vector<CommandSpec> registry_commands();
 std::vector<CommandSpec> volume_commands();
 std::vector<CommandSpec> drive_commands();
 std::vector<CommandSpec> run_commands();
+std::vector<CommandSpec> stop_commands();
 CommandSpec service_restart_command();
 CommandSpec service_scale_command();
 CommandSpec stack_history_command();

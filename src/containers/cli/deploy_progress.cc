@@ -22,6 +22,7 @@ constexpr core::Time kUnschedulableTime = std::chrono::seconds(15);
 bool is_up(const ApiJson& instance) {
   const std::string state = json_field::text(instance, "state");
   const bool is_stable = state == "running" && instance.value("stable", true);
+  if (json_field::text(instance, "desired") == "stopped") return true;
   return (is_stable || state == "completed") && !instance.value("outdated", false);
 }
 

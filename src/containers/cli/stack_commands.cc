@@ -15,6 +15,7 @@
 #include "containers/cli/images/deploy_images.h"
 #include "containers/cli/releases/dry_run_text.h"
 #include "containers/cli/releases/release_wait.h"
+#include "containers/cli/releases/volume_choices.h"
 #include "containers/service/api/deploy_request.h"
 
 namespace app {
@@ -110,6 +111,12 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   CO_TRY(deploying.body["image_ids"], co_await provide_images(call.client, *deploying.images));
   const Clock::time_point deadline = deploying.wait.deadline();
   CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));
+  print_volume_changes(accepted);
+  if (accepted.value("stopped", false)) {
+    co_return call.show(accepted, fmt::format("{0} is deployed and stays stopped; run `clouduler "
+                                              "stack start {0}` to start it\n",
+                                              deploying.name));
+  }
   if (!deploying.wait.waits) co_return call.show(accepted, deploying.name + " is deployed\n");
   InstanceWait wait =
       wait_for_stack(deploying.name, json_field::number(accepted, "version"), deadline);
@@ -182,6 +189,7 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
   }
   say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));
+  deploying.body.update(volume_choice_fields(flags));
   if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
   deploying.images = DeployImages{.stack = deploying.name,
                                   .project_directory = project.files.directory().string(),
@@ -202,9 +210,11 @@ std::vector<FlagSpec> deploy_flags() {
   std::vector<FlagSpec> flags = compose_flags();
   flags.push_back(allow_outside_flag());
   for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
-  flags.push_back({"dry-run", "", "", "Show which services would restart, and change nothing"});
+  flags.push_back(
+      {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
   flags.push_back(timeout_flag("10m", "Maximum time to wait until all instances are up"));
-  return api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags)));
+  return with_volume_choices(
+      api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags))));
 }
 
 CommandSpec deploy_command() {
@@ -290,7 +300,7 @@ CommandSpec stack_rm_command() {
 
 std::string stack_table(const ApiJson& answer) {
   return table_of(answer["stacks"],
-                  {"name", "service_count", "instance_count", "up", "deployed_at"});
+                  {"name", "service_count", "instance_count", "up", "deployed_at", "stopped"});
 }
 
 std::vector<CommandSpec> stack_commands() {

@@ -4,6 +4,7 @@
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
+#include "containers/model/reconcile/labels.h"
 #include "containers/model/volumes/storage.h"
 
 namespace ports {

@@ -45,6 +45,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
       requests_(ports_.peers, options_.node, [this] { return proposer_.view(); }),
       uploads_(ports_, requests_, options_.node, [this] { return proposer_.view(); }),
+      volumes_(ports_, proposer_, requests_, [this] { return registration_.life(); }),
       images_(ports_.engine),
       network_(ports_, options_.node, [this] { return proposer_.view(); }),
       balancer_exit_(ports_, requests_, network_, options_.node,
@@ -53,7 +54,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       mounts_(ports_, proposer_, [this] { return registration_.life(); }),
       fences_(ports_, requests_, [this] { return proposer_.view(); }),
       reconciler_(
-          ports_, images_, network_, drives_, mounts_,
+          ports_, images_, network_, drives_, mounts_, volumes_,
           {.node = options_.node, .cluster = options_.cluster, .generation = options_.generation},
           [this] { return proposer_.view(); }),
       floating_ip_(ports_, proposer_,
@@ -153,6 +154,7 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(uploads_.run_fetches());
   loops_.spawn(
       uploads_.run_sweeps([this] { return reconciler_.fence().has_quorum(ports_.timers.now()); }));
+  loops_.spawn(volumes_.discover());
   loops_.spawn(learn_capacity());
   co_return Result<void>();
 }

@@ -23,6 +23,7 @@
 #include "containers/service/runtime/reconciler.h"
 #include "containers/service/service.h"
 #include "containers/service/uploads/local_uploads.h"
+#include "containers/service/volumes/local_volumes.h"
 
 namespace drivers {
 
@@ -70,6 +71,10 @@ class ContainerNode final : public ContainerService {
   }
   ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                              container::ImageRequest request) override;
+  ports::Task<core::Result<StorageStates>> inspect_volumes(
+      core::NodeId node, std::vector<container::Storage> storages) override {
+    return volumes_.inspect(node, std::move(storages));
+  }
   ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
     return uploads_.read(std::move(upload));
   }
@@ -124,6 +129,7 @@ class ContainerNode final : public ContainerService {
   Pulse pulse_;
   NodeRequests requests_;
   LocalUploads uploads_;
+  LocalVolumes volumes_;
   Images images_;
   NetworkKeeper network_;
   BalancerExit balancer_exit_;

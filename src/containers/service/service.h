@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/core/result.h"
 #include "base/core/time.h"
@@ -48,6 +49,8 @@ struct PullStatus {
   std::string error = {};
 };
 
+using StorageStates = std::map<container::Storage, container::StorageState>;
+
 /// A container node as its API and its command line see it. containers/service/node.h is one; tests
 /// of the API have another.
 class ContainerService {
@@ -74,6 +77,10 @@ class ContainerService {
   /// `pulling`. An error means that the node could not be asked.
   virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                                      container::ImageRequest request) = 0;
+
+  /// Returns what `node` has at those storages, except for drives that it cannot read.
+  virtual ports::Task<core::Result<StorageStates>> inspect_volumes(
+      core::NodeId node, std::vector<container::Storage> storages) = 0;
 
   /// Returns the content of an upload, and fetches it from another node if necessary.
   virtual ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) = 0;

@@ -23,6 +23,13 @@ ports::Task<core::Result<std::string>> FakeContainerService::digest(std::string 
   co_return found->second;
 }
 
+ports::Task<core::Result<drivers::StorageStates>> FakeContainerService::inspect_volumes(
+    core::NodeId node, std::vector<container::Storage> storages) {
+  drivers::StorageStates states = stored[node];
+  for (const container::Storage& storage : storages) states.try_emplace(storage);
+  co_return states;
+}
+
 ports::Task<core::Result<drivers::PullStatus>> FakeContainerService::pull(
     core::NodeId node, container::ImageRequest request) {
   pulled.push_back(request.image + " on " + std::to_string(core::raw(node)));

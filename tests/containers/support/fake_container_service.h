@@ -27,6 +27,8 @@ class FakeContainerService final : public drivers::ContainerService {
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<drivers::PullStatus>> pull(core::NodeId node,
                                                       container::ImageRequest request) override;
+  ports::Task<core::Result<drivers::StorageStates>> inspect_volumes(
+      core::NodeId node, std::vector<container::Storage> storages) override;
   /// Proposals keep their files inline, so there are no uploads.
   ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
     co_return core::fail(core::Errc::not_found, "no upload " + upload.digest);
@@ -39,6 +41,7 @@ class FakeContainerService final : public drivers::ContainerService {
   std::map<std::string, std::string> digests;      // What registries say, by image.
   /// What pull() returns, by node. Other nodes have every image.
   std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
+  std::map<core::NodeId, drivers::StorageStates> stored;  // The storages that exist.
   std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().
 
  private:

@@ -112,6 +112,18 @@ ports::Task<core::Result<void>> DriveFiles::seed(std::string drive, DriveRequest
   co_return without_value(response);
 }
 
+ports::Task<core::Result<PathState>> DriveFiles::inspect(std::string drive, std::string path) {
+  const DriveRequest request{.operation = DriveOperation::inspect, .path = path};
+  CO_TRY(const DriveResponse response, co_await access(drive, request));
+  co_return response.path;
+}
+
+ports::Task<core::Result<PathState>> DriveFiles::inspect_local(std::string path) {
+  const auto look = [path] { return inspect_path(path); };
+  auto looking = keeper_.run(look);
+  co_return co_await std::move(looking);
+}
+
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {
   const DriveRequest request{.operation = DriveOperation::prepare, .path = path};
   CO_TRY(const DriveResponse response, co_await access(drive, request));

@@ -37,6 +37,10 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   ports::Task<core::Result<void>> mount(std::string drive) override;
   ports::Task<core::Result<void>> unmount(std::string drive) override;
 
+  ports::Task<core::Result<PathState>> inspect(std::string drive, std::string path);
+  /// For an absolute path on a local disk.
+  ports::Task<core::Result<PathState>> inspect_local(std::string path);
+
   std::map<std::string, ports::HostDrive> drives() const override;
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override;
   ports::Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,

@@ -199,8 +199,9 @@ ports::Task<core::Result<DriveResponse>> DriveMonitor::access(DriveRequest reque
         fmt::format("drive {} is currently unavailable on this node", config_.name));
   }
   request.root = config_.path;
-  // Every start makes these two calls, and must not wait for another instance's seeding.
+  // Every start makes these calls, and must not wait for another instance's seeding.
   const bool is_quick = request.operation == DriveOperation::prepare ||
+                        request.operation == DriveOperation::inspect ||
                         request.operation == DriveOperation::begin_seed;
   DriveWorker& worker = is_quick ? preparer_ : seeder_;
   const core::Time timeout = is_quick ? options_.hung_after : kSeedTimeout;

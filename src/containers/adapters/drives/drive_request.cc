@@ -47,6 +47,12 @@ core::Result<std::string> prepare_path(const std::string& root, const std::strin
   return whole;
 }
 
+core::Result<void> serve_inspection(const DriveRequest& request, DriveResponse& response) {
+  TRY_VOID(read_drive_id(request.root));  // A bare mount point proves nothing about the drive.
+  TRY(response.path, inspect_path(request.root + "/" + request.path));
+  return {};
+}
+
 core::Result<void> serve_seeding(const DriveRequest& request, DriveResponse& response) {
   if (request.path.empty()) return {};
   TRY_VOID(prepare_path(request.root, fs::path(request.path).parent_path().string()));
@@ -96,6 +102,7 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
     case DriveOperation::mark: return mark_drive(root).map(set_text);
     case DriveOperation::read_mark: return read_drive_id(root).map(set_text);
     case DriveOperation::prepare: return prepare_path(root, request.path).map(set_text);
+    case DriveOperation::inspect: return serve_inspection(request, response);
     case DriveOperation::begin_seed:
     case DriveOperation::commit_seed:
     case DriveOperation::abort_seed:
@@ -150,6 +157,18 @@ core::Result<void> create_if_missing(const std::string& directory) {
   const int error = is_there ? 0 : make_shared_directories(directory);
   if (error != 0) return disk_failure("cannot create", directory, error);
   return {};
+}
+
+core::Result<PathState> inspect_path(const std::string& path) {
+  std::error_code error;
+  const fs::file_status status = fs::status(path, error);
+  if (status.type() == fs::file_type::not_found) return PathState{.absolute = path};
+  if (error) return disk_failure("cannot inspect", path, error.value());
+  const bool is_directory = fs::is_directory(status);
+  return PathState{.absolute = path,
+                   .exists = true,
+                   .is_empty = is_directory && fs::is_empty(path, error),
+                   .is_file = !is_directory};
 }
 
 void run_drive_worker(int socket) {

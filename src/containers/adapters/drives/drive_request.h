@@ -20,6 +20,7 @@ enum class DriveOperation : std::uint8_t {
   mark,
   read_mark,
   prepare,
+  inspect,
   begin_seed,
   commit_seed,
   abort_seed,
@@ -67,6 +68,13 @@ struct ProbeResult {
   std::uint64_t total_bytes = 0;  // 0: unknown.
 };
 
+struct PathState {
+  std::string absolute = {};
+  bool exists = false;
+  bool is_empty = false;  // It is a directory without entries.
+  bool is_file = false;
+};
+
 struct DriveResponse {
   struct Failure {
     core::Errc code = core::Errc::unknown;
@@ -76,6 +84,7 @@ struct DriveResponse {
   std::optional<std::string> text = {};  // A path, a drive ID, or why a mount was removed.
   ProbeResult probe = {};
   bool is_mounted = false;
+  PathState path = {};
   std::optional<Failure> error = {};
 };
 
@@ -83,6 +92,9 @@ std::string with_length_prefix(const std::string& message);
 
 /// Creates a directory that every user can read, unless the path exists. Blocks.
 core::Result<void> create_if_missing(const std::string& directory);
+
+/// Blocks.
+core::Result<PathState> inspect_path(const std::string& path);
 
 /// The main function of a worker process: serves requests until the socket is closed.
 [[noreturn]] void run_drive_worker(int socket);

@@ -145,6 +145,8 @@ void ContainerDaemon::make_node() {
   volumes_ = std::make_unique<adapters::DockerVolumes>(engine_->api());
   drives_ = std::make_unique<NodeDrives>(logic_.get_executor(), timers_, config,
                                          identity_.generation, guard_folder(identity_) + "/drives");
+  volume_data_ =
+      std::make_unique<adapters::DockerVolumeData>(engine_->api(), *volumes_, drives_->files());
   memory_ = std::make_unique<adapters::TmpfsFiles>(guard_folder(identity_) + "/files");
   fence_guard_ = std::make_unique<adapters::GuardClient>(
       logic_.get_executor(), guard_folder(identity_) + "/" + guard::kSocketName,
@@ -190,7 +192,8 @@ void ContainerDaemon::make_node() {
                                   .backups = backups_.get(),
                                   .storage = &drives_->fences(),
                                   .network = network_.get(),
-                                  .volumes = volumes_.get()},
+                                  .volumes = volumes_.get(),
+                                  .data = volume_data_.get()},
       std::move(node));
   door_->follow(*node_);
   node_->on_fatal = [](const core::Error& error) { die(error.context); };

@@ -13,6 +13,7 @@
 #include "base/core/random.h"
 #include "base/ports/signal.h"
 #include "containers/adapters/docker/docker_engine.h"
+#include "containers/adapters/docker/docker_volume_data.h"
 #include "containers/adapters/docker/docker_volumes.h"
 #include "containers/adapters/drives/tmpfs_files.h"
 #include "containers/adapters/git/git_worker.h"
@@ -92,6 +93,7 @@ class ContainerDaemon {
   std::unique_ptr<adapters::DockerEngine> engine_;
   std::unique_ptr<adapters::DockerVolumes> volumes_;
   std::unique_ptr<NodeDrives> drives_;
+  std::unique_ptr<adapters::DockerVolumeData> volume_data_;
   std::unique_ptr<adapters::TmpfsFiles> memory_;
   std::unique_ptr<adapters::GuardClient> fence_guard_;
   std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "containers/cli/releases/volume_choices.h"
+
 namespace app {
 namespace {
 
@@ -81,7 +83,7 @@ std::string dry_run_text(const ApiJson& response) {
                           service_forecast_text(service));
     }
   }
-  return text + "dry run: nothing was changed\n";
+  return text + volume_plan_text(response) + "dry run: nothing was changed\n";
 }
 
 }  // namespace app

@@ -10,6 +10,7 @@
 #include "base/core/encoding/number.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/releases/release_wait.h"
+#include "containers/cli/releases/volume_choices.h"
 
 namespace app {
 namespace {
@@ -63,7 +64,7 @@ AdminTask roll_back_stack(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const auto deadline = options.deadline();
   const std::string& stack = call.arguments.at(0);
-  ApiJson body = ApiJson::object();
+  ApiJson body = volume_choice_fields(call.flags);
   if (const std::string& text = call.arguments.at(1); !text.empty()) {
     const auto version = core::parse_number<std::uint64_t>(text);
     if (!version) {
@@ -78,6 +79,7 @@ AdminTask roll_back_stack(AdminCall& call) {
   CO_TRY(const ApiJson response,
          co_await submit_rollback(call.client, deadline, stack, std::move(body)));
   print_release_warnings(response);
+  print_volume_changes(response);
   if (options.waits) {
     const InstanceFilter all = [](const std::string&) { return true; };
     InstanceWait wait =
@@ -111,7 +113,7 @@ CommandSpec stack_rollback_command() {
   return {.path = "stack rollback",
           .summary = "Return a stack to an earlier version",
           .arguments = {"NAME", "VERSION?"},
-          .flags = release_flags(),
+          .flags = with_volume_choices(release_flags()),
           .examples =
               "  # Undo the latest change of the stack named shop\n"
               "  clouduler stack rollback shop\n"

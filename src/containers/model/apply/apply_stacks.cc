@@ -249,6 +249,10 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     std::erase_if(state.volumes.aliases,
                   [&](const auto& alias) { return alias.first.starts_with(command.name + "."); });
   } else {
+    std::erase_if(state.volumes.aliases, [&](const auto& alias) {
+      return alias.second.starts_with(command.name + "_") &&
+             copies_of(state.volumes, alias.second).empty();
+    });
     note_backup_change(state, command.at_ms);
   }
   state.stacks.erase(command.name);

@@ -64,7 +64,14 @@ Outcome apply_one(State& state, const ReportVolumes& command) {
     changes = confirm_volume(state, key, found, command.seen) || changes;
     if (!command.run || found.target.empty() || !state.volumes.rows.contains(key)) continue;
     std::string& name = state.volumes.aliases[address_of(command.run->instance, found.target)];
-    changes = std::exchange(name, key.name) != key.name || changes;
+    const VolumeKey before{std::exchange(name, key.name), key.node};
+    if (before == key) continue;
+    changes = true;
+    const auto unused = state.volumes.rows.find(before);
+    if (unused != state.volumes.rows.end() && unused->second.phase == VolumePhase::expected &&
+        unused->second.job == core::Index{}) {
+      state.volumes.rows.erase(unused);
+    }
   }
   if (!changes) return {.verdict = Verdict::redundant};
   if (command.run) {

@@ -10,6 +10,7 @@
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -77,6 +78,11 @@ std::string find_obstacle_to_network(const State& state, const std::string& stac
     std::set<core::NodeId> pinned;
     for (const auto& [instance, node] : homes) {
       if (instance.service == name && is_tied(service)) pinned.insert(node);
+    }
+    for (const VolumeUse& use : volumes_of(state.volumes, spec, {stack, name, 1})) {
+      for (const VolumeKey& copy : copies_for(state, {stack, name, 1}, service, use.name)) {
+        if (!copy.node.empty()) pinned.insert(member_named(state, copy.node));
+      }
     }
     std::string reason = find_unfit_node(state, {stack, name}, service, pinned, is_on_already);
     if (!reason.empty()) return reason;

@@ -4,6 +4,7 @@
 
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -53,7 +54,9 @@ std::vector<std::string> home_warnings(const State& state, const std::string& st
   for (const auto& [name, service] : spec.services) {
     const InstanceKey first{stack, name, 1};
     const bool has_home = state.homes.contains(first) || inherited.contains(first);
-    if (is_tied(service) && !has_home) homeless.push_back(name);
+    const bool has_rows = state.cluster.supports(feature::kVolumeRows);
+    const bool needs_home = is_tied(service) && (!has_rows || writes_host_path(service));
+    if (needs_home && !has_home) homeless.push_back(name);
   }
   std::vector<std::string> warnings;
   if (homeless.empty()) return warnings;

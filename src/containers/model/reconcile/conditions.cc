@@ -45,6 +45,8 @@ bool is_met(const State& cluster, const InstanceRow& row, AwaitUntil until) {
 std::string find_dependency(const State& state, const InstanceKey& instance,
                             const ServiceSpec& spec) {
   for (const Dependency& dependency : spec.depends_on) {
+    // A stopped service is not waited for, like one without replicas.
+    if (is_stopped(state.stacks.at(instance.stack), dependency.service)) continue;
     bool has_any = false;
     for (auto at = state.instances.lower_bound({instance.stack, dependency.service, 0});
          at != state.instances.end() && at->first.stack == instance.stack &&

@@ -71,6 +71,13 @@ bool is_anonymous_volume(std::string_view name) {
          name.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+bool is_instance_volume(std::string_view name) {
+  constexpr std::size_t kSuffixLength = 17;
+  const std::size_t suffix = name.rfind('_');
+  const bool has_suffix = suffix != std::string_view::npos && name.size() - suffix == kSuffixLength;
+  return is_anonymous_volume(name) || (has_suffix && parse_instance_key(name.substr(0, suffix)));
+}
+
 Words instance_volume_targets(const ServiceSpec& service, const Words& image_volumes) {
   std::set<std::string> targets;
   for (const std::string& declared : image_volumes) {

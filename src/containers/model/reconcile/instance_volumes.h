@@ -48,6 +48,9 @@ std::optional<VolumeRecord> parse_record(const std::string& name, const Texts& l
 /// Whether Docker generated this volume name.
 bool is_anonymous_volume(std::string_view name);
 
+/// Whether Docker or record_name() generated this volume name.
+bool is_instance_volume(std::string_view name);
+
 /// The container paths that need an instance volume, given the image's VOLUME paths.
 Words instance_volume_targets(const ServiceSpec& service, const Words& image_volumes);
 

@@ -91,6 +91,13 @@ Texts network_labels(const core::ClusterIdentity& cluster, const std::string& st
   return {{kClusterLabel, core::text_of(cluster)}, {kStack, stack}};
 }
 
+std::string project_of_volume(const Texts& labels) {
+  for (const char* name : {kStack, "com.docker.compose.project", "com.docker.stack.namespace"}) {
+    if (labels.contains(name)) return labels.at(name);
+  }
+  return "";
+}
+
 Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name) {
   return {{kClusterLabel, core::text_of(cluster)}, {kClusterNetwork, docker_name}};
 }

@@ -16,6 +16,9 @@ namespace container {
 /// All containers of a cluster have this label, with the cluster's identity.
 inline constexpr const char* kClusterLabel = "io.clouduler.cluster";
 
+/// Marks a Docker volume that holds the single file of a relative bind.
+inline constexpr const char* kSingleFileLabel = "io.clouduler.volume.single-file";
+
 struct RunLabels {
   core::ClusterIdentity cluster;
   Run run;
@@ -42,6 +45,9 @@ std::optional<Run> run_of_start(std::string_view name);
 
 /// What a network says of itself: whose it is, and of which stack.
 Texts network_labels(const core::ClusterIdentity& cluster, const std::string& stack);
+
+/// The project that created a volume with Docker Compose, Swarm or Clouduler; empty: unknown.
+std::string project_of_volume(const Texts& labels);
 
 /// The labels of a node's bridge for a cluster network, which belongs to no single stack.
 Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name);

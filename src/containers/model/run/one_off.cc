@@ -10,6 +10,7 @@
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -45,6 +46,9 @@ ServiceSpec one_off_service(ServiceSpec service, const OneOffRequest& request) {
 /// The node with the service's volumes and host paths, which another service may have created.
 std::optional<core::NodeId> find_data_node(const State& state, const std::string& stack,
                                            const ServiceSpec& service) {
+  for (const DataPin& pin : data_pins(state, {stack, service.name, 1})) {
+    if (pin.node != core::NodeId{} && !pin.may_fail_over) return pin.node;
+  }
   const StackSpec& spec = state.stacks.at(stack).spec;
   const std::set<std::string> data = local_data_of(spec, stack, service);
   std::optional<core::NodeId> shared;
@@ -207,6 +211,12 @@ InstanceKey one_off_instance(const OneOffRequest& request) {
 core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secrets,
                                        const OneOffRequest& request) {
   TRY(const ServiceSpec* const original, find_runnable(state, request));
+  for (const DataPin& pin : data_pins(state, {request.stack, request.service, 1})) {
+    if (pin.node != core::NodeId{} || pin.may_fail_over) continue;
+    return core::fail(core::Errc::conflict,
+                      fmt::format("volume {} is missing; restore it with `clouduler volume import`",
+                                  pin.volume.name));
+  }
   const StackSpec& spec = state.stacks.at(request.stack).spec;
   ServiceSpec service = one_off_service(*original, request);
   TRY(service.environment, environment_of(secrets, request.stack, *original));

@@ -36,12 +36,6 @@ Affinity affinity_of(const State& state, const InstanceKey& instance, const Serv
   return best;
 }
 
-bool writes_host_path(const ServiceSpec& service) {
-  return std::ranges::any_of(service.mounts, [](const Mount& mount) {
-    return mount.kind == MountKind::bind && !mount.read_only && !is_of_the_machine(mount.source);
-  });
-}
-
 bool mounts_volume(const State& state, const InstanceKey& instance, const std::string& name) {
   return std::ranges::count(volumes_of(state, instance), name, &VolumeUse::name) > 0;
 }
@@ -53,10 +47,7 @@ const Run* find_replaced_writer(const State& state, const Run& run, const std::s
     if (other == run || other.epoch > run.epoch) continue;
     const auto leaving = state.leaving.find(other);
     const bool is_leaving = leaving != state.leaving.end();
-    // Replicas of one service share the volume by design. The reconciler orders an instance's runs.
-    const bool is_same_service = other.instance.stack == run.instance.stack &&
-                                 other.instance.service == run.instance.service;
-    if (is_same_service) continue;
+    if (other.instance == run.instance) continue;  // The reconciler orders those.
     if (is_leaving ? !leaving->second.is_serving : !mounts_volume(state, other.instance, name)) {
       return &other;
     }
@@ -81,6 +72,12 @@ const Run* find_removed_neighbor(const State& state, const InstanceKey& instance
 }
 
 }  // namespace
+
+bool writes_host_path(const ServiceSpec& service) {
+  return std::ranges::any_of(service.mounts, [](const Mount& mount) {
+    return mount.kind == MountKind::bind && !mount.read_only && !is_of_the_machine(mount.source);
+  });
+}
 
 std::vector<VolumeUse> volumes_of(const State& state, const InstanceKey& instance) {
   if (!state.cluster.supports(feature::kVolumeRows) || find_spec(state, instance) == nullptr) {
@@ -150,8 +147,26 @@ std::vector<DataPin> pins_against(const State& state, const InstanceKey& instanc
   return pins;
 }
 
+std::string owning_stack(const State& state, const std::string& stack) {
+  const DeployCause& cause = state.stacks.at(stack).cause;
+  const bool is_one_off = cause.kind == DeployCause::Kind::run;
+  return is_one_off ? cause.service.substr(0, cause.service.find('.')) : stack;
+}
+
 bool is_stopped(const StackRow& stack, const std::string& service) {
   return stack.is_stopped || std::ranges::count(stack.stopped, service) > 0;
+}
+
+bool is_stopped(const State& state, const InstanceKey& key, const InstanceRow& row) {
+  return !is_completed(row) && is_stopped(state.stacks.at(key.stack), key.service);
+}
+
+std::set<std::string> stopped_services(const StackRow& stack, const StackSpec& spec) {
+  std::set<std::string> names;
+  for (const auto& [name, service] : spec.services) {
+    if (is_stopped(stack, name)) names.insert(name);
+  }
+  return names;
 }
 
 std::string find_hold(const State& state, const InstanceKey& instance) {

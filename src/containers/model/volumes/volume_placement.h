@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,9 @@
 namespace container {
 
 // What the volume table means for the placement and the start of an instance.
+
+/// Whether the service writes to a directory of its node. Those have no rows.
+bool writes_host_path(const ServiceSpec& service);
 
 /// The volumes of an instance of a deployed service. Empty below kVolumeRows.
 std::vector<VolumeUse> volumes_of(const State& state, const InstanceKey& instance);
@@ -42,8 +46,17 @@ std::vector<DataPin> data_pins(const State& state, const InstanceKey& instance);
 std::vector<DataPin> pins_against(const State& state, const InstanceKey& instance,
                                   core::NodeId node);
 
+/// A one-off run has a stack of its own, but its volumes belong to the service's stack.
+std::string owning_stack(const State& state, const std::string& stack);
+
 /// Whether an operator has stopped the service or its stack.
 bool is_stopped(const StackRow& stack, const std::string& service);
+
+/// Whether the instance would run if its service were not stopped.
+bool is_stopped(const State& state, const InstanceKey& key, const InstanceRow& row);
+
+/// Those of the services of `spec` that the row has stopped.
+std::set<std::string> stopped_services(const StackRow& stack, const StackSpec& spec);
 
 /// Why the instance must not be placed on any node at present; empty: it may be placed.
 std::string find_hold(const State& state, const InstanceKey& instance);

@@ -12,14 +12,6 @@ namespace {
 
 constexpr const char* kRetiredInfix = ".retired-";
 
-/// A relative bind has the generated key `bind-HASH`.
-VolumeKind kind_by_name(const std::string& name) {
-  constexpr std::size_t kKeyLength = 21;
-  const std::size_t key = name.rfind("bind-");
-  if (key != std::string::npos && name.size() - key == kKeyLength) return VolumeKind::bind;
-  return name.starts_with("drive:") ? VolumeKind::drive_path : VolumeKind::named;
-}
-
 const Storage* current_storage(const VolumeTable& table, const std::string& name) {
   const auto copies = copies_of(table, name);
   return copies.empty() ? nullptr : &copies.front().second.storage;
@@ -47,14 +39,6 @@ std::string declare_volume(StackSpec& stack, const std::string& stack_name,
   std::string key = name;
   while (!stack.volumes.try_emplace(key, VolumeSpec{.name = name}).second) key += "_";
   return key;
-}
-
-void point_mount_at(const Storage& storage, const std::string& stack_name, StackSpec& stack,
-                    Mount& mount) {
-  const bool is_docker = storage.drive.empty();
-  mount.kind = is_docker ? MountKind::volume : MountKind::drive;
-  mount.source = is_docker ? declare_volume(stack, stack_name, storage.path) : storage.drive;
-  mount.path = is_docker ? "" : storage.path;
 }
 
 /// An anonymous or image volume that was moved to a drive becomes a mount of that drive.
@@ -106,6 +90,33 @@ Texts instance_volumes_of(const VolumeTable& table, const InstanceKey& instance)
   return names;
 }
 
+std::set<InstanceKey> instances_with_volumes(const VolumeTable& table, const std::string& stack) {
+  std::set<InstanceKey> instances;
+  for (auto at = table.aliases.lower_bound(stack + ".");
+       at != table.aliases.end() && at->first.starts_with(stack + "."); ++at) {
+    const std::size_t colon = at->first.find(':');
+    const auto instance = parse_instance_key(std::string_view(at->first).substr(0, colon));
+    if (instance && colon != std::string::npos) instances.insert(*instance);
+  }
+  return instances;
+}
+
+/// A relative bind has the generated key `bind-HASH`.
+VolumeKind kind_by_name(const std::string& name) {
+  constexpr std::size_t kKeyLength = 21;
+  const std::size_t key = name.rfind("bind-");
+  if (key != std::string::npos && name.size() - key == kKeyLength) return VolumeKind::bind;
+  return name.starts_with("drive:") ? VolumeKind::drive_path : VolumeKind::named;
+}
+
+void point_mount_at(const Storage& storage, const std::string& stack_name, StackSpec& stack,
+                    Mount& mount) {
+  const bool is_docker = storage.drive.empty();
+  mount.kind = is_docker ? MountKind::volume : MountKind::drive;
+  mount.source = is_docker ? declare_volume(stack, stack_name, storage.path) : storage.drive;
+  mount.path = is_docker ? "" : storage.path;
+}
+
 std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& stack,
                                   const InstanceKey& instance) {
   const ServiceSpec& service = stack.services.at(instance.service);
@@ -146,6 +157,10 @@ void resolve_volumes(const VolumeTable& table, const std::string& stack_name, St
 
 VolumeKey retired_key(const VolumeKey& key, core::Index index) {
   return {fmt::format("{}{}{}", key.name, kRetiredInfix, core::raw(index)), key.node};
+}
+
+bool is_retired_name(const std::string& name) {
+  return name.find(kRetiredInfix) != std::string::npos;
 }
 
 bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Storage& storage) {
@@ -210,6 +225,7 @@ void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::Index 
 }
 
 std::string location_text(const VolumeKey& key, const Storage& storage) {
+  if (key.node == kUnknownNode) return "a node of the earlier cluster";
   if (storage.drive.empty()) return "node " + key.node;
   return address_of(storage) + (key.node.empty() ? "" : " on node " + key.node);
 }

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <ranges>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace container {
 //
 // An address is how a stack refers to data: the name of a Docker volume, `drive:DRIVE/PATH`, or
 // `INSTANCE:TARGET` for an anonymous or image volume. A volume keeps all its earlier addresses.
+
+/// The node of a missing Docker volume that is known only from a compose file in a backup.
+inline constexpr const char* kUnknownNode = "?";
 
 std::string address_of(const Storage& storage);
 std::string address_of(const InstanceKey& instance, const std::string& target);
@@ -34,6 +38,12 @@ auto copies_of(Table& table, const std::string& name) {
 /// The names of the instance's anonymous and image volumes that have rows, by target.
 Texts instance_volumes_of(const VolumeTable& table, const InstanceKey& instance);
 
+/// The instances of a stack that have such volumes, whether or not the instances exist.
+std::set<InstanceKey> instances_with_volumes(const VolumeTable& table, const std::string& stack);
+
+/// The kind of a volume that is neither anonymous nor an image's.
+VolumeKind kind_by_name(const std::string& name);
+
 /// A volume as one instance mounts it.
 struct VolumeUse {
   std::string name;  // Empty: an anonymous volume that has no row yet.
@@ -50,11 +60,18 @@ struct VolumeUse {
 std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& stack,
                                   const InstanceKey& instance);
 
+/// Changes a mount of `stack` to the storage, and declares a Docker volume if necessary.
+void point_mount_at(const Storage& storage, const std::string& stack_name, StackSpec& stack,
+                    Mount& mount);
+
 /// Changes each mount to the storage that its volume has now. Idempotent.
 void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack);
 
 /// `NAME.retired-INDEX` on the same node.
 VolumeKey retired_key(const VolumeKey& key, core::Index index);
+
+/// Whether retired_key() has generated the name.
+bool is_retired_name(const std::string& name);
 
 /// Whether an old copy of the volume still occupies `storage`.
 bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Storage& storage);

@@ -12,13 +12,6 @@
 namespace container {
 namespace {
 
-/// A one-off run has a stack of its own, but its volumes belong to the service's stack.
-std::string owning_stack(const State& state, const std::string& stack) {
-  const DeployCause& cause = state.stacks.at(stack).cause;
-  const bool is_one_off = cause.kind == DeployCause::Kind::run;
-  return is_one_off ? cause.service.substr(0, cause.service.find('.')) : stack;
-}
-
 /// Makes `key` the user's only copy. The user takes the place of removed services with its slot.
 void assign_copy(State& state, const InstanceKey& user, const VolumeKey& key) {
   std::vector<InstanceKey>& users = state.volumes.rows.at(key).users;
@@ -193,6 +186,11 @@ void infer_volume_rows(State& state) {
 }
 
 void lose_volumes_of_node(State& state, const std::string& node) {
+  std::erase_if(state.volumes.rows, [&node](const auto& entry) {
+    const VolumeRow& row = entry.second;
+    const bool is_empty = row.phase == VolumePhase::expected && !row.is_inferred;
+    return entry.first.node == node && is_empty && row.job == core::Index{};
+  });
   for (auto& [key, row] : state.volumes.rows) {
     const bool has_data = row.phase == VolumePhase::present || row.phase == VolumePhase::staged;
     if (key.node != node || !has_data) continue;

@@ -15,6 +15,7 @@
 #include "containers/service/api/reads.h"
 #include "containers/service/api/releases/rebalancing.h"
 #include "containers/service/api/releases/stack_changes.h"
+#include "containers/service/api/releases/stack_stops.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
@@ -161,8 +162,18 @@ Section stack_section() {
      {.response = "{name:str, versions:[StackVersion]}"}},
     {kPost, "/v1/stacks/{name}/rollback", kOperator, kListenerLimit, with<roll_back_stack>,
      "Deploys an earlier version. `pull_wait` and `pulling` are as for a deploy.",
-     {.request = "{version?:uint, pull_wait?:str}",
-      .response = "{name:str, version?:uint, pulling?:[Pull], restores:uint, warnings:[str]}"}},
+     {.request = "{version?:uint, pull_wait?:str, new_volumes?:[str], adopt_volumes?:[str], "
+                 "allow_foreign_writers?:[str]}",
+      .response = "{name:str, version?:uint, pulling?:[Pull], restores:uint, warnings:[str], "
+                  "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool}"}},
+    {kPost, "/v1/stacks/{name}/stop", kOperator, kListenerLimit, with<stop_stack>,
+     "Stops the stack's containers. `since` is an `applied_index` of the stack that shows it.",
+     {.request = "{}", .response = "{name:str, since:uint, warnings:[str]}"}},
+    {kPost, "/v1/stacks/{name}/start", kOperator, kListenerLimit, with<start_stack>,
+     "Starts all stopped services of the stack. It checks their volumes as a deploy does.",
+     {.request = "VolumeChoices",
+      .response = "{name:str, since:uint, warnings:[str], volumes:[VolumeOutcome], "
+                  "volumes_changed:bool}"}},
   }};
 }
 
@@ -176,6 +187,14 @@ Section service_section() {
     {kPost, "/v1/services/{id}/restart", kOperator, kListenerLimit, with<restart_service>,
      "Starts a rolling restart. `since` is as in the stack's `updates`.",
      {.request = "{}", .response = "{id:str, version:uint, since:uint, warnings:[str]}"}},
+    {kPost, "/v1/services/{id}/stop", kOperator, kListenerLimit, with<stop_service>,
+     "Stops the service's containers.",
+     {.request = "{}", .response = "{id:str, since:uint, warnings:[str]}"}},
+    {kPost, "/v1/services/{id}/start", kOperator, kListenerLimit, with<start_service>,
+     "Starts a stopped service. It checks its volumes as a deploy does.",
+     {.request = "VolumeChoices",
+      .response = "{id:str, since:uint, warnings:[str], volumes:[VolumeOutcome], "
+                  "volumes_changed:bool}"}},
     {kPost, "/v1/services/{id}/scale", kOperator, kListenerLimit, with<scale_service>,
      "Sets the number of replicas. A dry run only checks the request.",
      {.request = "{replicas:0..10000, dry_run?:bool}",

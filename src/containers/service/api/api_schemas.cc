@@ -24,13 +24,13 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "api?:str|null, cpus?:num, memory_bytes?:uint, docker?:bool, guard?:bool, "
     "keeps_newest_settings?:bool, instances?:[Instance]}"},
   {"Stack", "{name:str, version:uint, deployed_at:str|null, service_count:uint, "
-    "instance_count:uint, up:uint, cluster_network:bool, one_off:bool, "
+    "instance_count:uint, up:uint, cluster_network:bool, one_off:bool, stopped:bool, "
     "services?:[StackService], instances?:[Instance], leaving?:[LeavingRun], "
     "volumes?:[InstanceVolume], updates?:[Update], applied_index?:uint, warnings?:[str], "
     "compose?:str, variables?:[str], files?:[str]|null}"},
   {"StackService", "{name:str, image:str, digest:str|null, replicas:uint|'global', "
     "ports:[{address:str, published:uint, container:uint, protocol:str, mode:PortMode}], "
-    "mode:'replicated'|'global'|'replicated-job'|'global-job'}"},
+    "mode:'replicated'|'global'|'replicated-job'|'global-job', stopped:bool}"},
   {"Update", "{service:str, phase:str, why:str|null, since:uint, changed_at:str|null, "
     "handles_failures:bool}"},
   {"StackVersion", "{version:uint, current:bool, deployed_at:str|null, "
@@ -40,9 +40,15 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "executable?:bool}}, keep_inputs?:bool, merged_by_default?:bool, pull_wait?:str, "
     "cluster_network?:bool, ingress_ports?:[str], image_ids?:{*:str}, replicas?:{*:uint}, "
     "stopped_services?:[str], follows_sources?:bool, "
-    "dry_run?:bool, resolve_images?:bool, unbuilt?:[str]}"},
+    "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
+    "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
+    "stop_if_volumes_missing?:bool}"},
+  {"VolumeChoices", "{new_volumes?:[str], adopt_volumes?:[str], allow_foreign_writers?:[str]}"},
+  {"VolumeOutcome", "{name:str, action:'kept'|'adopted'|'new'|'left-behind'|'missing', "
+    "location:str|null, text:str}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
-    "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic]}"},
+    "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic], "
+    "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool}"},
   {"Diagnostic", "{severity:str, file:str, line:uint, column:uint, path:str, text:str, "
     "formatted:str}"},
   {"Pull", "{image:str, node:str}"},
@@ -54,7 +60,8 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "ports:[{published:uint, target:uint, protocol:str, mode:PortMode, host_ip:str}], "
     "backends:[{instance:str, node:str, state:str, addresses:{*:str}}]}"},
   {"Instance", "{id:str, stack:str, service:str, slot:uint, node:str|null, epoch:uint, "
-    "desired:'running'|'completed', state:str, ports:[str], outdated:bool, container:str|null, "
+    "desired:'running'|'completed'|'stopped', state:str, ports:[str], outdated:bool, "
+    "container:str|null, "
     "why:str|null, restarts:uint, exit_code:int|null, seen_at:str|null, stable:bool, "
     "start_failures:uint, unschedulable:bool, addresses:{*:str}, image:str|null, "
     "placed_at:str|null, moves_with?:[str]}"},

@@ -42,7 +42,8 @@ core::Result<void> check_is_new(const container::State& state, const std::string
                                 const container::StackSpec& spec) {
   const auto home = state.homes.lower_bound({stack, "", 0});
   const bool has_left_data = home != state.homes.end() && home->first.stack == stack;
-  if (!has_left_data || state.default_drive.empty()) return {};
+  const bool has_rows = state.cluster.supports(container::feature::kVolumeRows);
+  if (has_rows || !has_left_data || state.default_drive.empty()) return {};
   for (const auto& [name, service] : spec.services) {
     for (const container::Mount& mount : service.mounts) {
       if (mount.source != state.default_drive || !mount.path.starts_with(stack + "/")) continue;
@@ -325,6 +326,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
   DeployRequest request;
+  request.volume_folder = inputs.settings.volumes.value_or("");
   container::StackInputs scaled;
   if (inputs.kept) {
     const ApiJson kept{{"replicas", kept_replicas(*before, *inputs.kept, parsed.spec)}};
@@ -349,7 +351,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
       return container::compose::parse_compose(before->source, variables, read_file, project).spec;
     };
     keep_health_defaults(stack, *before, secrets, parse_before, parsed.spec);
-    for (std::string& one : deferred_change_warnings(stack, *before, secrets, parsed.spec)) {
+    for (std::string& one : deferred_change_warnings(state, stack, secrets, parsed.spec)) {
       request.warnings.push_back(std::move(one));
     }
     warn_of_dropped_flags(*before, parsed, request.warnings);

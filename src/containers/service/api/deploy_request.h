@@ -23,8 +23,10 @@ namespace drivers {
 // are in host mode). deploy/deploy_options.h reads `image_ids`, `unbuilt` and `replicas`.
 
 struct DeployRequest {
-  container::DeployStack command;     // Its time is missing.
-  std::vector<std::string> warnings;  // What the compose file asks for and does not get.
+  container::DeployStack command;       // Its time is missing.
+  std::vector<std::string> warnings;    // What the compose file asks for and does not get.
+  std::string volume_folder = {};       // See VolumeRequest::folder.
+  ApiJson volumes = ApiJson::object();  // The response's fields about volumes.
 };
 
 /// Reads the body of a deployment and the compose file in it, and seals its secrets: their texts go

@@ -5,6 +5,7 @@
 #include "containers/model/network/node_health.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/names.h"
 
 namespace drivers {
@@ -56,13 +57,22 @@ core::Result<void> check_move(const container::State& state, const container::In
                   fmt::format("{} needs the cluster network, which is down on node {}: {}",
                               text_of(key), node.name, health.problem(to)));
     }
-    const auto home = state.homes.find(key);
-    const bool has_data = home != state.homes.end() && container::is_tied(service);
-    if (!has_data || home->second == to || leaves_volumes) continue;
+    if (const std::string hold = find_hold(state, key); !hold.empty()) {
+      return fail(Errc::conflict, fmt::format("cannot move {}: {}", text_of(key), hold));
+    }
+    const auto pins = pins_against(state, key, to);
+    if (pins.empty() || leaves_volumes) continue;
+    const container::VolumeKey& volume = pins.front().volume;
+    const std::string remedy =
+        volume.name.empty()
+            ? ""
+            : fmt::format("run `clouduler volume move {} --to {}`, or ", volume.name, node.name);
     return fail(Errc::conflict,
                 fmt::format("{} has data in volumes on node {}, and volumes do not move with an "
-                            "instance; pass --leave-volumes to start with empty volumes",
-                            text_of(key), node_name(state, home->second)));
+                            "instance; {}pass --leave-volumes to start with empty volumes",
+                            text_of(key),
+                            volume.name.empty() ? node_name(state, pins.front().node) : volume.node,
+                            remedy));
   }
   return {};
 }

@@ -94,9 +94,11 @@ void keep_health_defaults(const std::string& stack, const StackRow& before,
   }
 }
 
-std::vector<std::string> deferred_change_warnings(const std::string& stack, const StackRow& before,
+std::vector<std::string> deferred_change_warnings(const container::State& state,
+                                                  const std::string& stack,
                                                   const container::SecretBox& secrets,
                                                   const StackSpec& spec) {
+  const StackRow& before = state.stacks.at(stack);
   std::vector<std::string> warnings;
   const auto warn = [&](const std::string& service, const std::string& change) {
     warnings.push_back(fmt::format(
@@ -112,6 +114,7 @@ std::vector<std::string> deferred_change_warnings(const std::string& stack, cons
     if (docker_memory_reservation(*stored) != docker_memory_reservation(service)) {
       warn(name, "the changed memory reservation");
     }
+    if (state.cluster.supports(container::feature::kVolumeRows)) continue;
     for (const container::Mount& mount : service.mounts) {
       if (mount.kind != container::MountKind::volume) continue;
       const std::string volume = volume_name(spec, stack, mount.source);

@@ -29,8 +29,8 @@ void keep_health_defaults(const std::string& stack, const container::StackRow& b
 
 /// Returns a warning for each change that does not replace containers and therefore reaches only
 /// the next container of an instance. `spec` is not sealed yet.
-std::vector<std::string> deferred_change_warnings(const std::string& stack,
-                                                  const container::StackRow& before,
+std::vector<std::string> deferred_change_warnings(const container::State& state,
+                                                  const std::string& stack,
                                                   const container::SecretBox& secrets,
                                                   const container::StackSpec& spec);
 

@@ -97,6 +97,24 @@ Task<Result<void>> EngineSteps::find_volumes(container::StackSpec stack,
   co_return Result<void>();
 }
 
+/// Returns `place` with the sources of the container's mounts.
+Task<Result<ContainerPlace>> EngineSteps::provide_storage(container::StatePtr view,
+                                                          ContainerPlace place) {
+  const container::Run run = place.labels.run;
+  const container::ServiceSpec& service = *find_spec(*view, run.instance);
+  const std::string& stack = run.instance.stack;
+  CO_TRY_VOID(co_await find_volumes(view->stacks.at(stack).spec, service, stack));
+  CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(service)));
+  const container::Words targets = instance_volume_targets(service, declared);
+  CO_TRY_VOID(co_await rows_.check(view, run, targets));
+  CO_TRY(place.sources, co_await sources_.prepare(view, run, declared));
+  container::Texts recorded = recorded_instance_volumes(*view, run);
+  CO_TRY(place.volumes, co_await volumes_.provide(run, view->instances.at(run.instance).arrived,
+                                                  targets, std::move(recorded)));
+  CO_TRY_VOID(co_await rows_.confirm(view, run, place.volumes));
+  co_return place;
+}
+
 Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   co_await removals_.await_pending();
   const container::StatePtr view = view_();
@@ -106,7 +124,8 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   if (service == nullptr || row == view->instances.end()) {
     co_return core::fail(Errc::not_found, "the service was removed from the stack");
   }
-  if (row->second.epoch != step.run.epoch || row->second.is_outdated) {
+  if (row->second.epoch != step.run.epoch || row->second.is_outdated ||
+      row->second.node == core::NodeId{}) {
     co_return core::fail(Errc::conflict, "the instance was replaced");
   }
   const container::StackSpec& stack = view->stacks.at(instance.stack).spec;
@@ -128,11 +147,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   for (const auto& [name, address] : row->second.addresses) {
     place.endpoints[name] = {view->network.networks.at(name).subnet, address};
   }
-  CO_TRY_VOID(co_await find_volumes(stack, *service, instance.stack));
-  CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(*service)));
-  CO_TRY(place.sources, co_await sources_.prepare(view, step.run, declared));
-  CO_TRY(place.volumes, co_await volumes_.provide(step.run, row->second.arrived,
-                                                  instance_volume_targets(*service, declared)));
+  CO_TRY(place, co_await provide_storage(view, std::move(place)));
   CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));
   const std::string start = place.labels.start;
   if (ports_.guard != nullptr) {
@@ -402,9 +417,8 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
   found.ran_for = seen.ran_for;
   found.restarts = labels.restarts;
   found.network_owner = std::move(labels.network_owner);
-  found.has_instance_volume = std::ranges::any_of(seen.volumes, [&found](const auto& volume) {
-    return container::is_anonymous_volume(volume.second) ||
-           volume.second.starts_with(text_of(found.run.instance) + "_");
+  found.has_instance_volume = std::ranges::any_of(seen.volumes, [](const auto& volume) {
+    return container::is_instance_volume(volume.second);
   });
   found.is_dead = killed_.contains(found.start);
   if (const auto known = guarded_.find(found.start); known != guarded_.end()) {

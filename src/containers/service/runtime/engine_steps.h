@@ -19,6 +19,7 @@
 #include "containers/service/runtime/mount_sources.h"
 #include "containers/service/runtime/network_removals.h"
 #include "containers/service/runtime/volume_registry.h"
+#include "containers/service/volumes/local_volumes.h"
 
 namespace drivers {
 
@@ -29,12 +30,13 @@ class EngineSteps {
   using View = std::function<container::StatePtr()>;
 
   EngineSteps(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-              NetworkRemovals& removals, core::ClusterIdentity cluster, View view,
-              VolumeRegistry::Log log)
+              NetworkRemovals& removals, LocalVolumes& rows, core::ClusterIdentity cluster,
+              View view, VolumeRegistry::Log log)
       : ports_(ports),
         images_(images),
         network_(network),
         removals_(removals),
+        rows_(rows),
         cluster_(cluster),
         view_(std::move(view)),
         log_(std::move(log)),
@@ -102,6 +104,8 @@ class EngineSteps {
   ports::Task<core::Result<void>> find_volumes(container::StackSpec stack,
                                                container::ServiceSpec service,
                                                std::string stack_name);
+  ports::Task<core::Result<ContainerPlace>> provide_storage(container::StatePtr view,
+                                                            ContainerPlace place);
   core::Result<std::string> text_of_file(const container::State& view, const std::string& name,
                                          const container::FileUse& use) const;
   ports::Task<core::Result<ContainerPlace>> put_files(container::StatePtr view,
@@ -131,6 +135,7 @@ class EngineSteps {
   Images& images_;
   NetworkKeeper& network_;
   NetworkRemovals& removals_;
+  LocalVolumes& rows_;
   const core::ClusterIdentity cluster_;
   View view_;
   VolumeRegistry::Log log_;

@@ -4,13 +4,16 @@
 
 #include <utility>
 
+#include "containers/model/reconcile/labels.h"
+
 namespace drivers {
 namespace {
+
+using container::kSingleFileLabel;
 
 // The token of the seeding that was begun before the volume was created. The volume is incomplete
 // only while the machine has a record of that token, so a lost record never overwrites data.
 constexpr const char* kSeedLabel = "io.clouduler.volume.seed";
-constexpr const char* kSingleFileLabel = "io.clouduler.volume.single-file";
 
 bool is_single_file(const container::Upload& upload) {
   const auto source = upload.entries.find("");

@@ -31,7 +31,8 @@ const container::Run& run_of(const container::Step& step) {
 }  // namespace
 
 Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-                       DriveTracker& drives, MountKeeper& mounts, Self self, View view)
+                       DriveTracker& drives, MountKeeper& mounts, LocalVolumes& volumes, Self self,
+                       View view)
     : ports_(ports),
       self_(self.node),
       generation_(self.generation),
@@ -39,7 +40,7 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkK
       view_(view),
       fence_(std::nullopt),
       removals_(ports, self.node, view),
-      steps_(ports, images, network, removals_, self.cluster, std::move(view),
+      steps_(ports, images, network, removals_, volumes, self.cluster, std::move(view),
              [this](const std::string& line) { log_warning(line); }),
       exit_logs_(ports.engine),
       networks_(ports, removals_, cluster_, [this] { return stacks_here(); }),

@@ -42,7 +42,8 @@ class Reconciler {
   };
 
   Reconciler(const ContainerNodePorts& ports, Images& images, NetworkKeeper& network,
-             DriveTracker& drives, MountKeeper& mounts, Self self, View view);
+             DriveTracker& drives, MountKeeper& mounts, LocalVolumes& volumes, Self self,
+             View view);
 
   /// Learns what an earlier process left to the guard. Once, before the rest.
   ports::Task<void> start();

@@ -8,6 +8,7 @@
 
 #include "base/ports/concurrency.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/volumes/volume_table.h"
 
 namespace drivers {
 
@@ -32,7 +33,7 @@ Task<Result<std::vector<VolumeRecord>>> VolumeRegistry::load() {
   std::vector<VolumeRecord> records;
   for (const auto& volume : volumes) {
     auto record = container::parse_record(volume.first, volume.second);
-    if (!record) continue;
+    if (!record || container::is_retired_name(volume.first)) continue;
     if (record->is_pointer) {
       CO_TRY(const bool has_data, co_await ports_.engine.has_volume(record->volume.name));
       if (!has_data) continue;
@@ -43,8 +44,9 @@ Task<Result<std::vector<VolumeRecord>>> VolumeRegistry::load() {
 }
 
 Task<Result<void>> VolumeRegistry::store(VolumeRecord record) {
-  ports::VolumeConfig config{.name = record_name(cluster_, record),
-                             .labels = record_labels(cluster_, record)};
+  ports::VolumeConfig config{
+      .name = record.is_pointer ? record_name(cluster_, record) : record.volume.name,
+      .labels = record_labels(cluster_, record)};
   auto stored = co_await ports_.engine.ensure_volume(std::move(config));
   is_stale_ = true;
   changed_.notify_all();
@@ -52,16 +54,22 @@ Task<Result<void>> VolumeRegistry::store(VolumeRecord record) {
 }
 
 Task<Result<container::Texts>> VolumeRegistry::provide(container::Run run, std::uint64_t arrived,
-                                                       container::Words targets) {
+                                                       container::Words targets,
+                                                       container::Texts recorded) {
   container::Texts names;
   if (targets.empty()) co_return names;
   CO_TRY(const std::vector<VolumeRecord> records, co_await load());
   for (const std::string& target : targets) {
-    if (const VolumeRecord* known = find_record(records, run.instance, arrived, target)) {
+    if (recorded.contains(target)) {
+      const std::string& name = names[target] = recorded.at(target);
+      CO_TRY(const bool exists, co_await ports_.engine.has_volume(name));
+      if (exists) continue;
+    } else if (const VolumeRecord* known = find_record(records, run.instance, arrived, target)) {
       names[target] = known->volume.name;
       continue;
     }
-    const VolumeRecord record = new_volume_record(cluster_, run, arrived, target);
+    VolumeRecord record = new_volume_record(cluster_, run, arrived, target);
+    if (recorded.contains(target)) record.volume.name = recorded.at(target);
     CO_TRY_VOID(co_await store(record));
     names[target] = record.volume.name;
     log_(fmt::format("{}: created the volume {} for {}; its data stays on this node",

@@ -22,9 +22,11 @@ class VolumeRegistry {
       : ports_(ports), cluster_(cluster), log_(std::move(log)), changed_(ports.executor) {}
 
   /// Returns the name of the run's volume for each of `targets`, and creates those that are
-  /// missing. `arrived` is the instance's InstanceRow::arrived.
+  /// missing. `arrived` is the instance's InstanceRow::arrived. `recorded` has the names that
+  /// volume rows prescribe, by target.
   ports::Task<core::Result<container::Texts>> provide(container::Run run, std::uint64_t arrived,
-                                                      container::Words targets);
+                                                      container::Words targets,
+                                                      container::Texts recorded);
 
   /// Takes note of the volumes that the cluster's containers mount.
   void observe(const std::vector<ports::ContainerSeen>& containers);

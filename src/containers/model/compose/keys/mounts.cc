@@ -54,8 +54,7 @@ void read_source(const Place& place, const MountDraft& draft, Mount& mount) {
   const std::string& source = draft.source;
   if (source.empty()) {
     place.warn(
-        "an anonymous volume pins the instance to its node and is not reused after the stack is "
-        "removed: name the volume, or use a drive");
+        "an anonymous volume pins the instance to its node: name the volume, or use a drive");
   } else if (source.starts_with("drive:")) {
     read_drive(place, std::string_view(source).substr(6), mount);
   } else if (source.front() == '.' || source.front() == '~' ||

@@ -9,6 +9,7 @@
 #include "containers/model/network/network_settings.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/timing_warnings.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_table.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/network/network_json.h"
@@ -147,7 +148,9 @@ std::vector<Sample> container_samples(const ApiMoment& moment) {
                             static_cast<double>(backup.saved_ms) / 1e3));
   }
   std::map<std::string, std::size_t> states;
-  for (const auto& [key, row] : state.instances) states[name_of(row.seen.state)] += 1;
+  for (const auto& [key, row] : state.instances) {
+    states[is_stopped(state, key, row) ? "stopped" : name_of(row.seen.state)] += 1;
+  }
   for (const auto& [name, count] : states) {
     samples.push_back(gauge("instances", "Number of instances by last reported state", count));
     samples.back().labels = {{"state", name}};

@@ -10,6 +10,7 @@
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/json/view_json.h"
 #include "containers/service/api/json/volumes_json.h"
 #include "containers/service/api/json/why.h"
@@ -88,6 +89,7 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
   const container::Seen& seen = row.seen;
   const bool is_placed = row.node != core::NodeId{};
   const auto [why, is_unschedulable] = reasons.explain(key);
+  const bool is_off = is_stopped(*moment.view, key, row);
   return ApiJson{
       {"id", text_of(key)},
       {"stack", key.stack},
@@ -95,8 +97,12 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"slot", key.slot},
       {"node", is_placed ? ApiJson(node_name(*moment.view, row.node)) : ApiJson(nullptr)},
       {"epoch", row.epoch},
-      {"desired", container::is_completed(row) ? "completed" : "running"},
-      {"state", is_unknown(*moment.view, row) ? "unknown" : name_of(seen.state)},
+      {"desired", container::is_completed(row) ? "completed"
+                  : is_off                     ? "stopped"
+                                               : "running"},
+      {"state", is_unknown(*moment.view, row) ? "unknown"
+                : is_off                      ? "stopped"
+                                              : name_of(seen.state)},
       {"ports", published_ports(*moment.view, key)},
       {"outdated", row.is_outdated},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
@@ -151,7 +157,8 @@ ApiJson stack_row(const container::State& state, const std::string& name,
       {"instance_count", std::distance(first, last)},
       {"up", std::count_if(first, last, [](const auto& entry) { return is_up(entry.second); })},
       {"cluster_network", std::ranges::any_of(row.spec.services, uses_cluster_network)},
-      {"one_off", row.cause.kind == container::DeployCause::Kind::run}};
+      {"one_off", row.cause.kind == container::DeployCause::Kind::run},
+      {"stopped", row.is_stopped}};
 }
 
 ApiJson ports_json(const container::ServiceSpec& service) {
@@ -236,7 +243,8 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
                 {"digest", service.digest.empty() ? ApiJson(nullptr) : ApiJson(service.digest)},
                 {"replicas", service.is_global ? ApiJson("global") : ApiJson(service.replicas)},
                 {"ports", ports_json(service)},
-                {"mode", deploy_mode_name(service)}});
+                {"mode", deploy_mode_name(service)},
+                {"stopped", is_stopped(row, key)}});
   }
   json["services"] = std::move(services);
   json.update(instances_json(moment, name));

@@ -48,7 +48,8 @@ core::Result<std::uint32_t> read_scale_request(const ApiJson& asked) {
 
 core::Result<RollbackRequest> read_rollback_request(const std::string& stack,
                                                     const ApiJson& asked) {
-  TRY_VOID(check_names(asked, {"version", "pull_wait"}));
+  TRY_VOID(check_names(
+      asked, {"version", "pull_wait", "new_volumes", "adopt_volumes", "allow_foreign_writers"}));
   RollbackRequest request;
   request.stack = stack;
   TRY(request.pull_wait, pull_wait_in(asked));

@@ -16,7 +16,9 @@
 #include "containers/model/secret/environment.h"
 #include "containers/model/state/features.h"
 #include "containers/model/uploads/upload_refs.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/asked.h"
+#include "containers/service/api/deploy/volume_planning.h"
 #include "containers/service/api/deploy_request.h"
 #include "containers/service/api/releases/image_pins.h"
 #include "containers/service/api/releases/image_pulls.h"
@@ -107,10 +109,36 @@ void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
   draft.warnings.insert(draft.warnings.end(), resets.begin(), resets.end());
 }
 
+/// Decides which data the stack's containers get, and points their mounts at it.
+ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployRequest& draft) {
+  DeployStack& command = draft.command;
+  container::VolumeRequest request{command.name, command.spec, draft.volume_folder};
+  CO_TRY(request.choices, read_volume_choices(call.body));
+  CO_TRY(command.stops, flag_in(call.body, "stopped", false));
+  const container::StatePtr view = call.service.view();
+  const auto row = view->stacks.find(command.name);
+  container::StackRow stops;
+  if (row != view->stacks.end()) stops.stopped = row->second.stopped;
+  stops.is_stopped = command.stops || (row != view->stacks.end() && row->second.is_stopped);
+  request.stopped = stopped_services(stops, command.spec);
+  CO_TRY(container::VolumePlan plan, co_await plan_stack_volumes(call, std::move(request)));
+  command.spec = std::move(plan.spec);
+  command.volumes = plan.changes;
+  command.stops = command.stops || plan.stops;
+  draft.warnings.insert(draft.warnings.end(), plan.warnings.begin(), plan.warnings.end());
+  draft.volumes = volume_plan_json(plan);
+  draft.volumes["stopped"] = stops.is_stopped || plan.stops;
+  co_return core::Result<void>();
+}
+
 /// The reason why a deploy would fail is in the response's `refusal`, because `restore` compares
 /// stacks before their external secrets and networks exist.
 ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   CO_TRY(const DryRunOptions options, read_dry_run_options(call.body));
+  const auto settled = co_await settle_volumes(call, requested);
+  if (!settled && settled.error().code != core::Errc::conflict) {
+    co_return tl::unexpected(settled.error());
+  }
   const DeployStack& command = requested.command;
   ApiJson response{
       {"name", command.name},
@@ -123,6 +151,11 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   DeployRequest draft = co_await std::move(resolving);
   compare_with_scale(call, draft);
   response["warnings"] = draft.warnings;
+  response.update(draft.volumes);
+  if (!settled) {
+    response["refusal"] = settled.error().context;
+    co_return response;
+  }
   const auto forecasts = forecast_deploy(*call.service.view(), draft.command, call.options.secrets);
   if (forecasts) {
     response["services"] = forecast_json(*forecasts, options.unbuilt);
@@ -183,7 +216,9 @@ ApiTask pull_and_propose(const ApiCall& call, DeployRequest draft,
   CO_TRY(const std::uint64_t version,
          co_await call.propose(std::move(draft.command), "stack " + name));
   CO_TRY_VOID(co_await retry_failed(call, name));
-  co_return ApiJson{{"name", name}, {"version", version}, {"warnings", warnings}};
+  ApiJson response{{"name", name}, {"version", version}, {"warnings", warnings}};
+  response.update(draft.volumes);
+  co_return response;
 }
 
 /// Waits a few seconds for the node's first registration. Before that, the view lacks the network
@@ -229,6 +264,7 @@ ApiTask run_deploy(ApiCall& call, bool is_dry) {
   if (is_dry) co_return co_await preview_deploy(call, std::move(requested));
   auto resolving = resolve_images(call, std::move(requested), Words());
   DeployRequest draft = co_await std::move(resolving);
+  CO_TRY_VOID(co_await settle_volumes(call, draft));
   compare_with_scale(call, draft);
   // A verdict has no reason, so the reason for a refusal is found here.
   CO_TRY_VOID(check(*call.service.view(), draft.command.name, draft.command.spec));
@@ -281,6 +317,8 @@ ApiTask roll_back_stack(ApiCall& call) {
   const core::Index restores = draft.command.cause.restores;
   if (restores != draft.command.base) encrypt_environments(call, draft.command);
   draft.warnings = home_warnings(*view, request.stack, draft.command.spec);
+  CO_TRY_VOID(co_await settle_volumes(call, draft));
+  CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
   CO_TRY(ApiJson response, co_await pull_and_propose(call, std::move(draft), request.pull_wait));
   response["restores"] = core::raw(restores);
   co_return response;
@@ -296,6 +334,11 @@ ApiTask restart_service(ApiCall& call) {
   CO_TRY(const container::ServiceSpec* service,
          find_changeable_service(*view, id.stack, id.service));
   const std::string name = id.stack + "." + id.service;
+  if (is_stopped(view->stacks.at(id.stack), id.service)) {
+    co_return core::fail(
+        core::Errc::conflict,
+        fmt::format("service {0} is stopped; run `clouduler service start {0}`", name));
+  }
   Words warnings;
   if (!service->is_global && service->replicas == 0) {
     warnings.push_back(fmt::format("warning: {} has no replicas, so nothing restarts", name));

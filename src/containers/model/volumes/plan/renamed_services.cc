@@ -1,0 +1,167 @@
+#include "containers/model/volumes/plan/renamed_services.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "containers/model/reconcile/instance_volumes.h"
+
+namespace container {
+namespace {
+
+struct OwnedVolume {
+  InstanceKey instance;
+  std::string target;
+  std::string name;
+  const VolumeRow* row = nullptr;
+};
+
+using OwnedVolumes = std::vector<OwnedVolume>;
+
+/// Without the tag and the digest.
+std::string_view repository_in(std::string_view image) {
+  image = image.substr(0, image.find('@'));
+  const std::size_t colon = image.rfind(':');
+  const bool is_port = image.find('/', colon) != std::string_view::npos;
+  return is_port ? image : image.substr(0, colon);
+}
+
+bool has_same_image(const ServiceSpec& service, const OwnedVolume& volume) {
+  return repository_in(service.image) == repository_in(volume.row->image);
+}
+
+/// Whether the service's containers would have a volume of their own at the volume's path.
+bool has_place_for(const ServiceSpec& service, const OwnedVolume& volume) {
+  Words image_volumes;
+  if (has_same_image(service, volume)) image_volumes.push_back(volume.target);
+  return std::ranges::count(instance_volume_targets(service, image_volumes), volume.target) > 0;
+}
+
+class RenameFinder {
+ public:
+  explicit RenameFinder(PlanDraft& draft)
+      : draft_(draft), stack_(draft.request.stack), services_(draft.request.spec.services) {
+    const VolumeTable& table = draft.state.volumes;
+    for (const InstanceKey& instance : instances_with_volumes(table, stack_)) {
+      for (const auto& [target, name] : instance_volumes_of(table, instance)) {
+        const VolumeRow& row = copies_of(table, name).front().second;
+        if (row.phase == VolumePhase::expected && !row.is_inferred) continue;
+        owned_[instance.service].push_back({instance, target, name, &row});
+      }
+    }
+  }
+
+  void follow() {
+    const bool is_deployed = draft_.state.stacks.contains(stack_);
+    std::map<std::string, Words> successors;
+    std::map<std::string, int> predecessors;
+    for (const auto& [service, volumes] : owned_) {
+      if (services_.contains(service)) {
+        check_mode(service, volumes);
+      } else if (!follow_choice(volumes) && (!is_deployed || deployed(service) != nullptr)) {
+        successors[service] = successors_of(volumes);
+        for (const std::string& next : successors[service]) predecessors[next] += 1;
+      }
+    }
+    for (const auto& [service, next] : successors) {
+      if (next.empty()) continue;
+      const OwnedVolumes& volumes = owned_.at(service);
+      const bool is_certain = next.size() == 1 && predecessors[next.front()] == 1 &&
+                              !owned_.contains(next.front()) &&
+                              has_same_image(services_.at(next.front()), volumes.front());
+      if (is_certain) {
+        hand_over(volumes, next.front());
+        continue;
+      }
+      draft_.refusals.emplace(
+          volumes.front().name,
+          fmt::format(
+              "has the data of service {1} at {2}, and service {3} may be its successor. "
+              "Pass --adopt-volume {0}={4} to hand the data over, or --new-volume {0} to leave it "
+              "behind",
+              volumes.front().name, service, volumes.front().target, fmt::join(next, " or "),
+              next.front()));
+    }
+  }
+
+ private:
+  const ServiceSpec* deployed(const std::string& service) const {
+    return find_spec(draft_.state, {stack_, service, 1});
+  }
+
+  /// Returns whether the user has decided what becomes of the service's volumes.
+  bool follow_choice(const OwnedVolumes& volumes) {
+    bool is_decided = false;
+    for (const OwnedVolume& volume : volumes) {
+      const WantedVolume named{.name = volume.name};
+      is_decided = draft_.is_chosen(draft_.request.choices.new_volumes, named) || is_decided;
+      for (const std::string& next : draft_.adoption_of(named).value_or(std::set<std::string>())) {
+        if (!services_.contains(next)) continue;
+        hand_over(volumes, next);
+        return true;
+      }
+    }
+    return is_decided;
+  }
+
+  Words successors_of(const OwnedVolumes& volumes) const {
+    const bool is_deployed = draft_.state.stacks.contains(stack_);
+    Words names;
+    for (const auto& [name, service] : services_) {
+      const bool is_new = is_deployed ? deployed(name) == nullptr : !owned_.contains(name);
+      const auto fits = [&next = service](const OwnedVolume& one) {
+        return has_place_for(next, one);
+      };
+      if (is_new && std::ranges::any_of(volumes, fits)) names.push_back(name);
+    }
+    return names;
+  }
+
+  void hand_over(const OwnedVolumes& volumes, const std::string& service) {
+    Texts& aliases = draft_.plan.changes.aliases;
+    for (const OwnedVolume& volume : volumes) {
+      aliases.try_emplace(address_of(volume.instance, volume.target), "");
+      const InstanceKey heir{stack_, service, volume.instance.slot};
+      aliases[address_of(heir, volume.target)] = volume.name;
+      for (const auto& [key, row] : copies_of(draft_.state.volumes, volume.name)) {
+        (draft_.plan.changes.put[key] = row).users = {heir};
+      }
+      draft_.origins[volume.name] = volume.instance.service;
+    }
+  }
+
+  /// The slot of a global instance is a node's number, so its volumes do not fit a replica's.
+  void check_mode(const std::string& service, const OwnedVolumes& volumes) {
+    const ServiceSpec* before = deployed(service);
+    if (before == nullptr || before->is_global == services_.at(service).is_global) return;
+    for (const OwnedVolume& volume : volumes) {
+      const WantedVolume named{.name = volume.name};
+      if (volume.row->kind != VolumeKind::anonymous ||
+          !has_place_for(services_.at(service), volume)) {
+        continue;
+      }
+      if (draft_.is_chosen(draft_.request.choices.new_volumes, named)) {
+        draft_.plan.changes.aliases[address_of(volume.instance, volume.target)] = "";
+        continue;
+      }
+      draft_.refusals.emplace(
+          volume.name, fmt::format("belongs to {1}, and cannot follow the change of the service's "
+                                   "mode. Pass --new-volume {0} to leave it behind",
+                                   volume.name, text_of(volume.instance)));
+    }
+  }
+
+  PlanDraft& draft_;
+  const std::string& stack_;
+  const std::map<std::string, ServiceSpec>& services_;
+  std::map<std::string, OwnedVolumes> owned_;  // By service.
+};
+
+}  // namespace
+
+void follow_renamed_services(PlanDraft& draft) {
+  RenameFinder(draft).follow();
+}
+
+}  // namespace container

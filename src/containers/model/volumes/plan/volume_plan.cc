@@ -1,0 +1,138 @@
+#include "containers/model/volumes/plan/volume_plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/compose/syntax/place.h"
+#include "containers/model/volumes/plan/locate_volume.h"
+#include "containers/model/volumes/plan/renamed_services.h"
+#include "containers/model/volumes/plan/review_volume.h"
+#include "containers/model/volumes/volume_placement.h"
+
+namespace container {
+namespace {
+
+std::set<std::string> running_volumes(const State& state, const std::string& stack) {
+  std::set<std::string> names;
+  for (auto at = state.instances.lower_bound({stack, "", 0});
+       at != state.instances.end() && at->first.stack == stack; ++at) {
+    if (at->second.seen.state != RunState::running || at->second.is_outdated) continue;
+    for (const VolumeUse& use : volumes_of(state, at->first)) names.insert(use.name);
+  }
+  return names;
+}
+
+/// The anonymous volumes that get their rows when their instances are placed.
+void add_new_anonymous(PlanDraft& draft, const State& after) {
+  const std::string& stack = draft.request.stack;
+  for (const auto& [name, service] : draft.plan.spec.services) {
+    if (service.is_global || service.replicas == 0) continue;
+    const InstanceKey last{stack, name, service.replicas};
+    for (const VolumeUse& use : volumes_of(after, last)) {
+      if (!use.name.empty()) continue;
+      draft.plan.outcomes.push_back({.name = address_of(last, use.target),
+                                     .action = VolumeAction::created,
+                                     .text = "new and empty"});
+    }
+  }
+}
+
+void add_left_behind(PlanDraft& draft, const std::vector<WantedVolume>& wanted) {
+  const auto add = [&draft](const VolumeKey& key, const char* fate) {
+    const std::string location = location_text(key, draft.state.volumes.rows.at(key).storage);
+    draft.plan.outcomes.push_back({key.name, VolumeAction::left_behind, location,
+                                   fmt::format("left behind on {}{}", location, fate)});
+  };
+  for (const VolumeKey& key : draft.plan.changes.retired) add(key, " as a retired copy");
+  for (const WantedVolume& old : deployed_volumes(draft.state, draft.request.stack)) {
+    if (std::ranges::count(wanted, old.name, &WantedVolume::name) > 0) continue;
+    for (const auto& [key, row] : copies_of(draft.state.volumes, old.name)) {
+      if (row.phase != VolumePhase::expected || row.is_inferred) add(key, "");
+    }
+  }
+}
+
+core::Result<void> check_choices(const PlanDraft& draft, const std::vector<WantedVolume>& wanted) {
+  const VolumeChoices& choices = draft.request.choices;
+  for (const Words* words : {&choices.new_volumes, &choices.adopted, &choices.foreign_writers}) {
+    for (const std::string& word : *words) {
+      if (draft.used_choices.contains(word)) continue;
+      Words names;
+      for (const WantedVolume& volume : wanted) names.push_back(volume.name);
+      return core::fail(
+          core::Errc::invalid,
+          fmt::format("stack {} has no volume {}; {}", draft.request.stack, compose::shown(word),
+                      names.empty() ? "omit the option"
+                                    : fmt::format("use one of: {}", fmt::join(names, ", "))));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+const char* name_of(VolumeAction action) {
+  switch (action) {
+    case VolumeAction::kept: return "kept";
+    case VolumeAction::adopted: return "adopted";
+    case VolumeAction::created: return "new";
+    case VolumeAction::left_behind: return "left-behind";
+    case VolumeAction::missing: return "missing";
+  }
+  return "unknown";
+}
+
+std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& request) {
+  const bool has_choices = request.choices != VolumeChoices();
+  const std::set<std::string> running = running_volumes(state, request.stack);
+  std::set<Storage> storages;
+  for (const WantedVolume& volume :
+       wanted_volumes(state, request.stack, request.spec, request.folder)) {
+    if (running.contains(volume.name) && !has_choices) continue;
+    storages.insert(volume.declared.front());
+    storages.insert(volume.elsewhere.begin(), volume.elsewhere.end());
+    for (const auto& [key, row] : copies_of(state.volumes, volume.name)) {
+      storages.insert(row.storage);
+    }
+  }
+  return storages;
+}
+
+core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& request,
+                                      const VolumeSurvey& survey) {
+  PlanDraft draft{state, request, survey, {.spec = request.spec}};
+  VolumePlan& plan = draft.plan;
+  follow_renamed_services(draft);
+  State after = state;
+  edit_volumes(after.volumes, plan.changes, next(state.applied));
+  const auto wanted = wanted_volumes(after, request.stack, request.spec, request.folder);
+  for (const WantedVolume& volume : wanted) locate_volume(draft, volume);
+
+  after.volumes = state.volumes;
+  edit_volumes(after.volumes, plan.changes, next(state.applied));
+  resolve_volumes(after.volumes, request.stack, plan.spec);
+  after.stacks[request.stack].spec = plan.spec;
+  for (const WantedVolume& volume : wanted) {
+    if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
+  }
+  TRY_VOID(check_choices(draft, wanted));
+  if (!draft.refusals.empty()) {
+    Words lines;
+    for (const auto& [name, text] : draft.refusals) {
+      lines.push_back(fmt::format("volume {} {}", name, text));
+    }
+    return core::fail(core::Errc::conflict, fmt::format("{}", fmt::join(lines, "\n")));
+  }
+  add_new_anonymous(draft, after);
+  add_left_behind(draft, wanted);
+  plan.changes_volumes =
+      !draft.origins.empty() || std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {
+        return one.action != VolumeAction::kept;
+      });
+  if (!plan.changes.empty()) plan.changes.seen = state.applied;
+  return std::move(plan);
+}
+
+}  // namespace container

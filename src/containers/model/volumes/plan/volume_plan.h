@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/core/result.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+// Decides which data a stack's containers get, before a deploy, a rollback or a start. It requires
+// kVolumeRows. See docs/internals/decisions/0049-volume-rows.md.
+
+/// The user's decisions. Each entry names a volume by its name or by its key in the compose file.
+struct VolumeChoices {
+  Words new_volumes = {};
+  Words adopted = {};  // NAME, or NAME=PLACE with a node, `drive:DRIVE` or a service.
+  Words foreign_writers = {};
+  /// For a restore: volumes that no node has are missing instead of new, and stop the stack.
+  bool stops_if_missing = false;
+  bool operator==(const VolumeChoices&) const = default;
+};
+
+struct VolumeRequest {
+  std::string stack;
+  StackSpec spec;
+  std::string folder = {};  // DRIVE/PATH, if `spec` has its named volumes on a drive by default.
+  VolumeChoices choices = {};
+  std::set<std::string> stopped = {};  // The services that will be stopped afterwards.
+};
+
+/// The storages that each node has reported, by the node's name.
+using VolumeSurvey = std::map<std::string, std::map<Storage, StorageState>>;
+
+enum class VolumeAction : std::uint8_t { kept, adopted, created, left_behind, missing };
+
+/// `kept`, `adopted`, `new`, `left-behind` or `missing`.
+const char* name_of(VolumeAction action);
+
+struct VolumeOutcome {
+  std::string name;
+  VolumeAction action = VolumeAction::kept;
+  std::string location = {};  // Empty: the scheduler chooses the node.
+  std::string text = {};      // For people; it does not repeat the name.
+  bool operator==(const VolumeOutcome&) const = default;
+};
+
+struct VolumePlan {
+  StackSpec spec;  // Its mounts name the storage that the containers get.
+  VolumeChanges changes = {};
+  std::vector<VolumeOutcome> outcomes = {};
+  bool changes_volumes = false;  // The stack's data is not simply what it was.
+  bool stops = false;            // See VolumeChoices::stops_if_missing.
+  Words warnings = {};
+};
+
+/// The storages that the nodes must be asked about. A volume that the stack's running containers
+/// mount needs no request.
+std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& request);
+
+/// conflict: the user must decide; each line names a volume and the choices. invalid: a choice
+/// names no volume of the stack.
+core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& request,
+                                      const VolumeSurvey& survey);
+
+}  // namespace container

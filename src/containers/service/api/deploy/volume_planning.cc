@@ -1,0 +1,79 @@
+#include "containers/service/api/deploy/volume_planning.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "containers/service/api/asked.h"
+#include "containers/service/task_group.h"
+
+namespace drivers {
+namespace {
+
+constexpr std::size_t kMaxVolumeChoices = 1000;
+
+core::Result<container::Words> volume_names_in(const ApiJson& asked, const char* field) {
+  const ApiJson given = asked.value(field, ApiJson::array());
+  if (is_text_list(given) && given.size() <= kMaxVolumeChoices) {
+    return given.get<container::Words>();
+  }
+  return core::fail(core::Errc::invalid, fmt::format("'{}' must be a list of at most {} volumes",
+                                                     field, kMaxVolumeChoices));
+}
+
+ports::Task<container::VolumeSurvey> survey_nodes(const ApiCall& call, container::StatePtr view,
+                                                  std::vector<container::Storage> storages) {
+  TaskGroup<std::string, core::Result<StorageStates>> requests(call.logic);
+  for (const auto& [id, node] : view->nodes) {
+    if (storages.empty() || !node.is_reachable || !node.facts.has_engine) continue;
+    requests.start(node.name, call.service.inspect_volumes(id, storages));
+  }
+  auto responses = co_await requests.results();
+  container::VolumeSurvey survey;
+  for (auto& [node, states] : responses) {
+    if (states) survey[node] = std::move(*states);
+  }
+  co_return survey;
+}
+
+}  // namespace
+
+core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked) {
+  container::VolumeChoices choices;
+  TRY(choices.new_volumes, volume_names_in(asked, "new_volumes"));
+  TRY(choices.adopted, volume_names_in(asked, "adopt_volumes"));
+  TRY(choices.foreign_writers, volume_names_in(asked, "allow_foreign_writers"));
+  TRY(choices.stops_if_missing, flag_in(asked, "stop_if_volumes_missing", false));
+  return choices;
+}
+
+ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
+    const ApiCall& call, container::VolumeRequest request) {
+  // The view is older than the responses, so a row that has changed since makes the edit fail.
+  const container::StatePtr view = call.service.view();
+  if (!view->cluster.supports(container::feature::kVolumeRows)) {
+    request.choices.stops_if_missing = false;
+    if (request.choices != container::VolumeChoices()) {
+      CO_TRY_VOID(view->cluster.require(container::feature::kVolumeRows));
+    }
+    co_return container::VolumePlan{.spec = std::move(request.spec)};
+  }
+  const std::set<container::Storage> wanted = storages_to_survey(*view, request);
+  std::vector<container::Storage> storages(wanted.begin(), wanted.end());
+  const container::VolumeSurvey survey = co_await survey_nodes(call, view, std::move(storages));
+  co_return plan_volumes(*view, request, survey);
+}
+
+ApiJson volume_plan_json(const container::VolumePlan& plan) {
+  ApiJson volumes = ApiJson::array();
+  for (const container::VolumeOutcome& one : plan.outcomes) {
+    volumes.push_back(
+        ApiJson{{"name", one.name},
+                {"action", name_of(one.action)},
+                {"location", one.location.empty() ? ApiJson() : ApiJson(one.location)},
+                {"text", one.text}});
+  }
+  return ApiJson{{"volumes", std::move(volumes)}, {"volumes_changed", plan.changes_volumes}};
+}
+
+}  // namespace drivers

@@ -1,0 +1,159 @@
+#include "containers/service/volumes/local_volumes.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "containers/model/reconcile/labels.h"
+#include "containers/model/volumes/volume_table.h"
+
+namespace drivers {
+
+using container::Storage;
+using core::Result;
+using ports::Task;
+
+namespace {
+
+// A deploy waits this long for a node that has just failed.
+constexpr core::Time kSurveyTimeout = std::chrono::seconds(5);
+constexpr core::Time kDiscoveryRetryPause = std::chrono::seconds(2);
+
+}  // namespace
+
+LocalVolumes::LocalVolumes(const ContainerNodePorts& ports, ContainerProposer& proposer,
+                           NodeRequests& requests, Life life)
+    : ports_(ports), proposer_(proposer), requests_(requests), life_(std::move(life)) {
+  requests_.handle(NodeRequest::volume_survey, [this](core::NodeId, std::string message) {
+    return on_request(std::move(message));
+  });
+}
+
+Task<Result<StorageStates>> LocalVolumes::inspect(core::NodeId node,
+                                                  std::vector<Storage> storages) {
+  std::string message = core::encoded(storages);
+  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::volume_survey,
+                                                             std::move(message), kSurveyTimeout));
+  co_return core::decoded<StorageStates>(response);
+}
+
+Task<Result<std::string>> LocalVolumes::on_request(std::string message) {
+  CO_TRY(auto storages, core::decoded<std::vector<Storage>>(message));
+  CO_TRY(const StorageStates states, co_await inspect_here(std::move(storages)));
+  co_return core::encoded(states);
+}
+
+Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> storages) {
+  if (ports_.data == nullptr) {
+    co_return core::fail(core::Errc::unavailable, "the node cannot inspect volumes");
+  }
+  const container::StatePtr view = proposer_.view();
+  const auto life = life_();
+  const container::NodeRow* self = life ? find_node(*view, life->node) : nullptr;
+  std::map<std::string, std::vector<Storage>> by_drive;
+  for (Storage& storage : storages) {
+    // The node's facts lack a drive whose mount has other storage.
+    const bool is_usable = self != nullptr && self->facts.drives.contains(storage.drive);
+    if (storage.drive.empty() || is_usable) by_drive[storage.drive].push_back(std::move(storage));
+  }
+  StorageStates states;
+  for (const auto& entry : by_drive) {
+    auto found = co_await ports_.data->inspect(entry.second);
+    if (!found && entry.first.empty()) co_return tl::unexpected(found.error());
+    for (std::size_t i = 0; found && i < found->size(); ++i) {
+      states[entry.second[i]] = std::move((*found)[i]);
+    }
+  }
+  co_return states;
+}
+
+Task<Result<void>> LocalVolumes::check(container::StatePtr view, container::Run run,
+                                       container::Words targets) {
+  for (const auto& entry : volumes_with_data(*view, run, targets)) {
+    const Storage& storage = entry.second;
+    bool exists = true;
+    if (storage.drive.empty()) {
+      CO_TRY(exists, co_await ports_.engine.has_volume(storage.path));
+    } else if (ports_.data != nullptr) {
+      std::vector<Storage> one(1, storage);
+      CO_TRY(const auto states, co_await ports_.data->inspect(std::move(one)));
+      exists = states.front().exists;
+    }
+    if (exists) continue;
+    co_return core::fail(
+        core::Errc::invalid,
+        fmt::format("volume {0} had data on {1}, but it is gone; restore it with `clouduler volume "
+                    "import {0}`, or deploy with --new-volume {0} to start with an empty volume",
+                    entry.first.name, location_text(entry.first, storage)));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> LocalVolumes::confirm(container::StatePtr view, container::Run run,
+                                         container::Texts instance_volumes) {
+  container::ReportVolumes command{.life = {},
+                                   .seen = view->applied,
+                                   .found = volumes_to_confirm(*view, run, instance_volumes),
+                                   .run = run};
+  if (command.found.empty()) co_return Result<void>();
+  CO_TRY_VOID(co_await report(std::move(command)));
+  const container::StatePtr after = proposer_.view();
+  const auto row = after->instances.find(run.instance);
+  const bool is_placed = row != after->instances.end() && row->second.node != core::NodeId{} &&
+                         row->second.epoch == run.epoch;
+  if (is_placed && volumes_to_confirm(*after, run, instance_volumes).empty()) {
+    co_return Result<void>();
+  }
+  co_return core::fail(core::Errc::conflict, "the instance's volumes have changed");
+}
+
+Task<Result<void>> LocalVolumes::report(container::ReportVolumes command) {
+  const auto life = life_();
+  if (!life) co_return core::fail(core::Errc::unavailable, "the node has not registered yet");
+  command.life = *life;
+  command.at_ms = ports_.timers.wall_now();
+  container::Command proposal = std::move(command);
+  const auto outcome = co_await proposer_.propose(std::move(proposal));
+  if (outcome) co_return Result<void>();
+  co_return core::fail(outcome.error(), "cannot record the volumes: " + outcome.error().context);
+}
+
+Task<Result<void>> LocalVolumes::report_unconfirmed() {
+  const container::StatePtr view = proposer_.view();
+  const core::NodeId self = life_()->node;
+  container::ReportVolumes command{.life = {}, .seen = view->applied};
+  const container::VolumeRows rows = unconfirmed_volumes(*view, self);
+  std::vector<Storage> storages;
+  for (const auto& entry : rows) storages.push_back(entry.second.storage);
+  CO_TRY(const StorageStates states, co_await inspect_here(std::move(storages)));
+  for (const auto& entry : rows) {
+    const auto found = states.find(entry.second.storage);
+    if (found != states.end() && confirms_row(entry.second, found->second)) {
+      command.found.insert(entry);
+    }
+  }
+  const std::string cluster = core::text_of(view->cluster.identity);
+  CO_TRY(const auto labelled, co_await ports_.engine.volumes(container::kClusterLabel, cluster));
+  command.found.merge(unrecorded_volumes(*view, self, labelled));
+  if (command.found.empty()) co_return Result<void>();
+  co_return co_await report(std::move(command));
+}
+
+Task<void> LocalVolumes::discover() {
+  while (ports_.data != nullptr) {
+    const container::StatePtr view = proposer_.view();
+    if (!view->cluster.supports(container::feature::kVolumeRows)) {
+      co_await proposer_.changed(view->applied);
+      continue;
+    }
+    if (life_()) {
+      const auto reported = co_await report_unconfirmed();
+      if (reported) co_return;
+    }
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kDiscoveryRetryPause);
+  }
+}
+
+}  // namespace drivers
