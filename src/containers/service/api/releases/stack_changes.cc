@@ -118,7 +118,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   const container::StatePtr view = call.service.view();
   const auto row = view->stacks.find(command.name);
   container::StackRow stops;
-  if (row != view->stacks.end()) stops.stopped = row->second.stopped;
+  stops.stopped = row != view->stacks.end() ? row->second.stopped : command.stopped_services;
   stops.is_stopped = command.stops || (row != view->stacks.end() && row->second.is_stopped);
   request.stopped = stopped_services(stops, command.spec);
   CO_TRY(container::VolumePlan plan, co_await plan_stack_volumes(call, std::move(request)));
