@@ -163,8 +163,10 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
     location = folder;
     inputs.warnings.push_back(fmt::format(
         "warning: the empty value of {} is ignored, and the named volumes stay in {}; to use "
-        "Docker volumes instead, run `clouduler stack rm {}` first",
-        kVolumesVariable, folder, stack));
+        "Docker volumes instead, run `clouduler {}`",
+        kVolumesVariable, folder,
+        state.cluster.supports(container::feature::kVolumeRows) ? "volume move"
+                                                                : "stack rm " + stack));
   }
   if (location->empty()) location.reset();
   encode_settings(inputs.settings, variables);
