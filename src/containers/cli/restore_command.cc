@@ -102,7 +102,7 @@ AdminTask restore(AdminCall& call) {
   const std::vector<std::string> stacks = call.flags.list("stack");
   CO_TRY(auto steps, drivers::restore_steps(backup, {stacks.begin(), stacks.end()}));
   drivers::ClusterRestorer restorer(call.client, adapters::text_patch,
-                                    [](const std::string& line) { tell("{}\n", line); });
+                                    [](const std::string& line) { tell("{}\n", printable(line)); });
   if (!is_dry) CO_TRY_VOID(co_await restorer.check_quorum());
   CO_TRY_VOID(co_await restorer.compare(steps));
   const std::string found = call.json ? steps_json(steps).dump(2) + "\n" : describe(steps);
@@ -121,32 +121,34 @@ AdminTask restore(AdminCall& call) {
 }  // namespace
 
 CommandSpec restore_command() {
-  return {.path = kRestoreCommand,
-          .summary = "Restore stacks, configs, secrets and settings from a git backup",
-          .arguments = {"URL"},
-          .flags = api_flags(git_flags(
-              {{"recovery-key-file", "FILE", "",
-                "File with the recovery key (default: prompt for the key)"},
-               {"commit", "ID", "",
-                "Commit to restore from (default: the latest commit on the branch)"},
-               {.name = "stack",
-                .value = "NAME",
-                .fallback = "",
-                .help = "Restore only this stack and the configs, secrets and volume records that it uses",
-                .repeats = true},
-               {"dry-run", "", "", "Show the changes without applying them"},
-               yes_flag("Apply the changes without asking for confirmation")})),
-          .examples =
-              "  # Compare the backup with the cluster without changing anything\n"
-              "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
-              "  # Restore one stack\n"
-              "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n",
-          .run = calls(kContainerApi, restore),
-          .details =
-              "Items that are not in the backup are left unchanged. The backup does not include "
-              "cluster membership or the data of volumes. A stack whose volumes are missing is "
- "restored stopped. You can safely repeat an interrupted restore. See "
-              "docs/how-to/containers-backup.md."};
+  return {
+      .path = kRestoreCommand,
+      .summary = "Restore stacks, configs, secrets and settings from a git backup",
+      .arguments = {"URL"},
+      .flags = api_flags(git_flags(
+          {{"recovery-key-file", "FILE", "",
+            "File with the recovery key (default: prompt for the key)"},
+           {"commit", "ID", "",
+            "Commit to restore from (default: the latest commit on the branch)"},
+           {.name = "stack",
+            .value = "NAME",
+            .fallback = "",
+            .help =
+                "Restore only this stack and the configs, secrets and volume records that it uses",
+            .repeats = true},
+           {"dry-run", "", "", "Show the changes without applying them"},
+           yes_flag("Apply the changes without asking for confirmation")})),
+      .examples =
+          "  # Compare the backup with the cluster without changing anything\n"
+          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --dry-run\n"
+          "  # Restore one stack\n"
+          "  clouduler restore /mnt/nas/backup.git --recovery-key-file key --stack shop\n",
+      .run = calls(kContainerApi, restore),
+      .details =
+          "Items that are not in the backup are left unchanged. The backup does not include "
+          "cluster membership or the data of volumes. A stack whose volumes are missing is "
+          "restored stopped. You can safely repeat an interrupted restore. See "
+          "docs/how-to/containers-backup.md."};
 }
 
 }  // namespace app

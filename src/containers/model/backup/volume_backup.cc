@@ -88,7 +88,8 @@ core::Result<VolumeRows::value_type> read_saved_row(const BackupJson& object, st
   }
   in.expect(is_saved_name(key.name), "name", "the volume's name");
   // `#NUMBER` stands for a node that was removed before the cluster had volume rows.
-  const bool has_node = is_node_name(key.node) || key.node.starts_with('#') || key.node == "?";
+  const bool has_node =
+      is_node_name(key.node) || key.node.starts_with('#') || key.node == kUnknownNode;
   const Storage& storage = row.storage;
   in.expect(has_node || (key.node.empty() && !storage.drive.empty()), "node", "a node's name");
   if (storage.drive.empty()) {

@@ -42,7 +42,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "stopped_services?:[str], follows_sources?:bool, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
     "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
-    "stop_if_volumes_missing?:bool}"},
+    "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}}}"},
   {"VolumeChoices", "{new_volumes?:[str], adopt_volumes?:[str], allow_foreign_writers?:[str]}"},
   {"VolumeOutcome", "{name:str, action:'kept'|'adopted'|'new'|'left-behind'|'missing', "
     "location:str|null, text:str}"},

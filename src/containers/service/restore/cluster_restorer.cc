@@ -4,6 +4,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/percent.h"
+#include "containers/model/backup/volume_backup.h"
 
 namespace drivers {
 namespace {
@@ -82,10 +83,16 @@ void describe_stops(const ApiJson& response, RestoreStep& step) {
     step.difference += "  the stack will be stopped, because volumes are missing:\n";
   } else if (step.body.contains("stopped")) {
     step.difference += "  the stack will be stopped, as it is in the backup\n";
+  } else if (json_field::flag(response, "stopped")) {
+    step.difference += "  the stack will be stopped\n";
+    for (const std::string& warning : response.value("warnings", container::Words())) {
+      step.difference += "    " + warning + "\n";
+    }
   }
   for (const std::string& line : missing) step.difference += "    " + line + "\n";
   for (const std::string& service : step.body.value("stopped_services", container::Words())) {
-    step.difference += fmt::format("  service {} will be stopped, as it is in the backup\n", service);
+    step.difference +=
+        fmt::format("  service {} will be stopped, as it is in the backup\n", service);
   }
 }
 
@@ -109,6 +116,7 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
   ApiJson request = step.body;
   request["dry_run"] = true;
   if (request.contains("compose")) request["resolve_images"] = false;
+  if (!step.volumes.rows.empty()) request["saved_volumes"] = volumes_object(step.volumes);
   CO_TRY(const ApiJson response,
          co_await client.change(HttpMethod::put, step.target, std::move(request)));
   step.change = response.value("change", "changed");
@@ -121,6 +129,23 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
   }
   describe_stops(response, step);
   co_return core::Result<void>();
+}
+
+container::Words restored_lines(const RestoreStep& step, const ApiJson& response) {
+  container::Words lines{step.what + " is restored"};
+  if (step.kind != RestoreStep::Kind::stack) return lines;
+  const container::Words missing = missing_volume_lines(response);
+  if (!missing.empty()) {
+    lines.front() += " but stopped, because volumes are missing:";
+  } else if (json_field::flag(response, "stopped")) {
+    lines.front() += fmt::format(" but stopped; start it with `clouduler stack start {}`",
+                                 json_field::text(response, "name"));
+  }
+  for (const std::string& line : missing) lines.push_back("  " + line);
+  for (const std::string& warning : response.value("warnings", container::Words())) {
+    lines.push_back("  " + warning);
+  }
+  return lines;
 }
 
 ports::Task<core::Result<ApiJson>> set_network_enabled(AdminClient& client, bool is_enabled) {
@@ -167,7 +192,8 @@ ports::Task<core::Result<void>> ClusterRestorer::compare(std::vector<RestoreStep
 
 ports::Task<core::Result<ApiJson>> ClusterRestorer::send_step(const RestoreStep& step) {
   if (step.is_network_off) co_return co_await create_while_enabled(client_, step);
-  if (step.kind == RestoreStep::Kind::volumes) co_return co_await client_.post(step.target, step.body);
+  if (step.kind == RestoreStep::Kind::volumes)
+    co_return co_await client_.post(step.target, step.body);
   const bool makes_file = step.change == "new" && step.kind == RestoreStep::Kind::file;
   ApiJson body = step.body;
   auto done =
@@ -186,14 +212,7 @@ ports::Task<core::Result<void>> ClusterRestorer::apply(const std::vector<Restore
     if (step.change == "none") continue;
     const auto done = co_await send_step(step);
     if (!done) co_return core::fail(done.error(), step.what + ": " + done.error().context);
-    const container::Words missing = missing_volume_lines(*done);
-    notice_(step.what + (missing.empty() ? " is restored"
-                                         : " is restored but stopped, because volumes are missing:"));
-    for (const std::string& line : missing) notice_("  " + line);
-    if (step.kind != RestoreStep::Kind::stack) continue;
-    for (const std::string& warning : done->value("warnings", container::Words())) {
-      notice_("  " + warning);
-    }
+    for (const std::string& line : restored_lines(step, *done)) notice_(line);
   }
   co_return core::Result<void>();
 }

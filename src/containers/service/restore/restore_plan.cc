@@ -38,7 +38,8 @@ ApiJson stack_body(const StackBackup& stack) {
   if (!stack.inputs->replicas.empty()) body["replicas"] = stack.inputs->replicas;
   body["stop_if_volumes_missing"] = true;
   if (stack.state.is_stopped) body["stopped"] = true;
-  if (!stack.state.stopped_services.empty()) body["stopped_services"] = stack.state.stopped_services;
+  if (!stack.state.stopped_services.empty())
+    body["stopped_services"] = stack.state.stopped_services;
   body["follows_sources"] = stack.state.follows_sources;
   return body;
 }
@@ -122,6 +123,7 @@ class StackOrder {
       for (const std::string& network : use.joins) add_network(network);
       existing_.insert(use.creates.begin(), use.creates.end());
       steps_.push_back(stack_step(*next, backup_.stacks.at(*next)));
+      steps_.back().volumes = volumes_of_stacks(backup_.volumes, {*next});
       pending_.erase(next);
     }
   }
@@ -249,13 +251,14 @@ container::Words missing_volume_lines(const ApiJson& response) {
     lines.push_back(json_field::text(volume, "name") + ": " + json_field::text(volume, "text"));
     flags += " --new-volume " + json_field::text(volume, "name");
   }
-  if (lines.empty()) return lines;
+  if (lines.empty() || !json_field::flag(response, "stopped")) return {};
   lines.push_back(fmt::format(
       "To restore the data, run `clouduler volume import NAME FILE` for each volume, and then "
       "`clouduler stack start {}`",
       json_field::text(response, "name")));
-  lines.push_back(fmt::format("To start with empty volumes instead, run `clouduler stack start {}{}`",
-                              json_field::text(response, "name"), flags));
+  lines.push_back(
+      fmt::format("To start with empty volumes instead, run `clouduler stack start {}{}`",
+                  json_field::text(response, "name"), flags));
   return lines;
 }
 

@@ -24,17 +24,18 @@ struct RestoreStep {
   container::Words networks{};  // Of a stack: the cluster networks that it joins.
   bool is_network_off = false;  // Of a network: an earlier step turns the cluster network off.
   std::string floating_ip{};    // Of the network settings. It is reported and never set.
-  std::string note{};           // A line about what the operator must do by hand.
+  container::VolumeTable volumes{};  // Of a stack: its rows, which an earlier step restores.
+  std::string note{};                // A line about what the operator must do by hand.
 };
 
 /// The steps for a decrypted backup, each after its dependencies. If `stacks` is not empty, only
-/// those are included, with the configs, secrets, networks and volumes that they use. not_found: the backup
-/// has no such stack.
+/// those are included, with the configs, secrets, networks and volumes that they use. not_found:
+/// the backup has no such stack.
 core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& backup,
                                                      const std::set<std::string>& stacks);
 
-/// If the response to a deploy shows that missing volumes kept the stack from starting: the lines
-/// that name them and the remedies. Otherwise empty.
+/// If the response to a deploy shows a stopped stack with missing volumes: the lines that name them
+/// and the remedies. Otherwise empty.
 container::Words missing_volume_lines(const nlohmann::ordered_json& response);
 
 /// The result of the comparison, as text and as JSON.

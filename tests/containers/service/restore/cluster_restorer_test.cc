@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "containers/model/backup/volume_backup.h"
 #include "tests/base/support/fake_admin_channel.h"
 #include "tests/containers/service/api/api_fixture.h"
 
@@ -43,9 +44,11 @@ class ClusterRestorerTest : public ContainerApiTest {
 
   container::Backup backup;
   bool loses_responses = false;
+  std::string printed;
   std::shared_ptr<tests::FakeAdminChannel> channel = std::make_shared<tests::FakeAdminChannel>();
   AdminClient client{channel, kContainerApiName};
-  ClusterRestorer restorer{client, diff, [](const std::string&) {}};
+  ClusterRestorer restorer{client, diff,
+                           [this](const std::string& line) { printed += line + "\n"; }};
 };
 
 TEST_F(ClusterRestorerTest, AComparisonChangesNothing) {
@@ -116,6 +119,75 @@ TEST_F(ClusterRestorerTest, VolumeRecordsAreAddedAsMissingUnlessTheClusterHasThe
   const auto metrics = call(core::HttpMethod::get, "/metrics");
   EXPECT_THAT(std::string(metrics.body.at(0).view()),
               testing::HasSubstr("clouduler_container_volumes{phase=\"missing\"} 1\n"));
+}
+
+class VolumeRestoreTest : public ClusterRestorerTest {
+ protected:
+  VolumeRestoreTest() {
+    backup.stacks["web"].source =
+        "services: {a: {image: busybox, volumes: ['db:/data']}}\nvolumes: {db: }\n";
+  }
+
+  /// The backup has the volume on a drive, to which it was moved.
+  void save_moved_row() {
+    backup.volumes.rows[{"web_db", ""}] = {
+        .phase = container::VolumePhase::missing, .storage = moved, .stack = "web"};
+    backup.volumes.aliases["drive:shared/moved"] = "web_db";
+  }
+
+  /// Returns the comparison.
+  std::string restore() {
+    const std::vector<RestoreStep> steps = compared();
+    const auto done = channel->run(restorer.apply(steps));
+    EXPECT_TRUE(done) << done.error().context;
+    EXPECT_FALSE(changes_anything(compared()));
+    return describe(steps);
+  }
+
+  bool is_stopped() { return service.view()->stacks.at("web").is_stopped; }
+  std::string start(const std::string& body) {
+    return refusal(core::HttpMethod::post, "/v1/stacks/web/start", body);
+  }
+
+  const container::Storage moved{"shared", "moved"};
+};
+
+TEST_F(VolumeRestoreTest, AStackRunsWithItsVolumeAtTheSavedLocationAsTheDryRunShows) {
+  save_moved_row();
+  service.stored[core::NodeId{1}][moved] = {.exists = true};
+  EXPECT_THAT(restore(), testing::Not(testing::HasSubstr("stopped")));
+  EXPECT_FALSE(is_stopped());
+  EXPECT_EQ(find_spec(*service.view(), {"web", "a", 1})->mounts.at(0).path, "moved");
+  EXPECT_EQ(service.view()->volumes.rows.at({"web_db", ""}).phase, container::VolumePhase::present);
+}
+
+TEST_F(VolumeRestoreTest, AStackWhoseVolumeIsMissingIsRestoredStoppedWithTheRemedies) {
+  save_moved_row();
+  EXPECT_THAT(restore(), testing::HasSubstr("will be stopped, because volumes are missing:\n"
+                                            "    web_db: missing; its data was on drive:shared/"));
+  EXPECT_TRUE(is_stopped());
+  EXPECT_THAT(printed, testing::HasSubstr("stack web is restored but stopped"));
+  EXPECT_THAT(printed, testing::HasSubstr("`clouduler stack start web --new-volume web_db`"));
+  EXPECT_THAT(start("{}"), testing::StartsWith("409"));
+  EXPECT_EQ(start(R"({"new_volumes": ["web_db"]})"), "200 ");
+}
+
+TEST_F(VolumeRestoreTest, WithoutSavedRowsAVolumeThatNoNodeHasIsMissing) {
+  EXPECT_THAT(restore(), testing::HasSubstr("web_db: missing"));
+  EXPECT_TRUE(is_stopped());
+  const container::VolumeTable saved = backup_of(*service.view()).volumes;
+  EXPECT_EQ(saved.rows.size(), 1u);
+  EXPECT_EQ(container::read_volumes_object(volumes_object(saved), "").value(), saved);
+}
+
+TEST_F(VolumeRestoreTest, AVolumeOfUnknownOriginStopsTheStackInsteadOfTheRestore) {
+  service.stored[core::NodeId{2}][{"", "web_db"}] = {.exists = true};
+  EXPECT_THAT(restore(), testing::HasSubstr("--adopt-volume web_db"));
+  EXPECT_TRUE(is_stopped());
+  EXPECT_THAT(printed, testing::HasSubstr("start it with `clouduler stack start web`"));
+  EXPECT_THAT(start("{}"), testing::StartsWith("409"));
+  EXPECT_EQ(start(R"({"adopt_volumes": ["web_db"]})"), "200 ");
+  EXPECT_TRUE(service.view()->volumes.rows.contains({"web_db", "b"}));
 }
 
 }  // namespace

@@ -53,6 +53,8 @@ class VolumeLocator {
       renew();
     } else if (!keep_rows()) {
       look_for_data();
+      const bool is_undecided = rows_.empty() && draft_.refusals.contains(volume_.name);
+      if (is_undecided && draft_.request.choices.stops_if_missing) record_as_missing();
     }
     point_mounts();
   }

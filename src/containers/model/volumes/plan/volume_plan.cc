@@ -118,13 +118,16 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
   }
   TRY_VOID(check_choices(draft, wanted));
-  if (!draft.refusals.empty()) {
-    Words lines;
-    for (const auto& [name, text] : draft.refusals) {
-      lines.push_back(fmt::format("volume {} {}", name, text));
-    }
+  Words lines;
+  for (const auto& [name, text] : draft.refusals) {
+    lines.push_back(fmt::format("volume {} {}", name, text));
+  }
+  if (!lines.empty() && !request.choices.stops_if_missing) {
     return core::fail(core::Errc::conflict, fmt::format("{}", fmt::join(lines, "\n")));
   }
+  // A restore has no options for these decisions, so the user makes them at the start.
+  for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);
+  plan.stops = plan.stops || !lines.empty();
   add_new_anonymous(draft, after);
   add_left_behind(draft, wanted);
   plan.changes_volumes =

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <memory>
 #include <utility>
 
+#include "containers/model/backup/volume_backup.h"
+#include "containers/model/volumes/volume_table.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/task_group.h"
 
@@ -19,6 +22,17 @@ core::Result<container::Words> volume_names_in(const ApiJson& asked, const char*
   }
   return core::fail(core::Errc::invalid, fmt::format("'{}' must be a list of at most {} volumes",
                                                      field, kMaxVolumeChoices));
+}
+
+/// The dry run of a restore plans a stack before the backup's volume rows are in the cluster.
+core::Result<container::StatePtr> with_saved_volumes(container::StatePtr view,
+                                                     const ApiJson& asked) {
+  if (!asked.contains("saved_volumes")) return view;
+  const auto saved = container::read_volumes_object(asked.at("saved_volumes"), "'saved_volumes'");
+  if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
+  auto restored = std::make_shared<container::State>(*view);
+  edit_volumes(restored->volumes, plan_volume_restore(*view, *saved), view->applied);
+  return restored;
 }
 
 ports::Task<container::VolumeSurvey> survey_nodes(const ApiCall& call, container::StatePtr view,
@@ -50,7 +64,7 @@ core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked)
 ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
     const ApiCall& call, container::VolumeRequest request) {
   // The view is older than the responses, so a row that has changed since makes the edit fail.
-  const container::StatePtr view = call.service.view();
+  CO_TRY(const container::StatePtr view, with_saved_volumes(call.service.view(), call.body));
   if (!view->cluster.supports(container::feature::kVolumeRows)) {
     request.choices.stops_if_missing = false;
     if (request.choices != container::VolumeChoices()) {

@@ -262,6 +262,9 @@ ApiTask run_deploy(ApiCall& call, bool is_dry) {
   CO_TRY(const auto pull_wait, pull_wait_in(call.body));
   encrypt_environments(call, requested.command);
   if (is_dry) co_return co_await preview_deploy(call, std::move(requested));
+  if (call.body.contains("saved_volumes")) {
+    co_return core::fail(core::Errc::invalid, "'saved_volumes' is valid only in a dry run");
+  }
   auto resolving = resolve_images(call, std::move(requested), Words());
   DeployRequest draft = co_await std::move(resolving);
   CO_TRY_VOID(co_await settle_volumes(call, draft));
