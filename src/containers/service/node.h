@@ -75,6 +75,10 @@ class ContainerNode final : public ContainerService {
       core::NodeId node, std::vector<container::Storage> storages) override {
     return volumes_.inspect(node, std::move(storages));
   }
+  ports::Task<core::Result<container::ProjectContainers>> project_containers(
+      core::NodeId node, std::string project) override {
+    return volumes_.project_containers(node, std::move(project));
+  }
   ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
     return uploads_.read(std::move(upload));
   }

@@ -13,6 +13,7 @@
 #include "containers/model/schedule/image_needs.h"
 #include "containers/model/state/command.h"
 #include "containers/model/state/state.h"
+#include "containers/model/volumes/project_container.h"
 
 namespace drivers {
 
@@ -81,6 +82,10 @@ class ContainerService {
   /// Returns what `node` has at those storages, except for drives that it cannot read.
   virtual ports::Task<core::Result<StorageStates>> inspect_volumes(
       core::NodeId node, std::vector<container::Storage> storages) = 0;
+
+  /// Returns the containers that Compose or Swarm has created on `node` for that project.
+  virtual ports::Task<core::Result<container::ProjectContainers>> project_containers(
+      core::NodeId node, std::string project) = 0;
 
   /// Returns the content of an upload, and fetches it from another node if necessary.
   virtual ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) = 0;

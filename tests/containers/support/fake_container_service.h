@@ -29,6 +29,10 @@ class FakeContainerService final : public drivers::ContainerService {
                                                       container::ImageRequest request) override;
   ports::Task<core::Result<drivers::StorageStates>> inspect_volumes(
       core::NodeId node, std::vector<container::Storage> storages) override;
+  ports::Task<core::Result<container::ProjectContainers>> project_containers(core::NodeId,
+                                                                             std::string) override {
+    co_return container::ProjectContainers();
+  }
   /// Proposals keep their files inline, so there are no uploads.
   ports::Task<core::Result<std::string>> read_upload(container::UploadRef upload) override {
     co_return core::fail(core::Errc::not_found, "no upload " + upload.digest);

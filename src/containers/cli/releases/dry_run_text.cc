@@ -73,8 +73,10 @@ std::string dry_run_text(const ApiJson& response) {
   const std::string stack = response.value("name", "");
   std::string text;
   if (response.contains("refusal")) {
-    text = fmt::format("the deploy would be refused: {}\n", response.value("refusal", ""));
-  } else if (!response.contains("services")) {
+    return fmt::format("{}the deploy would be refused: {}\ndry run: nothing was changed\n",
+                       volume_plan_text(response), response.value("refusal", ""));
+  }
+  if (!response.contains("services")) {
     text = fmt::format("change: {} (upgrade the node to see the effect on each service)\n",
                        response.value("change", ""));
   } else {

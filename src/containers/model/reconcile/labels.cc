@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/encoding/number.h"
+#include "containers/model/volumes/project_container.h"
 
 namespace container {
 namespace {
@@ -92,7 +93,7 @@ Texts network_labels(const core::ClusterIdentity& cluster, const std::string& st
 }
 
 std::string project_of_volume(const Texts& labels) {
-  for (const char* name : {kStack, "com.docker.compose.project", "com.docker.stack.namespace"}) {
+  for (const char* name : {kStack, kComposeProjectLabel, kSwarmStackLabel}) {
     if (labels.contains(name)) return labels.at(name);
   }
   return "";

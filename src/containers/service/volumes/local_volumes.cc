@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/encoding/codec.h"
+#include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/volumes/volume_table.h"
 
@@ -20,6 +21,21 @@ namespace {
 // A deploy waits this long for a node that has just failed.
 constexpr core::Time kSurveyTimeout = std::chrono::seconds(5);
 constexpr core::Time kDiscoveryRetryPause = std::chrono::seconds(2);
+// Keeps a response far below the size limit of requests between nodes.
+constexpr std::size_t kMaxProjectContainers = 1000;
+
+/// Empty unless the container belongs to a service of Compose or Swarm.
+std::string project_service_of(const container::Texts& labels, const std::string& project) {
+  const auto label = [&labels](const char* name) {
+    return labels.contains(name) ? labels.at(name) : std::string();
+  };
+  if (labels.contains(container::kClusterLabel) || label("com.docker.compose.oneoff") == "True") {
+    return "";
+  }
+  const std::string in_swarm = label("com.docker.swarm.service.name");
+  return in_swarm.starts_with(project + "_") ? in_swarm.substr(project.size() + 1)
+                                             : label("com.docker.compose.service");
+}
 
 }  // namespace
 
@@ -29,6 +45,45 @@ LocalVolumes::LocalVolumes(const ContainerNodePorts& ports, ContainerProposer& p
   requests_.handle(NodeRequest::volume_survey, [this](core::NodeId, std::string message) {
     return on_request(std::move(message));
   });
+  requests_.handle(NodeRequest::project_survey, [this](core::NodeId, std::string project) {
+    return on_project_request(std::move(project));
+  });
+}
+
+Task<Result<container::ProjectContainers>> LocalVolumes::project_containers(core::NodeId node,
+                                                                            std::string project) {
+  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::project_survey,
+                                                             std::move(project), kSurveyTimeout));
+  co_return core::decoded<container::ProjectContainers>(response);
+}
+
+Task<Result<std::string>> LocalVolumes::on_project_request(std::string project) {
+  using SeenState = ports::ContainerSeen::State;
+  CO_TRY(auto all, co_await ports_.engine.list(container::kComposeProjectLabel, project));
+  CO_TRY(const auto tasks, co_await ports_.engine.list(container::kSwarmStackLabel, project));
+  all.insert(all.end(), tasks.begin(), tasks.end());
+  container::ProjectContainers found;
+  std::vector<Storage> storages;
+  for (const ports::ContainerSeen& seen : all) {
+    container::ProjectContainer one{seen.name, project_service_of(seen.labels, project)};
+    if (one.service.empty() || found.size() == kMaxProjectContainers) continue;
+    one.is_running = seen.state == SeenState::running || seen.state == SeenState::paused ||
+                     seen.state == SeenState::restarting;
+    for (const auto& [target, name] : seen.volumes) {
+      if (!container::is_anonymous_volume(name)) continue;
+      one.anonymous[target] = name;
+      storages.push_back({"", name});
+    }
+    found.push_back(std::move(one));
+  }
+  if (storages.empty()) co_return core::encoded(found);
+  CO_TRY(const StorageStates states, co_await inspect_here(std::move(storages)));
+  for (container::ProjectContainer& one : found) {
+    std::erase_if(one.anonymous, [&states](const auto& volume) {
+      return states.at(Storage{"", volume.second}).is_empty;
+    });
+  }
+  co_return core::encoded(found);
 }
 
 Task<Result<StorageStates>> LocalVolumes::inspect(core::NodeId node,

@@ -27,6 +27,10 @@ class LocalVolumes {
   ports::Task<core::Result<StorageStates>> inspect(core::NodeId node,
                                                    std::vector<container::Storage> storages);
 
+  /// Asks any node for the containers of a Compose project or Swarm stack.
+  ports::Task<core::Result<container::ProjectContainers>> project_containers(core::NodeId node,
+                                                                             std::string project);
+
   /// Fails if a volume of the run has had data and its storage is gone. Call it before any storage
   /// is created. `targets` are the paths of the container's anonymous and image volumes.
   ports::Task<core::Result<void>> check(container::StatePtr view, container::Run run,
@@ -43,6 +47,7 @@ class LocalVolumes {
  private:
   ports::Task<core::Result<StorageStates>> inspect_here(std::vector<container::Storage> storages);
   ports::Task<core::Result<std::string>> on_request(std::string message);
+  ports::Task<core::Result<std::string>> on_project_request(std::string project);
   ports::Task<core::Result<void>> report_unconfirmed();
   ports::Task<core::Result<void>> report(container::ReportVolumes command);
 

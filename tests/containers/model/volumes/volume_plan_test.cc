@@ -45,7 +45,7 @@ class VolumePlanTest : public testing::Test {
 
   /// Every node except `silent_` responds with what `stored_` has for it.
   core::Result<VolumePlan> plan(StackSpec spec, VolumeChoices choices = {}) {
-    const VolumeRequest request{"shop", std::move(spec), folder_, std::move(choices)};
+    const VolumeRequest request{"shop", std::move(spec), folder_, std::move(choices), {}, old_};
     VolumeSurvey survey;
     for (const char* node : {"a", "b", "c"}) {
       if (node == silent_) continue;
@@ -123,6 +123,7 @@ class VolumePlanTest : public testing::Test {
 
   tests::ContainerWorld world_;
   std::map<std::string, std::map<Storage, StorageState>> stored_;  // By node; "": the drive.
+  std::map<std::string, ProjectContainers> old_;
   std::string silent_;
   std::string folder_;
   Words warnings_;
@@ -179,7 +180,8 @@ TEST_F(VolumePlanTest, DataOfAnotherProjectNeedsAChoice) {
 
 TEST_F(VolumePlanTest, ANewVolumeAvoidsTheNameOfForeignData) {
   stored_["b"][kLocal] = {.exists = true};
-  EXPECT_THAT(deploy(with_volume(kLocal), {.new_volumes = {"shop_db"}}), ElementsAre("new"));
+  EXPECT_THAT(deploy(with_volume(kLocal), {.new_volumes = {"shop_db"}}),
+              ElementsAre("new", "left-behind node b"));
   const Storage fresh = mounted();
   EXPECT_NE(fresh, kLocal);
   start("shop.db.1", 2);
@@ -218,6 +220,29 @@ TEST_F(VolumePlanTest, AForeignWriterStopsOnlyTheFirstDeploy) {
   EXPECT_THAT(deploy(with_volume(kLocal), {.foreign_writers = {"shop_db"}}),
               ElementsAre("adopted node a"));
   EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("kept node a"));
+}
+
+TEST_F(VolumePlanTest, AnonymousDataOfTheOldProjectMustBeMountedOrLeftBehind) {
+  old_["a"] = {{"earlier-task", "db", false, {{"/data", "stale"}}}};
+  old_["b"] = {{"shop-db-1", "db", true, {{"/data", "0123"}}}};
+  const StackSpec unmounted = tests::stack({tests::service("db")});
+  for (const StackSpec& spec : {with_volume({}), unmounted}) {
+    EXPECT_THAT(refusal(spec), AllOf(HasSubstr("shop-db-1 on node b"), HasSubstr("volume 0123"),
+                                     testing::Not(HasSubstr("stale"))));
+  }
+  EXPECT_TRUE(plan(with_volume(kLocal)));
+  EXPECT_TRUE(plan(with_volume({}, "other")));
+  EXPECT_THAT(deploy(with_volume({}), {.new_volumes = {"shop.db.1:/data"}}), ElementsAre("new"));
+  EXPECT_TRUE(plan(with_volume({})));
+}
+
+TEST_F(VolumePlanTest, ARelativeBindIsNotCopiedWhileTheOldProjectRuns) {
+  const Storage bind{"", "shop_bind-0123456789abcdef"};
+  old_["b"] = {{"shop-db-1", "db", true}};
+  EXPECT_THAT(refusal(with_volume(bind)), HasSubstr("shop-db-1 on node b may still write"));
+  EXPECT_TRUE(plan(with_volume(bind), {.foreign_writers = {bind.path}}));
+  old_["b"].front().is_running = false;
+  EXPECT_TRUE(plan(with_volume(bind)));
 }
 
 TEST_F(VolumePlanTest, AForeignReaderOrStoppedWriterDoesNotStopADeploy) {

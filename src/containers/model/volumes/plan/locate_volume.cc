@@ -30,7 +30,11 @@ using FoundCopies = std::vector<FoundCopy>;
 
 std::string places_text(const FoundCopies& copies) {
   Words places;
-  for (const FoundCopy& copy : copies) places.push_back(location_text(copy.key, copy.storage));
+  for (const FoundCopy& copy : copies) {
+    places.push_back(location_text(copy.key, copy.storage));
+    const auto user = std::ranges::find_if(copy.state.users, &StorageUser::is_running);
+    if (user != copy.state.users.end()) places.back() += " (used by container " + user->name + ")";
+  }
   return fmt::format("{}", fmt::join(places, " and "));
 }
 
@@ -204,10 +208,11 @@ class VolumeLocator {
       std::erase_if(found, [this](const FoundCopy& one) { return !is_allowed(one); });
     }
     if (is_ambiguous(found)) {
+      Words options;
+      for (const FoundCopy& copy : found) options.push_back(volume_.name + "=" + copy.place());
       return refuse(
-          fmt::format("has different copies on {}. Pass --adopt-volume {}={} to use one "
-                      "of them, or {}",
-                      places_text(found), volume_.name, found.front().place(), new_choice()));
+          fmt::format("has different copies on {}. Pass --adopt-volume {} to use that copy, or {}",
+                      places_text(found), fmt::join(options, " or "), new_choice()));
     }
     const auto is_trusted = [this](const FoundCopy& one) { return is_ours(one); };
     if (!adoption_ && !std::ranges::all_of(found, is_trusted)) {
@@ -232,6 +237,20 @@ class VolumeLocator {
     }
     if (!volume_.is_of_instance()) assign_users(keys);
     draft_.adopted.insert(volume_.name);
+    pass_over_others();
+  }
+
+  /// Reports the data under the volume's name that neither has a row nor gets one.
+  void pass_over_others() {
+    for (const FoundCopy& copy : found_copies()) {
+      const auto has_row = [&copy](const VolumeRows& rows) {
+        return rows.contains(copy.key) && rows.at(copy.key).storage == copy.storage;
+      };
+      if (!copy.has_data() || has_row(changes_.put) || has_row(state_.volumes.rows)) continue;
+      const std::string location = location_text(copy.key, copy.storage);
+      draft_.passed_over.push_back({volume_.name, VolumeAction::left_behind, location,
+                                    "another copy is left behind on " + location});
+    }
   }
 
   std::string doubt_text(const FoundCopies& found) const {
@@ -389,6 +408,7 @@ class VolumeLocator {
   /// Data that has no row is not ours to rename, so the new volume gets another Docker name.
   void choose_free_storage() {
     storage_ = volume_.declared.front();
+    pass_over_others();
     const auto is_in_the_way = [this](const FoundCopy& copy) {
       const bool is_retired = std::ranges::count(changes_.retired, copy.key) > 0 &&
                               state_.volumes.rows.at(copy.key).storage == copy.storage;

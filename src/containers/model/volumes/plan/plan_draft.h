@@ -20,6 +20,7 @@ struct PlanDraft {
   std::set<std::string> used_choices = {};  // Entries of VolumeChoices that have named a volume.
   std::set<std::string> adopted = {};       // Names of volumes.
   Texts origins = {};                       // By volume: the renamed service that it came from.
+  std::vector<VolumeOutcome> passed_over = {};  // Data without a row that the stack does not get.
 
   /// Whether one of the choices names the volume.
   bool is_chosen(const Words& choices, const WantedVolume& volume);

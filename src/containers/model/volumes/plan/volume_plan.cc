@@ -7,6 +7,7 @@
 
 #include "containers/model/compose/syntax/place.h"
 #include "containers/model/volumes/plan/locate_volume.h"
+#include "containers/model/volumes/plan/old_project.h"
 #include "containers/model/volumes/plan/renamed_services.h"
 #include "containers/model/volumes/plan/review_volume.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -31,7 +32,7 @@ void add_new_anonymous(PlanDraft& draft, const State& after) {
     if (service.is_global || service.replicas == 0) continue;
     const InstanceKey last{stack, name, service.replicas};
     for (const VolumeUse& use : volumes_of(after, last)) {
-      if (!use.name.empty()) continue;
+      if (!use.name.empty() || draft.refusals.contains(address_of(last, use.target))) continue;
       draft.plan.outcomes.push_back({.name = address_of(last, use.target),
                                      .action = VolumeAction::created,
                                      .text = "new and empty"});
@@ -46,6 +47,7 @@ void add_left_behind(PlanDraft& draft, const std::vector<WantedVolume>& wanted) 
                                    fmt::format("left behind on {}{}", location, fate)});
   };
   for (const VolumeKey& key : draft.plan.changes.retired) add(key, " as a retired copy");
+  for (const VolumeOutcome& one : draft.passed_over) draft.plan.outcomes.push_back(one);
   for (const WantedVolume& old : deployed_volumes(draft.state, draft.request.stack)) {
     if (std::ranges::count(wanted, old.name, &WantedVolume::name) > 0) continue;
     for (const auto& [key, row] : copies_of(draft.state.volumes, old.name)) {
@@ -100,6 +102,13 @@ std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& re
   return storages;
 }
 
+bool may_replace_containers(const State& state, const VolumeRequest& request) {
+  if (request.choices.stops_if_missing) return false;
+  return std::ranges::any_of(request.spec.services, [&](const auto& service) {
+    return find_spec(state, {request.stack, service.first, 1}) == nullptr;
+  });
+}
+
 core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& request,
                                       const VolumeSurvey& survey) {
   PlanDraft draft{state, request, survey, {.spec = request.spec}};
@@ -117,13 +126,16 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   for (const WantedVolume& volume : wanted) {
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
   }
+  check_old_project(draft, wanted);
   TRY_VOID(check_choices(draft, wanted));
   Words lines;
   for (const auto& [name, text] : draft.refusals) {
     lines.push_back(fmt::format("volume {} {}", name, text));
   }
   if (!lines.empty() && !request.choices.stops_if_missing) {
-    return core::fail(core::Errc::conflict, fmt::format("{}", fmt::join(lines, "\n")));
+    plan.refusal = fmt::format("{}", fmt::join(lines, "\n"));
+    if (!request.is_preview) return core::fail(core::Errc::conflict, plan.refusal);
+    lines.clear();
   }
   // A restore has no options for these decisions, so the user makes them at the start.
   for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);

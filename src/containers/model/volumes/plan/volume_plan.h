@@ -9,6 +9,7 @@
 
 #include "base/core/result.h"
 #include "containers/model/state/state.h"
+#include "containers/model/volumes/project_container.h"
 
 namespace container {
 
@@ -31,6 +32,8 @@ struct VolumeRequest {
   std::string folder = {};  // DRIVE/PATH, if `spec` has its named volumes on a drive by default.
   VolumeChoices choices = {};
   std::set<std::string> stopped = {};  // The services that will be stopped afterwards.
+  std::map<std::string, ProjectContainers> old_containers = {};  // By node.
+  bool is_preview = false;  // A refusal is part of the plan, instead of an error.
 };
 
 /// The storages that each node has reported, by the node's name.
@@ -56,11 +59,15 @@ struct VolumePlan {
   bool changes_volumes = false;  // The stack's data is not simply what it was.
   bool stops = false;            // See VolumeChoices::stops_if_missing.
   Words warnings = {};
+  std::string refusal = {};  // Of a preview. Such a plan must not be carried out.
 };
 
 /// The storages that the nodes must be asked about. A volume that the stack's running containers
 /// mount needs no request.
 std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& request);
+
+/// Whether the request adds a service, so that the nodes must be asked for `old_containers`.
+bool may_replace_containers(const State& state, const VolumeRequest& request);
 
 /// conflict: the user must decide; each line names a volume and the choices. invalid: a choice
 /// names no volume of the stack.

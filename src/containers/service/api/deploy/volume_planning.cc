@@ -50,6 +50,24 @@ ports::Task<container::VolumeSurvey> survey_nodes(const ApiCall& call, container
   co_return survey;
 }
 
+/// Asks the `nodes`, or all nodes if that set is empty.
+ports::Task<std::map<std::string, container::ProjectContainers>> survey_project(
+    const ApiCall& call, container::StatePtr view, std::string project,
+    std::set<std::string> nodes) {
+  TaskGroup<std::string, core::Result<container::ProjectContainers>> requests(call.logic);
+  for (const auto& [id, node] : view->nodes) {
+    if (!node.is_reachable || !node.facts.has_engine) continue;
+    if (!nodes.empty() && !nodes.contains(node.name)) continue;
+    requests.start(node.name, call.service.project_containers(id, project));
+  }
+  auto responses = co_await requests.results();
+  std::map<std::string, container::ProjectContainers> found;
+  for (auto& [node, containers] : responses) {
+    if (containers) found[node] = std::move(*containers);
+  }
+  co_return found;
+}
+
 }  // namespace
 
 core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked) {
@@ -75,6 +93,13 @@ ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
   const std::set<container::Storage> wanted = storages_to_survey(*view, request);
   std::vector<container::Storage> storages(wanted.begin(), wanted.end());
   const container::VolumeSurvey survey = co_await survey_nodes(call, view, std::move(storages));
+  if (may_replace_containers(*view, request)) {
+    // A node that has just failed delays the deploy only once.
+    std::set<std::string> responded;
+    for (const auto& entry : survey) responded.insert(entry.first);
+    request.old_containers =
+        co_await survey_project(call, view, request.stack, std::move(responded));
+  }
   co_return plan_volumes(*view, request, survey);
 }
 

@@ -109,10 +109,13 @@ void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
   draft.warnings.insert(draft.warnings.end(), resets.begin(), resets.end());
 }
 
-/// Decides which data the stack's containers get, and points their mounts at it.
-ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployRequest& draft) {
+/// Decides which data the stack's containers get, and points their mounts at it. A preview
+/// has the outcomes in `draft` even if it is refused.
+ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployRequest& draft,
+                                               bool is_preview = false) {
   DeployStack& command = draft.command;
   container::VolumeRequest request{command.name, command.spec, draft.volume_folder};
+  request.is_preview = is_preview;
   CO_TRY(request.choices, read_volume_choices(call.body));
   CO_TRY(command.stops, flag_in(call.body, "stopped", false));
   const container::StatePtr view = call.service.view();
@@ -128,6 +131,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   draft.warnings.insert(draft.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   draft.volumes = volume_plan_json(plan);
   draft.volumes["stopped"] = stops.is_stopped || plan.stops;
+  if (!plan.refusal.empty()) co_return core::fail(core::Errc::conflict, plan.refusal);
   co_return core::Result<void>();
 }
 
@@ -135,7 +139,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
 /// stacks before their external secrets and networks exist.
 ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   CO_TRY(const DryRunOptions options, read_dry_run_options(call.body));
-  const auto settled = co_await settle_volumes(call, requested);
+  const auto settled = co_await settle_volumes(call, requested, true);
   if (!settled && settled.error().code != core::Errc::conflict) {
     co_return tl::unexpected(settled.error());
   }
