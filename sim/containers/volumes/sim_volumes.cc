@@ -58,6 +58,15 @@ void SimVolumes::erase(const Storage& storage) {
   }
 }
 
+std::map<Storage, SimData*> SimVolumes::all() {
+  std::map<Storage, SimData*> found;
+  for (const auto& [name, config] : machine_.volumes) found[{"", name}] = &docker_[name];
+  for (const auto& [drive, mount] : files_.mounted) {
+    for (auto& [path, data] : *directories_of(drive)) found[{drive, path}] = &data;
+  }
+  return found;
+}
+
 std::optional<Storage> SimVolumes::storage_of(const ports::ContainerConfig::Mount& mount) const {
   using Kind = ports::ContainerConfig::Mount::Kind;
   if (mount.kind == Kind::volume) return Storage{"", mount.source};

@@ -30,6 +30,8 @@ class SimVolumes final : public ports::VolumeStore, public ports::VolumeData {
   /// Creates the storage if it is missing. Its drive must be mounted.
   SimData& provide(const container::Storage& storage);
   void erase(const container::Storage& storage);
+  /// The machine's Docker volumes, and the directories of its mounted drives.
+  std::map<container::Storage, SimData*> all();
 
   /// None unless the mount is a Docker volume, the single file in one, or a path on a drive.
   std::optional<container::Storage> storage_of(const ports::ContainerConfig::Mount& mount) const;

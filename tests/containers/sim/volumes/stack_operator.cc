@@ -1,0 +1,152 @@
+#include "tests/containers/sim/volumes/stack_operator.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "containers/model/compose/project/project_paths.h"
+#include "containers/service/api/deploy_request.h"
+
+namespace sim {
+namespace {
+
+constexpr core::Time kSettleTimeout = std::chrono::seconds(120);
+constexpr core::Time kSettlePause = std::chrono::milliseconds(500);
+
+}  // namespace
+
+ApiCluster::Json marking_service(const std::string& stack, const std::string& role,
+                                 const std::vector<std::string>& kinds) {
+  std::vector<std::string> mounts;
+  for (const std::string& kind : kinds) {
+    const std::string target = fmt::format("/{}/{}", role, kind);
+    if (kind == "named") mounts.push_back(fmt::format("{}:{}", role, target));
+    if (kind == "anonymous") mounts.push_back(target);
+    if (kind == "bind") mounts.push_back(fmt::format("./{}:{}", role, target));
+    if (kind == "path")
+      mounts.push_back(fmt::format("drive:shared/paths/{}-{}:{}", stack, role, target));
+    if (kind == "shared") mounts.emplace_back("shared:/shared");
+  }
+  return {{"image", role},
+          {"pull_policy", "never"},
+          {"restart", "always"},
+          {"network_mode", "none"},
+          {"volumes", mounts}};
+}
+
+ApiCluster::Json marking_project(ApiCluster::Json services) {
+  ApiCluster::Json project{{"services", std::move(services)}};
+  for (const char* role : {"db", "cache", "api", "worker"}) {
+    project["volumes"][role] = ApiCluster::Json::object();
+  }
+  // A replicated drive allows only one writer.
+  project["volumes"]["shared"]["driver"] = "local";
+  return project;
+}
+
+ApiCluster::Response StackOperator::deploy(const std::string& stack, const Json& project,
+                                           const std::string& content) {
+  container::Upload upload;
+  upload.entries[""] = {.kind = container::UploadEntry::Kind::directory, .mode = 0755};
+  upload.entries["file"] = {.mode = 0644, .content = content};
+  const std::string text = project.dump();
+  Json body{{"compose", text}, {"cluster_network", false}};
+  for (const auto& service : project["services"].items()) {
+    const std::string role = role_of(service.key());
+    if (text.find("./" + role + ":") == std::string::npos) continue;
+    body["files"][container::compose::tree_upload_name(role)] =
+        drivers::file_json({.content = core::encoded(upload)});
+  }
+  return cluster.change(core::HttpMethod::put, "/v1/stacks/" + stack, std::move(body));
+}
+
+std::string StackOperator::find_failure() const {
+  return checker.failure().empty() ? cluster.failure() : checker.failure();
+}
+
+std::string StackOperator::find_unsettled() {
+  const Response stacks = cluster.get("/v1/stacks");
+  const Response nodes = cluster.get("/v1/nodes");
+  const Response volumes = cluster.get("/v1/volumes");
+  if (!stacks || !nodes || !volumes) return "the API does not respond";
+  for (const Json& node : nodes->at("nodes")) {
+    if (node.at("reachable") != true || node.at("fenced") == true) return node.dump();
+  }
+  for (const Json& volume : volumes->at("volumes")) {
+    const std::string phase = volume.value("phase", "");
+    const bool has_job = !volume.value("job", Json()).is_null();
+    if (has_job || phase == "staged" || phase == "retiring") return volume.dump();
+  }
+  std::multiset<std::string> wanted;
+  for (const Json& listed : stacks->at("stacks")) {
+    const auto name = listed.at("name").get<std::string>();
+    const Response stack = cluster.get("/v1/stacks/" + name);
+    if (!stack) return stack.error().context;
+    for (const Json& instance : stack->at("instances")) {
+      const bool is_up = instance.at("state") == "running" && instance.at("outdated") == false;
+      if (!is_up && instance.at("desired") == "running") return instance.dump();
+    }
+    for (const Json& service : stack->at("services")) {
+      if (stack->at("stopped") == true || service.at("stopped") == true) continue;
+      for (int slot = 1; slot <= service.at("replicas").get<int>(); ++slot) {
+        wanted.insert(fmt::format("{}.{}.{}", name, service.at("name").get<std::string>(), slot));
+      }
+    }
+  }
+  const std::multiset<std::string> running = checker.running();
+  if (running == wanted) return "";
+  return fmt::format("[{}] run instead of [{}]", fmt::join(running, " "), fmt::join(wanted, " "));
+}
+
+std::string StackOperator::settle() {
+  const core::Time deadline = cluster.world().now() + kSettleTimeout;
+  std::string problem;
+  do {
+    cluster.world().run_for(kSettlePause);
+    problem = find_unsettled();
+  } while (!problem.empty() && find_failure().empty() && cluster.world().now() < deadline);
+  const Json events = cluster.get("/v1/events?after=0&limit=1000").value_or(Json::object());
+  for (const Json& event : drivers::json_field::list(events, "events")) {
+    if (event.at("what") != "volume-left-behind") continue;
+    checker.add_left_behind_event(event.at("text").get<std::string>());
+  }
+  if (problem.empty()) checker.check_at_rest();
+  if (problem.empty() && find_failure().empty()) {
+    cluster.note("the cluster is healthy");
+    return "";
+  }
+  const Json volumes = cluster.get("/v1/volumes").value_or(Json::object());
+  for (const Json& row : drivers::json_field::list(volumes, "volumes")) cluster.note(row.dump());
+  return find_failure().empty() ? "the cluster does not become healthy: " + problem
+                                : find_failure();
+}
+
+ApiCluster::Json StackOperator::stack_states() {
+  Json states = Json::object();
+  const Json stacks = cluster.get("/v1/stacks").value_or(Json::object());
+  for (const Json& stack : drivers::json_field::list(stacks, "stacks")) {
+    states[stack.at("name").get<std::string>()] = {stack.at("stopped"), stack.at("up")};
+  }
+  return states;
+}
+
+std::string StackOperator::rebuild() {
+  const core::Time deadline = cluster.world().now() + kSettleTimeout;
+  while (cluster.get("/v1/backup").value_or(Json::object()).value("state", "") != "saved") {
+    if (cluster.world().now() > deadline) return "the backup is not saved";
+    cluster.world().run_for(kSettlePause);
+  }
+  const core::FileTree files = cluster.backups().back().made.files;
+  const Json before = stack_states();
+  auto done = cluster.found();
+  if (done) done = cluster.restore(files);
+  if (!done) return "the restore has failed: " + done.error().context;
+  std::string problem = settle();
+  const Json after = stack_states();
+  if (!problem.empty() || after == before) return problem;
+  return fmt::format("the stacks were {} before the restore, and are {}", before.dump(),
+                     after.dump());
+}
+
+}  // namespace sim

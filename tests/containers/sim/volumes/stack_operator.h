@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tests/containers/sim/volumes/api_cluster.h"
+#include "tests/containers/sim/volumes/mark_checker.h"
+
+namespace sim {
+
+/// A compose service for MarkChecker. `kinds` may have `named`, `anonymous`, `bind`, `path` and
+/// `shared`.
+ApiCluster::Json marking_service(const std::string& stack, const std::string& role,
+                                 const std::vector<std::string>& kinds);
+
+/// A compose file with these services, which declares the named volumes of all roles.
+ApiCluster::Json marking_project(ApiCluster::Json services);
+
+/// The operator's commands that take more than one plain request, on a cluster whose containers
+/// write marks.
+class StackOperator {
+ public:
+  using Json = ApiCluster::Json;
+  using Response = ApiCluster::Response;
+
+  explicit StackOperator(std::uint64_t seed) : cluster(seed), checker(cluster) {}
+
+  /// As the command line does. `content` is that of the file in the source of each relative bind.
+  Response deploy(const std::string& stack, const Json& project, const std::string& content = "a");
+
+  /// Waits until exactly the containers of the deployed services run, and checks all marks. Returns
+  /// the first problem of the history; empty: there is none.
+  std::string settle();
+
+  /// Waits for the backup, and restores it into a new cluster that has only the old one's volumes.
+  std::string rebuild();
+
+  ApiCluster cluster;
+  MarkChecker checker;
+
+ private:
+  std::string find_failure() const;
+  std::string find_unsettled();
+  Json stack_states();
+};
+
+}  // namespace sim
