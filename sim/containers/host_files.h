@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/core/encoding/codec.h"
+#include "containers/model/volumes/storage.h"
 #include "containers/ports/host_files.h"
 #include "sim/base/draw.h"
 #include "sim/base/world.h"
@@ -35,6 +36,11 @@ class SimHostFiles final : public ports::HostFiles {
   /// Called with the drive and the path of each directory that prepare() provides.
   std::function<void(const std::string&, const std::string&)> on_directory =
       [](const std::string&, const std::string&) {};
+  /// Called with the storage of each seed_path(), and the directory of each seeded Docker volume.
+  std::function<void(const container::Storage&, const container::Upload&)> on_drive_seed =
+      [](const container::Storage&, const container::Upload&) {};
+  std::function<void(const std::string&, const container::Upload&)> on_volume_seed =
+      [](const std::string&, const container::Upload&) {};
 
   /// Looks at the marks now and then, as long as the daemon runs.
   ports::Task<void> run() {
@@ -119,6 +125,7 @@ class SimHostFiles final : public ports::HostFiles {
   ports::Task<core::Result<void>> seed_path(std::string drive, std::string path,
                                             ports::SharedUpload upload,
                                             std::string /*token*/) override {
+    if (mounted.contains(drive) && responds(drive)) on_drive_seed({drive, path}, *upload);
     CO_TRY(const std::string directory, co_await prepare(std::move(drive), std::move(path)));
     uploads.try_emplace(directory, upload);
     co_return core::Result<void>();
@@ -136,6 +143,7 @@ class SimHostFiles final : public ports::HostFiles {
     if (!staged.contains(token)) co_return core::Result<void>();
     if (!upload) co_return core::fail(core::Errc::invalid, "its seeding was interrupted");
     uploads.insert_or_assign(directory, upload);
+    on_volume_seed(directory, *upload);
     staged.erase(token);
     co_return core::Result<void>();
   }

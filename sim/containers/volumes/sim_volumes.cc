@@ -19,12 +19,36 @@ constexpr std::string_view kVolumeRoot = "/volumes/";
 
 }  // namespace
 
+container::Upload upload_of(const SimData& data) {
+  container::Upload upload;
+  upload.entries[""] = {.kind = container::UploadEntry::Kind::directory, .mode = 0755};
+  for (const auto& [path, content] : data) {
+    const bool is_single = data.size() == 1 && path == ports::kSingleFileName;
+    upload.entries[is_single ? "" : path] = {.mode = 0644, .content = content};
+  }
+  return upload;
+}
+
 SimVolumes::SimVolumes(SimWorld& world, SimMachine& machine, SimHostFiles& files,
                        DriveContents* shared)
     : world_(world), machine_(machine), files_(files), shared_(shared) {
   files_.on_directory = [this](const std::string& drive, const std::string& path) {
     provide({drive, path});
   };
+  files_.on_drive_seed = [this](const Storage& storage, const container::Upload& upload) {
+    if (data_of(storage) == nullptr) seed(storage, upload);
+  };
+  files_.on_volume_seed = [this](const std::string& directory, const container::Upload& upload) {
+    seed({"", directory.substr(kVolumeRoot.size())}, upload);
+  };
+}
+
+void SimVolumes::seed(const Storage& storage, const container::Upload& upload) {
+  SimData& files = provide(storage);
+  for (const auto& [path, entry] : upload.entries) {
+    if (entry.kind == container::UploadEntry::Kind::directory) continue;
+    files.try_emplace(path.empty() ? ports::kSingleFileName : path, entry.content);
+  }
 }
 
 std::map<std::string, SimData>* SimVolumes::directories_of(const std::string& drive) {
@@ -166,6 +190,13 @@ Task<Result<std::vector<container::StorageState>>> SimVolumes::inspect(
     if (storage.drive.empty()) state.labels = machine_.volumes.at(storage.path).labels;
   }
   co_return states;
+}
+
+Task<Result<std::string>> SimVolumes::upload_digest(Storage storage) {
+  CO_TRY_VOID(co_await call_docker());
+  CO_TRY_VOID(check_access(storage));
+  const SimData* data = data_of(storage);
+  co_return data == nullptr ? "" : container::upload_digest(upload_of(*data));
 }
 
 }  // namespace sim

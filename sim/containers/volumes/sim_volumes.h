@@ -15,6 +15,10 @@ namespace sim {
 /// The files of one volume: their contents by path.
 using SimData = std::map<std::string, std::string>;
 
+/// The upload that seeds these files. Simulated files have no modes, owners or subdirectories, so
+/// SimVolumes::upload_digest() recognizes only uploads of this form.
+container::Upload upload_of(const SimData& data);
+
 /// The directories of drives, by the drive's ID and then by path. Machines that mount the same
 /// storage share its entry.
 using DriveContents = std::map<std::string, std::map<std::string, SimData>>;
@@ -46,8 +50,10 @@ class SimVolumes final : public ports::VolumeStore, public ports::VolumeData {
 
   ports::Task<core::Result<std::vector<container::StorageState>>> inspect(
       std::vector<container::Storage> storages) override;
+  ports::Task<core::Result<std::string>> upload_digest(container::Storage storage) override;
 
  private:
+  void seed(const container::Storage& storage, const container::Upload& upload);
   std::map<std::string, SimData>* directories_of(const std::string& drive);
   std::vector<container::StorageUser> users_of(const container::Storage& storage) const;
   ports::StoredVolume stored(const std::string& name) const;

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
+#include "containers/model/compose/limits.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/spec/upload.h"
 #include "containers/model/volumes/storage.h"
 
 namespace ports {
@@ -21,6 +24,10 @@ class VolumeData {
   /// respond. The users of a drive path include containers that bind it or a path inside it.
   virtual Task<core::Result<std::vector<container::StorageState>>> inspect(
       std::vector<container::Storage> storages) = 0;
+
+  /// Returns the container::upload_digest() of the storage's files. Empty: no upload produces these
+  /// files, for example because they exceed its limits. It reads no more than those limits allow.
+  virtual Task<core::Result<std::string>> upload_digest(container::Storage storage) = 0;
 };
 
 }  // namespace ports

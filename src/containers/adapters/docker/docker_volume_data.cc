@@ -87,4 +87,15 @@ ports::Task<core::Result<std::vector<StorageState>>> DockerVolumeData::inspect(
   co_return states;
 }
 
+ports::Task<core::Result<std::string>> DockerVolumeData::upload_digest(container::Storage storage) {
+  if (!storage.drive.empty()) co_return co_await files_.upload_digest(storage.drive, storage.path);
+  CO_TRY(const auto volume, co_await volumes_.find(storage.path));
+  if (!volume || !volume->is_plain) co_return std::string();
+  std::string path = volume->path;
+  if (volume->labels.contains(container::kSingleFileLabel)) {
+    path += std::string("/") + ports::kSingleFileName;
+  }
+  co_return co_await files_.upload_digest("", std::move(path));
+}
+
 }  // namespace adapters

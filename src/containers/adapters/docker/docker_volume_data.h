@@ -15,6 +15,7 @@ class DockerVolumeData final : public ports::VolumeData {
 
   ports::Task<core::Result<std::vector<container::StorageState>>> inspect(
       std::vector<container::Storage> storages) override;
+  ports::Task<core::Result<std::string>> upload_digest(container::Storage storage) override;
 
  private:
   DockerApi& api_;

@@ -124,6 +124,18 @@ ports::Task<core::Result<PathState>> DriveFiles::inspect_local(std::string path)
   co_return co_await std::move(looking);
 }
 
+ports::Task<core::Result<std::string>> DriveFiles::upload_digest(std::string drive,
+                                                                 std::string path) {
+  const DriveRequest request{.operation = DriveOperation::upload_digest, .path = path};
+  DriveResponse response;
+  if (drive.empty()) {
+    CO_TRY(response, co_await volume_seeder_.call(request, kSeedTimeout));
+  } else {
+    CO_TRY(response, co_await access(drive, request));
+  }
+  co_return response.text.value_or("");
+}
+
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {
   const DriveRequest request{.operation = DriveOperation::prepare, .path = path};
   CO_TRY(const DriveResponse response, co_await access(drive, request));

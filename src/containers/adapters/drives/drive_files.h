@@ -40,6 +40,8 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   ports::Task<core::Result<PathState>> inspect(std::string drive, std::string path);
   /// For an absolute path on a local disk.
   ports::Task<core::Result<PathState>> inspect_local(std::string path);
+  /// See VolumeData::upload_digest(). Without a drive, the path is absolute and on a local disk.
+  ports::Task<core::Result<std::string>> upload_digest(std::string drive, std::string path);
 
   std::map<std::string, ports::HostDrive> drives() const override;
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override;

@@ -20,6 +20,7 @@
 #include "containers/adapters/drives/drive_probe.h"
 #include "containers/adapters/drives/seed_directory.h"
 #include "containers/adapters/drives/upload_files.h"
+#include "containers/adapters/uploads/read_upload.h"
 
 namespace adapters {
 namespace {
@@ -103,6 +104,9 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
     case DriveOperation::read_mark: return read_drive_id(root).map(set_text);
     case DriveOperation::prepare: return prepare_path(root, request.path).map(set_text);
     case DriveOperation::inspect: return serve_inspection(request, response);
+    case DriveOperation::upload_digest:
+      if (!root.empty()) TRY_VOID(read_drive_id(root));
+      return read_upload_digest(root + "/" + request.path).map(set_text);
     case DriveOperation::begin_seed:
     case DriveOperation::commit_seed:
     case DriveOperation::abort_seed:

@@ -21,6 +21,7 @@ enum class DriveOperation : std::uint8_t {
   read_mark,
   prepare,
   inspect,
+  upload_digest,
   begin_seed,
   commit_seed,
   abort_seed,
@@ -81,7 +82,7 @@ struct DriveResponse {
     std::string problem = {};
     std::string remedy = {};
   };
-  std::optional<std::string> text = {};  // A path, a drive ID, or why a mount was removed.
+  std::optional<std::string> text = {};  // A path, an ID, a digest, or why a mount was removed.
   ProbeResult probe = {};
   bool is_mounted = false;
   PathState path = {};

@@ -11,7 +11,7 @@
 #include "base/cli/flags.h"
 #include "base/core/encoding/codec.h"
 #include "base/core/path.h"
-#include "containers/cli/compose/read_upload.h"
+#include "containers/adapters/uploads/read_upload.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/compose/project/project_paths.h"
 
@@ -113,7 +113,7 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
   if (const auto failed = failed_trees_.find(path); failed != failed_trees_.end()) {
     return tl::unexpected(failed->second);
   }
-  auto tree = read_upload(*full);
+  auto tree = adapters::read_upload(*full);
   if (!tree) failed_trees_.emplace(path, tree.error());
   TRY(const container::Upload upload, std::move(tree));
   std::size_t files = 0;

@@ -57,6 +57,7 @@ bool is_of_the_machine(std::string_view path) {
 
 void drop_first_start_options(Mount& mount) {
   mount.creates_source = false;
+  mount.streamed.clear();
   if (mount.kind == MountKind::drive) mount.is_uncopied = false;
   if (mount.kind != MountKind::directory) mount.upload = {};
   if (mount.kind != MountKind::directory && mount.kind != MountKind::file) mount.stored = {};

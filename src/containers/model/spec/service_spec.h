@@ -59,6 +59,9 @@ struct Mount {
   bool creates_source = false;    // bind: the instance's first start creates a missing directory.
   core::Shared<Upload> upload = {};  // directory: its content. volume, drive: the first content.
   UploadRef stored = {};  // Replaces `content` of a file, and the encoded `upload` of other kinds.
+  /// volume, drive: the fingerprint of a first content that is too large for `upload`. The client
+  /// sends it to each new copy of the volume.
+  std::string streamed = {};
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
 

@@ -25,6 +25,9 @@ struct Upload {
   bool operator==(const Upload&) const = default;
 };
 
+/// The digest of the encoded upload, as in its UploadRef.
+std::string upload_digest(const Upload& upload);
+
 /// Refers to bytes in the nodes' upload stores; see model/uploads/upload_refs.h.
 struct UploadRef {
   std::string digest = {};  // Empty: there is no reference.

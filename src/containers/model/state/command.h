@@ -235,6 +235,7 @@ struct DeployStack {
   // These two come from a backup, and apply only to a stack that is not deployed yet.
   Words stopped_services = {};
   bool ignores_sources = false;  // StackRow::follows_sources is false.
+  Words followed = {};  // Volumes of relative binds that are to follow their sources in `spec`.
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };

@@ -23,6 +23,7 @@ static_assert(count_described_fields() ==
               "each field of ServiceSpec and EngineOptions needs one row in spec/service_fields.h");
 
 std::uint32_t format_of_mount(const Mount& mount) {
+  if (!mount.streamed.empty()) return feature::kVolumeRows.level;
   if (mount.upload || mount.kind == MountKind::directory) return feature::kOperations.level;
   if (mount.creates_source || (mount.kind == MountKind::drive && mount.is_uncopied)) {
     return feature::kInstanceVolumes.level;
@@ -52,7 +53,7 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
   if (!uploads_of(deploy.spec, deploy.inputs).empty()) need(feature::kUploadStore.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
   if (deploy.volumes != VolumeChanges() || deploy.stops || !deploy.stopped_services.empty() ||
-      deploy.ignores_sources) {
+      deploy.ignores_sources || !deploy.followed.empty()) {
     need(feature::kVolumeRows.level);
   }
   const bool has_new_inputs =

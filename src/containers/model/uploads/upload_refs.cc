@@ -66,8 +66,12 @@ UploadRef upload_ref_of(std::string_view content) {
   return {.digest = core::to_hex(hash), .bytes = content.size()};
 }
 
+std::string upload_digest(const Upload& upload) {
+  return upload_ref_of(core::encoded(upload)).digest;
+}
+
 std::string upload_digest(const Mount& mount) {
-  if (mount.upload) return upload_ref_of(core::encoded(*mount.upload)).digest;
+  if (mount.upload) return upload_digest(*mount.upload);
   return mount.has_upload() ? mount.stored.digest : "";
 }
 

@@ -45,7 +45,11 @@ enum class VolumePhase : std::uint8_t {
 /// The upload from which a writable relative bind got its data.
 struct VolumeSeed {
   std::string source = {};  // The path in the project.
-  std::string digest = {};  // Of the uploaded files; empty: unknown.
+  std::string digest = {};  // See seed_digest(); empty: unknown.
+  /// The digest of the source that is to replace the data. A retired copy keeps it, if it was
+  /// replaced for that reason.
+  std::string wanted = {};
+  bool is_modified = false;  // A comparison has found that the data differs from its upload.
   bool operator==(const VolumeSeed&) const = default;
 };
 

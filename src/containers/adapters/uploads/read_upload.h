@@ -1,0 +1,20 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "base/core/result.h"
+#include "containers/ports/volume_data.h"
+
+namespace adapters {
+
+// Reads the files of a relative bind mount. The calls block, and follow no symbolic link.
+
+/// Reads a file, or a directory with everything in it. Fails with `limit` as soon as the source
+/// exceeds the limits of an upload.
+core::Result<container::Upload> read_upload(const std::filesystem::path& source);
+
+/// Implements VolumeData::upload_digest() for a path that exists.
+core::Result<std::string> read_upload_digest(const std::filesystem::path& path);
+
+}  // namespace adapters
