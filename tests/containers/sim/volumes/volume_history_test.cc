@@ -23,11 +23,11 @@ using Json = ApiCluster::Json;
 using Counts = std::map<std::string, std::uint64_t>;
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
-constexpr std::uint64_t kSeeds = 3;
+constexpr std::uint64_t kHistories = 3;
 #else
-constexpr std::uint64_t kSeeds = 30;
+constexpr std::uint64_t kHistories = 30;
 #endif
-constexpr std::uint64_t kEnoughToReachAll = 30;
+constexpr std::uint64_t kHistoriesToReachAll = 30;
 constexpr int kRounds = 14;
 
 /// One random history. In each round the operator runs a few commands, during which a node may be
@@ -291,7 +291,7 @@ void run_history(std::uint64_t seed, Counts& counts) {
 TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
   Counts counts;
   const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
+  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kHistories);
   const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     ASSERT_NO_FATAL_FAILURE(run_history(seed, counts));
@@ -299,7 +299,7 @@ TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
   if (setting("SIM_PRINT_REACHED", 0) > 0) {
     for (const auto& [what, times] : counts) std::cout << times << " " << what << "\n";
   }
-  if (count < kEnoughToReachAll) return;
+  if (count < kHistoriesToReachAll) return;
   for (const History::Step& step : History::steps()) {
     const std::string name = step.name;
     EXPECT_GT(counts[name + " accepted"], 2 * counts[name + " refused"]) << name;
