@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "containers/service/modules/volume_jobs/volume_jobs_module.h"
+
 namespace sim {
 namespace {
 
@@ -29,6 +31,10 @@ ContainerHost::ContainerHost(const ContainerWorld& shared, drivers::ContainerNod
     restart_soon(why);
   };
   if (options_.founding) raft_.bootstrap(options_.facts.address);
+}
+
+ContainerHost::~ContainerHost() {
+  kill_daemon();
 }
 
 void ContainerHost::enter(std::uint64_t generation, std::map<core::NodeId, std::string> members,
@@ -80,18 +86,22 @@ void ContainerHost::start_daemon() {
                                     .storage = &drives_,
                                     .network = network_link_.get(),
                                     .volumes = &volumes_,
-                                    .data = &volumes_};
+                                    .data = &volumes_,
+                                    .copies = &copies_};
   daemon_ = std::make_unique<drivers::ContainerNode>(std::move(ports), options_);
   daemon_->log_line = [this](const std::string& line) { log_line(line); };
   daemon_->log_warning = daemon_->log_line;
   daemon_->on_fatal = [this](const core::Error& error) { fail(error); };
+  volume_jobs_ =
+      std::make_unique<drivers::VolumeJobsModule>(daemon_->module_context(), volumes_, copies_);
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
 }
 
 ports::Task<void> ContainerHost::run_start() {
   const auto started = co_await daemon_->start();
-  if (!started) fail(started.error());
+  if (!started) co_return fail(started.error());
+  daemon_->spawn(volume_jobs_->run());
 }
 
 void ContainerHost::fail(const core::Error& why) {
@@ -111,6 +121,7 @@ void ContainerHost::restart_soon(const std::string& why) {
 void ContainerHost::kill_daemon() {
   if (!daemon_) return;
   shared_.world.kill(id());
+  volume_jobs_.reset();
   daemon_.reset();
   guard_link_.reset();
   network_link_.reset();

@@ -24,7 +24,12 @@
 #include "sim/containers/peers.h"
 #include "sim/containers/raft.h"
 #include "sim/containers/storage_fence.h"
+#include "sim/containers/volumes/sim_volume_copies.h"
 #include "sim/containers/volumes/sim_volumes.h"
+
+namespace drivers {
+class VolumeJobsModule;
+}
 
 namespace sim {
 
@@ -49,7 +54,7 @@ class ContainerHost {
  public:
   ContainerHost(const ContainerWorld& shared, drivers::ContainerNodeOptions options,
                 bool has_guard);
-  ~ContainerHost() { kill_daemon(); }
+  ~ContainerHost();
 
   void start_daemon();
   /// Belongs to a later generation of the cluster from the next start on, with these members. It
@@ -91,6 +96,9 @@ class ContainerHost {
   SimHostFiles& files() { return files_; }
   SimDriveClient& drives() { return drives_; }
   SimVolumes& volumes() { return volumes_; }
+  SimVolumeCopies& copies() { return copies_; }
+  /// Null while the daemon is down.
+  drivers::VolumeJobsModule* volume_jobs() { return volume_jobs_.get(); }
   SimMemoryFiles& memory() { return memory_; }
   SimUploadStore& uploads() { return uploads_; }
   SimTimers& timers() { return timers_; }
@@ -127,6 +135,7 @@ class ContainerHost {
   SimHostFiles files_;
   SimDriveClient drives_;
   SimVolumes volumes_;
+  SimVolumeCopies copies_{timers_, volumes_};
   SimMemoryFiles memory_;
   SimUploadStore uploads_;
   SimRaft raft_;
@@ -145,6 +154,7 @@ class ContainerHost {
   std::unique_ptr<SimHostNetwork> network_link_;
   std::unique_ptr<SimGuard> guard_link_;
   std::unique_ptr<drivers::ContainerNode> daemon_;
+  std::unique_ptr<drivers::VolumeJobsModule> volume_jobs_;
 };
 
 }  // namespace sim

@@ -2,6 +2,7 @@
 
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
+#include "containers/cli/volumes/move_commands.h"
 #include "main/command_line.h"
 #include "main/openapi_command.h"
 #include "streams/cli/server/serve.h"
@@ -45,7 +46,7 @@ const std::vector<GroupSpec>& groups() {
       {"instance", "Inspect and move instances, and run commands in them",
        "  # List the instances of all stacks\n"
        "  clouduler instance ls\n"},
-      {"volume", "List and remove the Docker volumes of stacks",
+      {"volume", "List, move, export, import and remove volumes",
        "  # List the volumes on all nodes\n"
        "  clouduler volume ls\n"},
       {"drive", "Inspect the drives of a container cluster",
@@ -96,8 +97,9 @@ std::vector<CommandSpec> all_commands() {
   add({stack_history_command(), stack_rollback_command(), service_restart_command(),
        service_scale_command(), cluster_rebalance_command()});
   for (const auto list :
-       {run_commands, exec_commands, log_commands, stats_commands, volume_commands, drive_commands,
-        registry_commands, network_commands, file_commands, backup_commands, settings_commands})
+       {run_commands, exec_commands, log_commands, stats_commands, volume_commands,
+        volume_move_commands, volume_archive_commands, drive_commands, registry_commands,
+        network_commands, file_commands, backup_commands, settings_commands})
     add(list());
   add({doctor_command(), openapi_command(), completion_command()});
   return commands;

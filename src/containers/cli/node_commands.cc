@@ -8,6 +8,7 @@
 #include "base/cli/tell.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/volumes/move_commands.h"
 
 namespace app {
 namespace {
@@ -85,6 +86,9 @@ ApiJson select_drained(const ApiJson& all, const std::string& node, const ApiJso
 AdminTask drain(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const std::string& name = call.arguments.at(0);
+  CO_TRY(const bool moves_volumes, call.flags.on("move-volumes"));
+  // Before the drain, so that an instance can start again on its old data if a copy fails.
+  if (moves_volumes) CO_TRY_VOID(co_await move_volumes_away(call, name));
   const ApiJson body{{"availability", "drained"}};
   CO_TRY(const ApiJson answer,
          co_await call.client.change(HttpMethod::put, node_target(name), body));
@@ -107,12 +111,17 @@ CommandSpec drain_command() {
   return {.path = "node drain",
           .summary = "Move a node's instances to other nodes, one replica at a time",
           .arguments = {"NAME"},
-          .flags = api_flags(
-              with_waiting(kWaitsOnRequest, "the node is empty and the moved instances are up",
-                           {{"timeout", "DURATION", "10m", "Maximum time that --wait waits"}})),
+          .flags = api_flags(with_waiting(
+              kWaitsOnRequest, "the node is empty and the moved instances are up",
+              {{"timeout", "DURATION", "10m", "Maximum time that --wait waits"},
+               without_variable({"move-volumes", "", "",
+                                 "First move the volumes that keep instances on the node; each "
+                                 "instance is stopped while its volumes are copied"})})),
           .examples =
               "  # Drain node b before maintenance\n"
-              "  clouduler node drain b --wait\n",
+              "  clouduler node drain b --wait\n"
+              "  # Move its volumes to other nodes too\n"
+              "  clouduler node drain b --move-volumes --wait\n",
           .run = calls(kContainerApi, drain),
           .details =
               "The command prints a warning for each instance that no other node can run. To use "

@@ -43,6 +43,12 @@ enum class ArchiveUse : unsigned char {
   live_user  // An export of files that may change meanwhile.
 };
 
+enum class StagedShape : unsigned char {
+  directory,
+  file,    // The archive must hold exactly one file.
+  either,  // A file if the archive holds nothing but kSingleFileName, not even its root.
+};
+
 /// Copies, renames and deletes the data of volumes on this machine. New data is first *staged*
 /// beside its storage, under a name that the caller chooses.
 ///
@@ -62,19 +68,19 @@ class VolumeCopies {
   virtual Task<core::Result<std::shared_ptr<ArchiveReader>>> pack(container::Storage storage,
                                                                   ArchiveUse use) = 0;
 
-  /// Replaces the staged data of that name with an archive's content. With `is_file`, the archive
-  /// must hold exactly one file.
+  /// Replaces the staged data of that name with an archive's content.
   virtual Task<core::Result<std::shared_ptr<ArchiveWriter>>> stage(container::Storage storage,
                                                                    std::string staging,
                                                                    ArchiveUse use,
-                                                                   bool is_file) = 0;
+                                                                   StagedShape shape) = 0;
 
   /// Reads all files of the staged data, or of the storage itself if `staging` is empty.
   virtual Task<core::Result<container::TreeDigest>> digest(container::Storage storage,
                                                            std::string staging) = 0;
 
   /// Renames the staged data to the storage, durably. A new Docker volume gets the labels.
-  /// conflict: the storage is not empty.
+  /// Call erase() for `staging` once this call will not be repeated. conflict: the storage is not
+  /// empty. not_found: nothing was staged.
   virtual Task<core::Result<void>> publish(container::Storage storage, std::string staging,
                                            Labels labels) = 0;
 

@@ -119,6 +119,8 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
     case DriveOperation::unmount: return unmount_ceph(request.record);
     case DriveOperation::unmount_if_dead:
       return unmount_dead_ceph(root, request.record).map(set_text);
+    case DriveOperation::copy_volume:
+      return run_copy_task(request.copy).map([&](const CopyResult& done) { response.copy = done; });
   }
   return core::fail(core::Errc::invalid, "unsupported drive operation");
 }

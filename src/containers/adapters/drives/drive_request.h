@@ -7,6 +7,7 @@
 
 #include "containers/adapters/ceph/ceph_options.h"
 #include "containers/adapters/drives/drive_marker.h"
+#include "containers/adapters/volume_copies/copy_task.h"
 #include "containers/ports/host_files.h"
 
 namespace adapters {
@@ -32,6 +33,7 @@ enum class DriveOperation : std::uint8_t {
   mount,
   unmount,
   unmount_if_dead,
+  copy_volume,
 };
 
 struct ProbeOptions {
@@ -57,6 +59,7 @@ struct DriveRequest {
   /// A local file that the worker locks first. A worker that waits for the lock can be killed, so
   /// restarts of the daemon do not pile up unkillable workers on a hung mount.
   std::string lock = {};
+  CopyTask copy = {};
 };
 
 struct ProbeResult {
@@ -86,6 +89,7 @@ struct DriveResponse {
   ProbeResult probe = {};
   bool is_mounted = false;
   PathState path = {};
+  CopyResult copy = {};
   std::optional<Failure> error = {};
 };
 

@@ -78,8 +78,11 @@ core::Result<void> DriveWorker::start() {
   const File child_end(ends[1]);
   process->socket.assign(asio::local::stream_protocol(), ends[0]);
   const int output = process->output.fd();
-  const StartOptions options{
-      .input = child_end.fd(), .output = output, .errors = output, .isolation = Isolation::session};
+  const File stream = std::move(output_);
+  const StartOptions options{.input = child_end.fd(),
+                             .output = stream ? stream.fd() : output,
+                             .errors = output,
+                             .isolation = Isolation::session};
   TRY(process->pid, start_program({"/proc/self/exe", kDriveWorkerCommand}, options));
   process_ = std::move(process);
   return {};

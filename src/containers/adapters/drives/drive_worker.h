@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/adapters/files/file.h"
 #include "base/ports/signal.h"
 #include "base/ports/timers.h"
 #include "containers/adapters/drives/drive_request.h"
@@ -27,6 +28,9 @@ class DriveWorker {
   ports::Task<core::Result<DriveResponse>> call(DriveRequest request,
                                                 std::optional<core::Time> timeout);
 
+  /// Passes the file to the next process as its standard output, and then closes it here.
+  void set_output(File output) { output_ = std::move(output); }
+
   /// Kills the process without waiting for it, and fails all current calls.
   void abandon();
 
@@ -47,6 +51,7 @@ class DriveWorker {
   ports::Timers& timers_;
   std::shared_ptr<Process> process_;
   core::Time used_at_{};
+  File output_;
 };
 
 /// Waits for the signal, but not beyond the deadline. False: the deadline had passed already, or

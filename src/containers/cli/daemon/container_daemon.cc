@@ -147,6 +147,8 @@ void ContainerDaemon::make_node() {
                                          identity_.generation, guard_folder(identity_) + "/drives");
   volume_data_ =
       std::make_unique<adapters::DockerVolumeData>(engine_->api(), *volumes_, drives_->files());
+  volume_copies_ = std::make_unique<adapters::LocalVolumeCopies>(
+      logic_.get_executor(), timers_, *volumes_, [this] { return drives_->files().drives(); });
   memory_ = std::make_unique<adapters::TmpfsFiles>(guard_folder(identity_) + "/files");
   fence_guard_ = std::make_unique<adapters::GuardClient>(
       logic_.get_executor(), guard_folder(identity_) + "/" + guard::kSocketName,
@@ -193,7 +195,8 @@ void ContainerDaemon::make_node() {
                                   .storage = &drives_->fences(),
                                   .network = network_.get(),
                                   .volumes = volumes_.get(),
-                                  .data = volume_data_.get()},
+                                  .data = volume_data_.get(),
+                                  .copies = volume_copies_.get()},
       std::move(node));
   door_->follow(*node_);
   node_->on_fatal = [](const core::Error& error) { die(error.context); };

@@ -23,6 +23,7 @@
 #include "containers/adapters/peers/tls_peers.h"
 #include "containers/adapters/raft/raft_log.h"
 #include "containers/adapters/uploads/upload_directory.h"
+#include "containers/adapters/volume_copies/local_volume_copies.h"
 #include "containers/cli/daemon/api_door.h"
 #include "containers/cli/daemon/cluster_keys.h"
 #include "containers/cli/daemon/daemon_modules.h"
@@ -94,6 +95,7 @@ class ContainerDaemon {
   std::unique_ptr<adapters::DockerVolumes> volumes_;
   std::unique_ptr<NodeDrives> drives_;
   std::unique_ptr<adapters::DockerVolumeData> volume_data_;
+  std::unique_ptr<adapters::LocalVolumeCopies> volume_copies_;
   std::unique_ptr<adapters::TmpfsFiles> memory_;
   std::unique_ptr<adapters::GuardClient> fence_guard_;
   std::unique_ptr<adapters::SystemdSlices> slices_;  // With the systemd cgroup driver.

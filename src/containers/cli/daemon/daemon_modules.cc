@@ -42,10 +42,12 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
       stats_(context_, std::make_unique<adapters::DockerStats>(docker.api()),
              node.reconciler().exit_logs()),
       images_(context_, docker_image_ports(docker, config.data_dir), config.image_cleanup),
-      volumes_(context_, {node.node_ports().volumes, node.node_ports().data, node.node_ports().copies},
+      volumes_(context_,
+               {node.node_ports().volumes, node.node_ports().data, node.node_ports().copies},
                [&node] { node.reconciler().volumes().refresh_soon(); }),
       drives_(context_, node.drives()),
-      run_(context_) {
+      run_(context_),
+      volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

@@ -8,6 +8,7 @@
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/node.h"
 
@@ -20,7 +21,7 @@ class DaemonModules {
                 drivers::ContainerNode& node);
 
   drivers::ModuleSet set() {
-    return {&exec_, &logs_, &stats_, &images_, &volumes_, &drives_, &run_};
+    return {&exec_, &logs_, &stats_, &images_, &volumes_, &drives_, &run_, &volume_jobs_};
   }
 
  private:
@@ -32,6 +33,7 @@ class DaemonModules {
   drivers::VolumesModule volumes_;
   drivers::DrivesModule drives_;
   drivers::RunModule run_;
+  drivers::VolumeJobsModule volume_jobs_;
 };
 
 }  // namespace app

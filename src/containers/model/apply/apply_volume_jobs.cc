@@ -7,7 +7,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volume_jobs/job_rules.h"
-#include "containers/model/volumes/volume_table.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
 
 namespace container {
@@ -58,7 +58,10 @@ void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
   VolumeChanges changes;
   for (std::size_t i = 0; i < job.transfers.size(); ++i) {
     const VolumeTransfer& one = job.transfers[i];
-    changes.retired.push_back(one.volume);
+    // A node that has left the cluster cannot rename its copy.
+    const bool is_gone =
+        !one.volume.node.empty() && member_named(state, one.volume.node) == core::NodeId{};
+    (is_gone ? changes.dropped : changes.retired).push_back(one.volume);
     VolumeRow& row = changes.put[destination_of(one)] = state.volumes.rows.at(one.volume);
     const std::string from = location_text(one.volume, row.storage);
     const std::string to = location_text(destination_of(one), one.to);
@@ -177,17 +180,17 @@ Outcome apply_one(State& state, const SettleVolume& command) {
   if (row.changed != command.changed || !is_ready_to_settle(state, command.volume)) {
     return {.verdict = Verdict::changed_since};
   }
-  const bool is_staged = row.phase == VolumePhase::staged;
+  if (command.step > SettleVolume::Step::no_data) return {.verdict = Verdict::invalid};
   if (command.step == SettleVolume::Step::check) return {.verdict = Verdict::redundant};
-  if (command.step != SettleVolume::Step::renamed && is_staged) {
-    return {.verdict = Verdict::invalid};
-  }
 
-  if (command.step == SettleVolume::Step::renamed) {
-    if (!is_staged) row.storage.path += retired_suffix(command.volume);
-    row.phase = is_staged ? VolumePhase::present : VolumePhase::retired;
-    row.staging.clear();
-    row.changed = next(state.applied);
+  const bool has_data = command.step == SettleVolume::Step::renamed;
+  row.changed = next(state.applied);
+  row.staging.clear();
+  if (row.phase == VolumePhase::staged) {
+    row.phase = has_data ? VolumePhase::present : VolumePhase::missing;
+  } else if (has_data) {
+    row.phase = VolumePhase::retired;
+    row.storage.path += retired_suffix(command.volume);
   } else {
     state.volumes.rows.erase(found);
   }

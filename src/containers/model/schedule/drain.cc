@@ -13,6 +13,8 @@ namespace {
 // A group that moves with a writer takes two passes. The limit only guards against a loop.
 constexpr int kMaxPasses = 10;
 
+}  // namespace
+
 void schedule_until_settled(State& state) {
   for (int pass = 0; pass < kMaxPasses; ++pass) {
     while (!state.leaving.empty()) forget(state, state.leaving.begin());
@@ -24,8 +26,6 @@ void schedule_until_settled(State& state) {
     }
   }
 }
-
-}  // namespace
 
 DrainForecast forecast_drain(const State& state, core::NodeId node) {
   State after = state;

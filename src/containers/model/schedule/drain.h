@@ -17,6 +17,9 @@ struct DrainForecast {
   std::vector<Stranded> stranded;   // They stop, and no other node can run them.
 };
 
+/// Applies the scheduler's plans to a copy of the state, as if all containers stopped at once.
+void schedule_until_settled(State& state);
+
 /// Runs the scheduler on a copy of the state in which `node` is drained and its containers have
 /// stopped. Includes instances that have left the node and still wait for another one. `node` must
 /// be a member.

@@ -4,6 +4,7 @@
 
 #include "base/drivers/access/token_routes.h"
 #include "base/http/openapi.h"
+#include "containers/ports/volume_copies.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/api/api_schemas.h"
 #include "containers/service/api/backup_changes.h"
@@ -22,6 +23,7 @@
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volume_jobs/job_routes.h"
 #include "containers/service/modules/volumes/volume_restore.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 
@@ -117,6 +119,9 @@ Section node_section() {
      "`in`, or `why` it cannot move.",
      {.response = "{node:str, quorum:bool, noticed_in:str, instances:[{id:str, to:str|null, "
                   "in:str|null, why:str|null}]}"}},
+    {kRead, "/v1/nodes/{name}/volumes", kViewer, kNoBody, with<list_holding_volumes>,
+     "Lists the volumes that keep instances on the node.",
+     {.response = "{volumes:[{name:str, instances:[str]}]}"}},
     {kSet, "/v1/nodes/{name}", kOperator, kListenerLimit, with<change_node>,
      "Sets the node's availability or role. A drain returns the instances that are `moving`, "
      "and those `stranded` because no other node can run them.",
@@ -337,6 +342,30 @@ Section storage_section() {
      "only the record is dropped.",
      {.query = "{node?:str, confirm?:str, forget?:'true'|'false'}",
       .response = "{removed:str, node:str, location?:str, forgotten?:bool, warnings?:[str]}"}},
+    {kRead, "/v1/volume-jobs", kViewer, kNoBody, from_view<volume_jobs_json>,
+     "Lists the running moves, imports and exports, and the 100 that ended last.",
+     {.response = "{jobs:[VolumeJob]}"}},
+    {kPost, "/v1/volume-jobs", kOperator, kListenerLimit, with<begin_volume_job>,
+     "Begins a move, an import or an export, and stops the job's `instances`. A move without "
+     "`to` selects another node, and a repeated move returns the running job. An import that "
+     "`replaces_data` returns 409 without `replace`. The `id` is 0 if no job was begun.",
+     {.request = "{kind:'move'|'import'|'export', volume:str, node?:str, to?:str, "
+                 "replace?:bool, live?:bool, dry_run?:bool}",
+      .response = "VolumeJob"}},
+    {kRead, "/v1/volume-jobs/{id}", kViewer, kNoBody, with<show_volume_job>,
+     "Returns one job, and its progress until it has ended.", {.response = "VolumeJob"}},
+    {kDelete, "/v1/volume-jobs/{id}", kOperator, kNoBody, with<cancel_volume_job>,
+     "Cancels a job. Returns 409 if it has switched to the new data.", {.response = "VolumeJob"}},
+    {kRead, "/v1/volume-jobs/{id}/archive", kOperator, kNoBody, with<read_volume_archive>,
+     "Returns 1 MiB of an export's archive. Request the chunks in order, from 0 until one is "
+     "empty, and repeat a request after a 503. The archive is valid once the job is `done`.",
+     {.query = "{chunk:uint}", .response = "@application/octet-stream"}},
+    {kPut, "/v1/volume-jobs/{id}/archive", kOperator, ports::kArchiveChunkBytes,
+     with<write_volume_archive>,
+     "Appends up to 1 MiB to an import's archive. An empty body ends the archive. Repeat a "
+     "request after a 503. The request needs the header `X-Clouduler: 1`.",
+     {.query = "{offset:uint}", .request = "@application/octet-stream",
+      .response = "{received:uint}"}},
     {kRead, "/v1/drives", kViewer, kNoBody, with<list_drives>,
      "Lists the drives with their state on each node.", {.response = "{drives:[Drive]}"}},
   }};

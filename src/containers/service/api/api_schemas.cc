@@ -91,6 +91,10 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"SavedVolume", "{name:str, type:str, stack?:str, node?:str, drive?:str, path:str, "
     "users?:[str], target?:str, image?:str, seed_source?:str, seed_digest?:str, inferred?:bool, "
     "retired?:bool}"},
+  {"VolumeJob", "{id:uint, kind:str, state:'running'|'switching'|'done'|'failed', worker:str, "
+    "volumes:[{name:str, location:str, old_copy:str|null}], error:str|null, warnings:[str], "
+    "changed_at:str|null, instances?:[str], replaces_data?:bool, "
+    "step?:'waiting'|'stopping'|'copying'|'verifying', bytes?:uint, problem?:str|null}"},
   {"Drive", "{name:str, replicated:bool, default:bool, fence:'none'|'command'|'cephfs', "
     "nodes:[{node:str, state:str, free_bytes:uint|null, total_bytes:uint|null, client:str, "
     "problem:str}]}"},

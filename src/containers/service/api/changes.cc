@@ -14,6 +14,7 @@
 #include "containers/service/api/asked.h"
 #include "containers/service/api/move_check.h"
 #include "containers/service/api/names.h"
+#include "containers/service/modules/volume_jobs/job_routes.h"
 
 namespace drivers {
 namespace {
@@ -186,6 +187,9 @@ ApiTask change_node(ApiCall& call) {
   ApiJson response{{"name", call.name}, {"warnings", voter_warnings(*view)}};
   if (*availability == container::Availability::drained && view->nodes.contains(node)) {
     add_forecast(forecast_drain(*view, node), response);
+    for (const std::string& warning : drain_volume_warnings(*view, node)) {
+      response["warnings"].push_back(warning);
+    }
   }
   co_return response;
 }

@@ -6,12 +6,13 @@
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 
 namespace drivers {
 
 std::vector<Module*> ModuleSet::all() const {
-  std::vector<Module*> modules{exec, logs, stats, images, volumes, drives, run};
+  std::vector<Module*> modules{exec, logs, stats, images, volumes, drives, run, volume_jobs};
   std::erase(modules, nullptr);
   return modules;
 }

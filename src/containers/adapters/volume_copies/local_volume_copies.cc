@@ -1,0 +1,268 @@
+#include "containers/adapters/volume_copies/local_volume_copies.h"
+
+#include <fmt/format.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+
+#include "base/adapters/await.h"
+#include "base/ports/concurrency.h"
+#include "containers/adapters/drives/drive_worker.h"
+#include "containers/ports/volume_data.h"
+
+namespace adapters {
+
+using container::Storage;
+using core::Errc;
+using core::Result;
+using ports::Task;
+
+namespace {
+
+constexpr const char* kStagingPrefix = "clouduler-staging-";
+constexpr const char* kStagedForLabel = "io.clouduler.volume.staged-for";
+constexpr const char* kRetiredFromLabel = "io.clouduler.volume.retired-from";
+
+ports::VolumeCopies::Labels with_file_label(ports::VolumeCopies::Labels labels, bool is_file) {
+  if (is_file) labels[container::kSingleFileLabel] = "true";
+  return labels;
+}
+
+/// Points the task at the file inside a Docker volume that holds a single file.
+CopyTask at_content(CopyTask task) {
+  if (task.is_file) task.path += std::string("/") + ports::kSingleFileName;
+  return task;
+}
+
+DriveRequest copy_request(CopyTask task) {
+  DriveRequest request{.operation = DriveOperation::copy_volume, .root = task.path};
+  request.copy = std::move(task);
+  return request;
+}
+
+/// A worker that packs or extracts an archive, and the socket that carries the archive.
+class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWriter {
+ public:
+  ArchiveStream(const ports::asio::any_io_executor& executor, ports::Timers& timers)
+      : socket_(executor), call_(std::make_shared<Call>(executor, timers)) {}
+  ArchiveStream(const ArchiveStream&) = delete;
+  ArchiveStream& operator=(const ArchiveStream&) = delete;
+  ~ArchiveStream() override {
+    call_->is_abandoned = true;
+    call_->worker.abandon();
+  }
+
+  Result<void> start(CopyTask task) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+      return disk_failure("cannot create a socket for", task.path);
+    }
+    // With room for a chunk, neither process waits for the other within one.
+    const int size = ports::kArchiveChunkBytes;
+    for (const int end : ends) ::setsockopt(end, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size);
+    socket_.assign(ports::asio::local::stream_protocol(), ends[0]);
+    call_->worker.set_output(File(ends[1]));
+    ports::spawn(socket_.get_executor(), run_call(call_, copy_request(std::move(task))));
+    return {};
+  }
+
+  Task<Result<std::string>> read() override {
+    std::string chunk(ports::kArchiveChunkBytes, '\0');
+    const auto [error, count] =
+        co_await ports::asio::async_read(socket_, ports::asio::buffer(chunk), &whole_chunk, kAwait);
+    if (error) CO_TRY_VOID(co_await result());
+    chunk.resize(count);
+    co_return chunk;
+  }
+
+  Task<Result<void>> write(std::string bytes) override {
+    const auto [error, count] = co_await ports::asio::async_write(
+        socket_, ports::asio::buffer(bytes), &whole_chunk, kAwait);
+    if (!error) co_return Result<void>();
+    CO_TRY_VOID(co_await result());
+    co_return core::fail(Errc::invalid, "the archive is invalid: other data follows its end");
+  }
+
+  Task<Result<std::vector<std::string>>> finish() override {
+    ::shutdown(socket_.native_handle(), SHUT_WR);
+    CO_TRY(CopyResult done, co_await result());
+    co_return std::move(done.warnings);
+  }
+
+ private:
+  struct Call {
+    Call(const ports::asio::any_io_executor& executor, ports::Timers& timers)
+        : worker(executor, timers), ended(executor) {}
+
+    DriveWorker worker;
+    ports::Signal ended;
+    std::optional<Result<DriveResponse>> outcome;
+    bool is_abandoned = false;
+  };
+
+  /// Asio's default would transfer 64 KiB with each system call.
+  static std::size_t whole_chunk(const boost::system::error_code& error, std::size_t /*done*/) {
+    return error ? 0 : ports::kArchiveChunkBytes;
+  }
+
+  static Task<void> run_call(std::shared_ptr<Call> call, DriveRequest request) {
+    if (call->is_abandoned) co_return;
+    call->outcome = co_await call->worker.call(std::move(request), std::nullopt);
+    call->worker.set_output(File());
+    call->ended.notify_all();
+  }
+
+  Task<Result<CopyResult>> result() {
+    const std::shared_ptr<Call> call = call_;
+    while (!call->outcome) co_await call->ended.wait();
+    co_return call->outcome->map([](const DriveResponse& response) { return response.copy; });
+  }
+
+  ports::asio::local::stream_protocol::socket socket_;
+  std::shared_ptr<Call> call_;
+};
+
+}  // namespace
+
+Task<Result<CopyTask>> LocalVolumeCopies::locate(CopyTask::Step step, Storage storage,
+                                                 std::string staging) {
+  CopyTask task{.step = step};
+  if (!storage.drive.empty()) {
+    const std::map<std::string, ports::HostDrive> drives = drives_();
+    if (!drives.contains(storage.drive)) {
+      co_return core::fail(Errc::unavailable,
+                           fmt::format("drive {} is currently unavailable", storage.drive));
+    }
+    if (storage.path.empty() && step != CopyTask::Step::pack) {
+      co_return core::fail(Errc::invalid, fmt::format("the root of drive {} cannot be replaced or "
+                                                      "deleted",
+                                                      storage.drive));
+    }
+    task.drive = drives.at(storage.drive).path;
+    task.drive_id = drives.at(storage.drive).id;
+    task.path = storage.path.empty() ? task.drive : task.drive + "/" + storage.path;
+    const std::string parent = task.path.substr(0, task.path.rfind('/'));
+    if (!staging.empty()) task.other = fmt::format("{}/.{}{}", parent, kStagingPrefix, staging);
+    co_return task;
+  }
+  CO_TRY(const auto volume, co_await store_.find(storage.path));
+  if (volume && !volume->is_plain) {
+    co_return core::fail(Errc::invalid,
+                         fmt::format("the Docker volume {} has a driver or driver options, so its "
+                                     "files are stored elsewhere",
+                                     storage.path),
+                         "copy them with the tools of that storage");
+  }
+  if (volume) task.path = volume->path;
+  task.is_file = volume && volume->labels.contains(container::kSingleFileLabel);
+  co_return task;
+}
+
+Task<Result<CopyResult>> LocalVolumeCopies::run(CopyTask task) {
+  DriveWorker worker(executor_, timers_);
+  DriveRequest request = copy_request(std::move(task));
+  CO_TRY(DriveResponse response, co_await worker.call(std::move(request), std::nullopt));
+  co_return std::move(response.copy);
+}
+
+Task<Result<std::shared_ptr<ports::ArchiveReader>>> LocalVolumeCopies::pack(Storage storage,
+                                                                            ports::ArchiveUse use) {
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::pack, storage, std::string()));
+  if (task.path.empty()) {
+    co_return core::fail(Errc::not_found, "the Docker volume " + storage.path + " does not exist");
+  }
+  task.use = use;
+  const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
+  CO_TRY_VOID(stream->start(at_content(std::move(task))));
+  co_return std::shared_ptr<ports::ArchiveReader>(stream);
+}
+
+Task<Result<std::shared_ptr<ports::ArchiveWriter>>> LocalVolumeCopies::stage(
+    Storage storage, std::string staging, ports::ArchiveUse use, ports::StagedShape shape) {
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::stage, storage, staging));
+  task.use = use;
+  task.shape = shape;
+  if (storage.drive.empty()) {
+    const Labels labels{{kStagedForLabel, storage.path}};
+    CO_TRY(const auto volume, co_await store_.create(kStagingPrefix + staging, labels));
+    task.other = volume.path;
+  }
+  const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
+  CO_TRY_VOID(stream->start(std::move(task)));
+  co_return std::shared_ptr<ports::ArchiveWriter>(stream);
+}
+
+Task<Result<container::TreeDigest>> LocalVolumeCopies::digest(Storage storage,
+                                                              std::string staging) {
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::digest, storage, staging));
+  if (storage.drive.empty() && !staging.empty()) {
+    CO_TRY(const auto volume, co_await store_.find(kStagingPrefix + staging));
+    if (!volume) co_return core::fail(Errc::not_found, "the staged data does not exist");
+    task.other = volume->path;
+  }
+  CO_TRY(const CopyResult result, co_await run(at_content(std::move(task))));
+  co_return result.digest;
+}
+
+Task<Result<void>> LocalVolumeCopies::publish(Storage storage, std::string staging, Labels labels) {
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::publish, storage, staging));
+  if (storage.drive.empty()) {
+    CO_TRY(const auto staged, co_await store_.find(kStagingPrefix + staging));
+    if (!staged) co_return core::fail(Errc::not_found, "the staged data does not exist");
+    CopyTask look{.step = CopyTask::Step::find_staged, .other = staged->path};
+    CO_TRY(const CopyResult found, co_await run(std::move(look)));
+    const bool is_file = found.has_data ? found.is_file : task.is_file;
+    if (!task.path.empty() && task.is_file != is_file) {  // Labels cannot be changed.
+      CopyTask vacate = task;
+      vacate.step = CopyTask::Step::erase_if_empty;
+      CO_TRY_VOID(co_await run(std::move(vacate)));
+      CO_TRY_VOID(co_await store_.remove(storage.path));
+    }
+    labels = with_file_label(std::move(labels), is_file);
+    CO_TRY(const auto volume, co_await store_.create(storage.path, labels));
+    task.path = volume.path;
+    task.other = staged->path;
+    task.is_file = is_file;
+  }
+  CO_TRY_VOID(co_await run(at_content(std::move(task))));
+  co_return Result<void>();
+}
+
+Task<Result<bool>> LocalVolumeCopies::retire(Storage storage, std::string suffix,
+                                             bool is_replaced) {
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::retire, storage, std::string()));
+  if (!storage.drive.empty()) {
+    task.other = task.path + suffix;
+    CO_TRY(const CopyResult result, co_await run(std::move(task)));
+    co_return result.has_data;
+  }
+  if (task.path.empty()) {
+    CO_TRY(const auto retired, co_await store_.find(storage.path + suffix));
+    co_return retired.has_value();
+  }
+  const Labels labels = with_file_label({{kRetiredFromLabel, storage.path}}, task.is_file);
+  CO_TRY(const auto retired, co_await store_.create(storage.path + suffix, labels));
+  task.other = retired.path;
+  CO_TRY_VOID(co_await run(std::move(task)));
+  if (is_replaced) co_return true;
+  // A stopped foreign container can keep the empty volume.
+  const auto removed = co_await store_.remove(storage.path);
+  if (!removed && removed.error().code != Errc::conflict) co_return tl::unexpected(removed.error());
+  co_return true;
+}
+
+Task<Result<void>> LocalVolumeCopies::erase(Storage storage, std::string staging) {
+  if (storage.drive.empty()) {
+    std::string name = staging.empty() ? storage.path : kStagingPrefix + staging;
+    co_return co_await store_.remove(std::move(name));
+  }
+  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::erase, storage, staging));
+  CO_TRY_VOID(co_await run(std::move(task)));
+  co_return Result<void>();
+}
+
+}  // namespace adapters

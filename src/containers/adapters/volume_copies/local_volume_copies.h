@@ -1,0 +1,53 @@
+#pragma once
+
+#include <functional>
+
+#include "base/ports/timers.h"
+#include "containers/adapters/volume_copies/copy_task.h"
+#include "containers/ports/host_files.h"
+#include "containers/ports/volume_store.h"
+
+namespace adapters {
+
+/// Runs each operation in a drive worker process of its own, which is killed with its caller.
+///
+/// Data for a Docker volume is staged in the volume `clouduler-staging-NAME`, and data for a drive
+/// path in the directory `.clouduler-staging-NAME` beside that path. Docker cannot rename a volume,
+/// so its directory is renamed into another volume.
+class LocalVolumeCopies final : public ports::VolumeCopies {
+ public:
+  using Drives = std::function<std::map<std::string, ports::HostDrive>()>;
+
+  LocalVolumeCopies(ports::asio::any_io_executor executor, ports::Timers& timers,
+                    ports::VolumeStore& store, Drives drives)
+      : executor_(std::move(executor)),
+        timers_(timers),
+        store_(store),
+        drives_(std::move(drives)) {}
+
+  ports::Task<core::Result<std::shared_ptr<ports::ArchiveReader>>> pack(
+      container::Storage storage, ports::ArchiveUse use) override;
+  ports::Task<core::Result<std::shared_ptr<ports::ArchiveWriter>>> stage(
+      container::Storage storage, std::string staging, ports::ArchiveUse use,
+      ports::StagedShape shape) override;
+  ports::Task<core::Result<container::TreeDigest>> digest(container::Storage storage,
+                                                          std::string staging) override;
+  ports::Task<core::Result<void>> publish(container::Storage storage, std::string staging,
+                                          Labels labels) override;
+  ports::Task<core::Result<bool>> retire(container::Storage storage, std::string suffix,
+                                         bool is_replaced) override;
+  ports::Task<core::Result<void>> erase(container::Storage storage, std::string staging) override;
+
+ private:
+  /// Fills in the paths. For a Docker volume, `path` is its directory and `is_file` its label.
+  ports::Task<core::Result<CopyTask>> locate(CopyTask::Step step, container::Storage storage,
+                                             std::string staging);
+  ports::Task<core::Result<CopyResult>> run(CopyTask task);
+
+  ports::asio::any_io_executor executor_;
+  ports::Timers& timers_;
+  ports::VolumeStore& store_;
+  Drives drives_;
+};
+
+}  // namespace adapters

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/cli/client/admin_call.h"
+
+namespace app {
+
+/// `volume move`, `volume jobs` and `volume cancel`.
+std::vector<CommandSpec> volume_move_commands();
+
+/// `volume export` and `volume import`.
+std::vector<CommandSpec> volume_archive_commands();
+
+/// Moves the volumes that keep instances on the node, one job at a time. Warns about a volume that
+/// no other node can take, and fails if a copy fails.
+ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string node);
+
+}  // namespace app

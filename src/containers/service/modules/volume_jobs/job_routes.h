@@ -1,0 +1,22 @@
+#pragma once
+
+#include "containers/service/api/api_call.h"
+
+namespace drivers {
+
+// The handlers below /v1/volume-jobs. api_routes.cc describes each.
+
+core::Result<ApiTask> begin_volume_job(ApiCall& call);
+ApiJson volume_jobs_json(const container::State& state);
+ApiTask show_volume_job(ApiCall& call);
+ApiTask cancel_volume_job(ApiCall& call);
+ports::Task<void> read_volume_archive(ApiCall& call);
+core::Result<ApiTask> write_volume_archive(ApiCall& call);
+
+/// `GET /v1/nodes/NAME/volumes`.
+core::Result<ApiJson> list_holding_volumes(const ApiMoment& now, const ApiCall& call);
+
+/// Names the volumes that keep instances on a drained node.
+std::vector<std::string> drain_volume_warnings(const container::State& state, core::NodeId node);
+
+}  // namespace drivers

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "containers/service/modules/volume_jobs/archive_sources.h"
+
+namespace drivers {
+
+/// Carries out the jobs whose worker is this node, up to the command that ends them.
+class JobWorker {
+ public:
+  JobWorker(JobContext& context, ArchiveSources& sources) : context_(context), sources_(sources) {}
+
+  /// Begins the work on a running job, unless it has begun.
+  void start(core::Index id);
+  bool is_working_on(core::Index id) const;
+
+  JobProgress progress(core::Index id) const;
+
+  /// Serves JobCall::Kind::write. The latest chunk may be repeated.
+  ports::Task<core::Result<JobReply>> write(JobCall call);
+
+ private:
+  struct Work;
+  using WorkPtr = std::shared_ptr<Work>;
+
+  WorkPtr find(core::Index id) const;
+  ports::Task<void> run(WorkPtr work);
+  ports::Task<void> end(container::EndVolumeJob command);
+  ports::Task<core::Result<void>> attempt(WorkPtr work);
+  ports::Task<core::Result<void>> await_writers(WorkPtr work);
+  ports::Task<core::Result<void>> copy(WorkPtr work, std::uint32_t transfer,
+                                       ports::StagedShape shape);
+  ports::Task<core::Result<void>> receive(WorkPtr work, ports::StagedShape shape);
+  ports::Task<core::Result<void>> deliver(WorkPtr work);
+
+  JobContext& context_;
+  ArchiveSources& sources_;
+  std::map<core::Index, std::weak_ptr<Work>> works_;  // The task of run() owns each one.
+};
+
+}  // namespace drivers
