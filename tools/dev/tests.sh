@@ -181,7 +181,7 @@ APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the
 CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  network drives install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
+  network drives volumes install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -242,6 +242,7 @@ long_part() {
     applications) need_kafka_applications; scenarios release $APPLICATIONS -m long ;;
     go-suites | librdkafka) scenario_group release "$1" ;;
     network) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long ;;
+    volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/volumes -m long ;;
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;

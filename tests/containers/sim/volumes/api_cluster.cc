@@ -41,20 +41,21 @@ class ApiCluster::Channel final : public ports::AdminChannel {
 
 /// The parts of a daemon's process that ContainerHost does not have.
 struct ApiCluster::Daemon {
-  explicit Daemon(drivers::ContainerNode& node)
+  Daemon(drivers::ContainerNode& node, drivers::VolumeJobsModule* jobs)
       : context(node.module_context()),
         volumes(context,
                 {node.node_ports().volumes, node.node_ports().data, node.node_ports().copies},
                 [&node] { node.reconciler().volumes().refresh_soon(); }),
-        api(node, context.timers, context.logic, tokens, options()) {}
+        api(node, context.timers, context.logic, tokens, options(jobs)) {}
 
-  drivers::ContainerApiOptions options() {
+  drivers::ContainerApiOptions options(drivers::VolumeJobsModule* jobs) {
     drivers::ContainerApiOptions made;
     made.secrets = context.secrets;
     made.seal_keys = [](const std::string& key) {
       return container::RecoveryKey{.public_key = key, .sealing_key = "s", .authority_key = "a"};
     };
     made.modules.volumes = &volumes;
+    made.modules.volume_jobs = jobs;
     return made;
   }
 
@@ -137,10 +138,7 @@ void ApiCluster::start_daemon(std::uint32_t node) {
   note(fmt::format("n{} starts", node));
   host(node).restore_power();
   host(node).start_daemon();
-  daemon = std::make_shared<Daemon>(*host(node).daemon());
-  for (drivers::Module* module : daemon->options().modules.all()) {
-    world_.spawn(core::NodeId{node}, module->run());
-  }
+  daemon = std::make_shared<Daemon>(*host(node).daemon(), host(node).volume_jobs());
 }
 
 void ApiCluster::start_all() {

@@ -54,6 +54,8 @@ class History {
                                           {"roll back", &History::roll_back},
                                           {"remove", &History::remove},
                                           {"restore", &History::restore},
+                                          {"move", &History::move},
+                                          {"move", &History::move},
                                           {"default drive", &History::change_default_drive}};
     return kSteps;
   }
@@ -121,6 +123,7 @@ class History {
     const bool kills = random_.chance(35);
     core::Time end = cluster_.world().now();
     if (kills) end = schedule_kill();
+    if (drained != 0 && random_.chance(50)) move_volumes_away(drained, kills);
     if (drained != 0) count("drain", drain(drained), kills);
     for (auto left = 1 + random_.below(3); left > 0; --left) {
       const Step step = pick(steps());
@@ -154,6 +157,31 @@ class History {
     });
     counts_[cuts_power ? "power cut" : "daemon killed"] += 1;
     return when + draw_time(random_, milliseconds(1), seconds(20));
+  }
+
+  /// A move cannot take along the volumes of a service that is not deployed. That service would
+  /// wait later, until the operator has moved its volumes too.
+  bool has_all_services(const std::string& stack) {
+    const auto deployed = cluster_.get("/v1/stacks/" + stack);
+    return deployed && deployed->at("services").size() == projects_.at(stack)["services"].size();
+  }
+
+  /// The first part of `node drain --move-volumes`.
+  void move_volumes_away(std::uint32_t node, bool has_fault) {
+    const std::string name = fmt::format("n{}", node);
+    const Json held = cluster_.get("/v1/nodes/" + name + "/volumes").value_or(Json::object());
+    for (const Json& volume : drivers::json_field::list(held, "volumes")) {
+      const auto user = volume.at("instances").at(0).get<std::string>();
+      if (!has_all_services(user.substr(0, user.find('.')))) continue;
+      auto job = cluster_.post("/v1/volume-jobs",
+                               {{"kind", "move"}, {"volume", volume.at("name")}, {"node", name}});
+      if (!job && job.error().code == core::Errc::not_found) continue;  // It moved with another.
+      for (int polls = 0; job && job->at("state") != "done" && polls < 50; ++polls) {
+        cluster_.world().run_for(milliseconds(200));
+        job = cluster_.get("/v1/volume-jobs/" + job->at("id").dump());
+      }
+      count("move for a drain", job && job->at("state") == "done", has_fault);
+    }
   }
 
   Outcome drain(std::uint32_t node) {
@@ -267,6 +295,24 @@ class History {
     return cluster_.restore(pick(cluster_.backups()).made.files).has_value();
   }
 
+  Outcome move() {
+    const auto listed = cluster_.get("/v1/volumes");
+    if (!listed || !has_all_services(stack_)) return std::nullopt;
+    auto volumes = listed->at("volumes").get<std::vector<Json>>();
+    std::erase_if(volumes, [this](const Json& one) {
+      return one.at("stack") != stack_ || one.at("used_by").empty() || !one.contains("phase");
+    });
+    if (volumes.empty()) return std::nullopt;
+    const Json volume = pick(volumes);
+    std::vector<std::string> places{"n1", "n2", "n3", "drive:ssd"};
+    // On a replicated drive, the second service that shares the volume could never run.
+    if (volume.at("name") != "shop_shared")
+      places.insert(places.end(), {"drive:shared", "drive:other"});
+    Json request{{"kind", "move"}, {"volume", volume.at("name")}, {"to", pick(places)}};
+    if (volume.at("node") != "") request["node"] = volume.at("node");
+    return cluster_.post("/v1/volume-jobs", request).has_value();
+  }
+
   Outcome change_default_drive() {
     const auto drive = pick<std::string>({"", "", "shared", "other", "ssd"});
     return cluster_.post("/v1/settings/volumes", {{"default_drive", drive}}).has_value();
@@ -307,7 +353,8 @@ TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
   for (const char* what :
        {"drain accepted", "power cut", "daemon killed", "restore into a new cluster",
         "shared by design", "image left behind", "named kept", "anonymous kept", "image kept",
-        "bind kept", "path kept", "shared kept"}) {
+        "bind kept", "path kept", "shared kept", "move for a drain accepted", "named moved",
+        "anonymous moved", "image moved", "bind moved", "path moved", "shared moved"}) {
     EXPECT_GT(counts[what], 0u) << "no history reached this: " << what;
   }
 }
