@@ -60,8 +60,21 @@ async function remove(page) {
   await until("the row to disappear", async () => await rows(page, "Volumes", "ui_data").count() === 0)
 }
 
+async function move(page) {
+  await button(page, "Move ui_extra on node a").click()
+  await page.getByLabel("destination").selectOption("drive:shared")
+  await page.getByRole("dialog").getByText("ui.app.1 will stop.").waitFor()
+  await inspect(page, "move-volume")
+  await agree(page, "Move")
+  await rows(page, "Jobs", "ui_extra", "done").waitFor()
+  await rows(page, "Volumes", "ui_extra.retired-", "node a").waitFor()
+  await rows(page, "Volumes", "drive:shared/", "present", "ui.app.1").waitFor()
+  await inspect(page, "moved")
+}
+
 await browse(`${url}/#/stacks/ui`, async page => {
   await stopAndStart(page)
   await adoptAfterRefusal(page)
   await remove(page)
+  await move(page)
 })

@@ -18,6 +18,20 @@ export interface Volume {
   job?: { id: number, kind: string, to: string | null } | null
 }
 
+export interface VolumeJob {
+  id: number
+  kind: string
+  state: "running" | "switching" | "done" | "failed"
+  volumes: { name: string, location: string }[]
+  error: string | null
+  warnings: string[]
+  changed_at: string | null
+  instances?: string[]
+  step?: string
+  bytes?: number
+  problem?: string | null
+}
+
 /** What a deploy or a start does with one volume. */
 export interface VolumeOutcome {
   name: string

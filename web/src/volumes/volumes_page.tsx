@@ -11,6 +11,8 @@ import { Table } from "../parts/table.tsx"
 import { Warnings } from "../parts/warnings.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
+import { JobTable } from "./job_table.tsx"
+import { MoveVolumeDialog } from "./move_dialog.tsx"
 import { RemoveVolumeDialog } from "./remove_dialog.tsx"
 
 // Each list asks every node's Docker, and waits up to 12 seconds for a node.
@@ -21,7 +23,7 @@ const TONES: Record<NonNullable<Volume["phase"]>, Tone> = {
   expected: "plain", present: "good", missing: "bad", staged: "wait", retiring: "wait", retired: "plain", deleting: "bad",
 }
 
-type Action = { kind: "remove", volume: Volume }
+type Action = { kind: "move" | "remove", volume: Volume }
 
 function Phase({ volume: { phase, job } }: { volume: Volume }) {
   return <>
@@ -37,6 +39,8 @@ function usersText(volume: Volume): string {
 function Buttons({ volume, onSelect }: { volume: Volume, onSelect: (action: Action) => void }) {
   const which = `${volume.name} on ${locationOf(volume)}`
   return <span class="row-actions">
+    {volume.phase === "present" && !volume.job &&
+      <button aria-label={`Move ${which}`} onClick={() => onSelect({ kind: "move", volume })}>Move …</button>}
     {!volume.in_use && !volume.job &&
       <button aria-label={`Remove ${which}`} onClick={() => onSelect({ kind: "remove", volume })}>Remove …</button>}
   </span>
@@ -79,6 +83,8 @@ export function VolumesPage() {
         { title: "writers", kind: "wide", show: one => one.writers?.join(", ") },
         { title: "", show: one => <Buttons volume={one} onSelect={select} /> },
       ]} /> : <Empty error={error} />}
+    <JobTable />
+    {action?.kind === "move" && <MoveVolumeDialog volume={action.volume} nodes={nodes ?? []} onDone={onDone} onClose={onClose} />}
     {action?.kind === "remove" &&
       <RemoveVolumeDialog volume={action.volume} isOnMember={isOnMember(action.volume)} onDone={onDone} onClose={onClose} />}
   </>

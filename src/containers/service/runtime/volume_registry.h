@@ -44,9 +44,6 @@ class VolumeRegistry {
     changed_.notify_all();
   }
 
-  /// The node's volumes; null if the node has no such port.
-  ports::VolumeStore* volume_store() const { return ports_.volumes; }
-
   /// The volumes for this node's facts. Beyond the limit, those in use are left out first.
   std::vector<container::InstanceVolume> report(const container::State& view,
                                                 core::NodeId self) const;

@@ -88,13 +88,17 @@ def test_every_kind_is_listed_and_is_removed_only_after_its_stack(cluster):
     assert "all" not in cluster.first.host.docker("volume", "ls", "-q")
 
 
-def test_the_web_ui_stops_starts_adopts_and_removes(cluster):
+def test_the_web_ui_stops_starts_adopts_removes_and_moves(cluster):
     host = cluster.first.host
     deploy(cluster, "ui", "data:/data")
     host.docker("run", "--rm", "--network=none", "-v", "ui_extra:/data", IMAGE, "sh", "-c", "echo foreign >/data/mark")
     subprocess.run([NODE_JS, "test/volume_pages.mjs", cluster.first.url], cwd=ROOT / "web", check=True)
     assert inside(cluster, "ui", "cat /data/mark") == ["foreign"]
     assert "ui_data" not in host.docker("volume", "ls", "-q").split()
+    retired, = (name for name, one in volumes(cluster, "ui").items() if one["phase"] == "retired")
+    cli(cluster, "volume", "rm", retired)
+    assert "ui_" not in host.docker("volume", "ls", "-q")
+    assert inside(cluster, "ui", "cat /data/mark") == ["foreign"]
     cluster.remove("ui")
 
 
