@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "containers/model/uploads/upload_refs.h"
 #include "sim/base/draw.h"
 #include "sim/containers/container_run.h"
 
@@ -52,6 +53,16 @@ StackSpec ContainerRun::draw_stack(const std::string& name) {
   web.replicas = static_cast<std::uint32_t>(1 + chance_.below(3));
   web.environment["VERSION"] = std::to_string(chance_.below(2));
   web.depends_on.push_back({.service = "writer", .until = container::AwaitUntil::healthy});
+  // The survivor of an emergency may lack the newest upload, and its instances would then wait.
+  if (!options_.has_emergencies) {
+    web.mounts.push_back({.kind = container::MountKind::file,
+                          .source = "site.conf",
+                          .path = {},
+                          .target = "/site.conf",
+                          .read_only = true,
+                          .content = std::string(container::kMinStoredFileBytes, '#') + name +
+                                     web.environment["VERSION"]});
+  }
   stack.services["web"] = web;
   if (chance_.chance(50)) {
     ServiceSpec job = service("job", "job");

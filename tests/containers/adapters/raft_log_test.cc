@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -137,6 +138,34 @@ TEST(RaftLogTest, ASnapshotOfTheLogComesAlong) {
   EXPECT_EQ(group.log_of(2).size(), 105u);
   EXPECT_EQ(group.run(group.at(2).load_snapshot()), snapshot);
   EXPECT_EQ(group.run(group.at(2).read(core::Index{0}, 1)).error().code, Errc::not_found);
+}
+
+TEST(RaftLogTest, FewLargeEntriesAreTrimmedFromMemoryAndDisk) {
+  constexpr std::size_t kEntryBytes = 1 << 20;
+  constexpr std::uint64_t kEntries = 64;
+  RaftGroup group;
+  core::Random random(1);
+  for (std::uint64_t index = 1; index <= kEntries; ++index) {
+    std::string entry(kEntryBytes, '\0');
+    for (char& byte : entry) byte = static_cast<char>(random.next());  // Snapshots are compressed.
+    group.append(entry);
+    const ports::LogSnapshot snapshot{core::Index{index}, 7, {"state"}};
+    ASSERT_TRUE(group.run(group.at(1).store_snapshot(snapshot)));
+  }
+  EXPECT_TRUE(group.run(group.at(1).read(core::Index{kEntries - 2}, 1)));
+  EXPECT_EQ(group.run(group.at(1).read(core::Index{kEntries - 3}, 1)).error().code,
+            Errc::not_found);
+  group.stop(1);
+  std::uintmax_t on_disk = 0;
+  for (const auto& file : std::filesystem::directory_iterator(group.options(1).directory)) {
+    if (file.is_regular_file()) on_disk += file.file_size();
+  }
+  EXPECT_LT(on_disk, group.options(1).reserve_bytes + 32 * kEntryBytes);
+
+  group.start(1);
+  group.append("last");
+  group.join(2);
+  EXPECT_EQ(group.run(group.at(2).read(core::Index{kEntries}, 1))->at(0).payload, "last");
 }
 
 TEST(RaftLogTest, ARemovedMemberIsNoLongerNeeded) {

@@ -6,6 +6,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
@@ -19,6 +22,23 @@ core::Result<std::vector<std::string>> upload_directory_entries(const std::strin
   TRY(const bool is_there, exists(path));
   if (!is_there) return std::vector<std::string>();
   return list_directory(path);
+}
+
+/// Renames the copy first, because a partly removed directory would pass for a complete one.
+core::Result<void> remove_unpacked_upload(const std::string& folder, const std::string& name) {
+  const std::string path = folder + "/" + name;
+  const std::string removing = path + ".removing";
+  std::error_code error;
+  std::filesystem::remove_all(removing, error);
+  if (error) return disk_failure("cannot remove", removing, error.value());
+  if (::rename(path.c_str(), removing.c_str()) != 0) {
+    if (errno == ENOENT) return {};
+    return disk_failure("cannot remove", path);
+  }
+  sync_directory_or_die(folder);
+  std::filesystem::remove_all(removing, error);
+  if (error) return disk_failure("cannot remove", removing, error.value());
+  return {};
 }
 
 }  // namespace
@@ -89,6 +109,9 @@ ports::Task<core::Result<std::vector<std::string>>> UploadDirectory::list() {
 ports::Task<core::Result<void>> UploadDirectory::remove(std::string name) {
   return worker_.run([this, name = std::move(name)]() -> core::Result<void> {
     TRY(const std::string path, path_of(name));
+    TRY_VOID(remove_unpacked_upload(keep_dir_ + "/uploads", name));
+    TRY_VOID(remove_file(keep_dir_ + "/" + name));
+    TRY_VOID(remove_file(keep_dir_ + "/" + name + ".x"));
     return remove_file(path);
   });
 }

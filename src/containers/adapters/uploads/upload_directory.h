@@ -12,7 +12,10 @@ namespace adapters {
 /// Stores each upload as a file in one directory, which it creates at the first write.
 class UploadDirectory final : public ports::UploadStore {
  public:
-  explicit UploadDirectory(std::string path) : path_(std::move(path)) {}
+  /// `keep_dir` is that of DriveFiles, which names its unpacked copies by the same hash. remove()
+  /// also removes those, so no container may be using them.
+  UploadDirectory(std::string path, std::string keep_dir)
+      : path_(std::move(path)), keep_dir_(std::move(keep_dir)) {}
 
   ports::Task<core::Result<void>> write(std::string name, std::string bytes) override;
   ports::Task<core::Result<std::string>> read(std::string name, std::uint64_t offset,
@@ -25,6 +28,7 @@ class UploadDirectory final : public ports::UploadStore {
   core::Result<void> recover();
 
   const std::string path_;
+  const std::string keep_dir_;
   bool is_recovered_ = false;  // Only for the worker's thread.
   WorkerPool worker_{1};       // One thread keeps the calls in order.
 };

@@ -161,7 +161,8 @@ void ContainerDaemon::make_node() {
       adapters::LinuxNetwork::Options{.docker_socket = config.docker_socket, .key_secret = [this] {
                                         return tunnel_secret(peers_->identity());
                                       }});
-  uploads_ = std::make_unique<adapters::UploadDirectory>(config.data_dir + "/upload-store");
+  uploads_ = std::make_unique<adapters::UploadDirectory>(config.data_dir + "/upload-store",
+                                                         config.data_dir + "/files");
 
   drivers::ContainerNodeOptions node;
   node.node = identity_.node;

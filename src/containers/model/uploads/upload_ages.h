@@ -2,11 +2,12 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/core/time.h"
-#include "containers/model/spec/upload.h"
+#include "containers/model/state/state.h"
 
 namespace container {
 
@@ -34,5 +35,13 @@ class UploadAges {
  private:
   std::map<std::string, int> sweeps_;
 };
+
+// Removing an upload also removes its unpacked copy, which containers mount.
+
+/// Whether the node may have a container of a version that the view no longer has.
+bool may_run_forgotten_version(const State& state, core::NodeId node);
+
+/// The digests of the mounts that stacks and their histories have inline. Hashes their contents.
+std::set<std::string> inline_mount_digests(const State& state);
 
 }  // namespace container

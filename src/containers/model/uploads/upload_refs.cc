@@ -59,10 +59,9 @@ bool has_upload_refs(const ServiceSpec& service) {
 }  // namespace
 
 UploadRef upload_ref_of(std::string_view content) {
-  std::array<unsigned char, 32> hash{};
-  crypto_generichash(hash.data(), hash.size(),
-                     reinterpret_cast<const unsigned char*>(content.data()), content.size(),
-                     nullptr, 0);
+  std::array<unsigned char, crypto_hash_sha256_BYTES> hash{};
+  crypto_hash_sha256(hash.data(), reinterpret_cast<const unsigned char*>(content.data()),
+                     content.size());
   return {.digest = core::to_hex(hash), .bytes = content.size()};
 }
 

@@ -22,7 +22,7 @@ using UploadContents = std::map<UploadRef, std::string>;
 /// A single file below this size stays inline, because it costs less than a transfer.
 inline constexpr std::size_t kMinStoredFileBytes = 4'096;
 
-/// The digest is the unkeyed BLAKE2b-256 hash of the content, in lower-case hexadecimal.
+/// The digest is the SHA-256 hash of the content, in lower-case hexadecimal.
 UploadRef upload_ref_of(std::string_view content);
 
 /// The digest of a mount's encoded Upload, which is the same for both forms and in every cluster.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,10 @@ Task<Result<std::string>> encrypt_upload(UploadRef upload, std::string content,
 Task<Result<std::string>> decrypt_upload(UploadRef upload, std::string file,
                                          container::SecretBox secrets) {
   co_return decode_upload_file(upload, file, secrets);
+}
+
+Task<std::set<std::string>> hash_inline_mounts(container::StatePtr view) {
+  co_return inline_mount_digests(*view);
 }
 
 /// The other nodes in the order in which to try them. Each node starts at a different voter, which
@@ -129,9 +134,22 @@ Task<void> LocalUploads::sweep(bool has_quorum) {
   std::erase_if(problems_, [&in_use](const auto& one) {
     return std::ranges::count(in_use, one.first, &UploadRef::digest) == 0;
   });
-  const std::vector<std::string> expired = ages_.sweep(*stored, in_use, has_quorum);
+  std::vector<std::string> expired = ages_.sweep(*stored, in_use, has_quorum);
+  if (!expired.empty()) co_await remove(std::move(expired));
+}
+
+Task<void> LocalUploads::remove(std::vector<std::string> expired) {
+  auto hashing = hash_inline_mounts(view_());
+  const auto mounted = co_await ports::run_on(ports_.worker, std::move(hashing));
   for (const std::string& digest : expired) {
-    if (!ages_.is_expired(digest)) continue;  // A deploy renewed it during an earlier removal.
+    // Deploys continue meanwhile.
+    const container::StatePtr view = view_();
+    if (may_run_forgotten_version(*view, self_)) co_return;
+    const std::vector<UploadRef> in_use = uploads_in_use(*view, self_);
+    if (mounted.contains(digest) || std::ranges::count(in_use, digest, &UploadRef::digest) > 0) {
+      ages_.renew(digest);
+    }
+    if (!ages_.is_expired(digest)) continue;
     sound_.erase(digest);
     const auto removed = co_await ports_.uploads.remove(digest);
     if (removed) continue;

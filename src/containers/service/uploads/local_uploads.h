@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/ports/signal.h"
 #include "containers/model/uploads/upload_ages.h"
@@ -66,6 +67,7 @@ class LocalUploads {
   ports::Task<core::Result<std::string>> decrypt(container::UploadRef upload, std::string file);
   ports::Task<core::Result<void>> write(container::UploadRef upload, std::string content);
   ports::Task<void> sweep(bool has_quorum);
+  ports::Task<void> remove(std::vector<std::string> expired);
   std::string key_mark() const;
 
   const ContainerNodePorts& ports_;
