@@ -88,6 +88,7 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::ContainerApiOptions options = api_options();
   options.modules = {&exec, &logs, &stats, &images, &volumes, &drives, &runs};
   for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());
+  options.modules.volume_jobs = host.volume_jobs();  // The host runs it.
 
   // The order is that of ApiDoor.
   drivers::TokenBook book(fuzz::admin_token());

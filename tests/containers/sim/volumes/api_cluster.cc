@@ -230,6 +230,10 @@ ApiCluster::Response ApiCluster::post(const std::string& target, Json body) {
   return change(core::HttpMethod::post, target, std::move(body));
 }
 
+core::Result<std::string> ApiCluster::send(ports::AdminRequest request) {
+  return world_.run(kOperatorProcess, client_.send(std::move(request)));
+}
+
 const std::vector<SimBackupRemote::Commit>& ApiCluster::backups() {
   return remote_.branches[{fmt::format("/backup{}", sites_.size()), "main"}];
 }

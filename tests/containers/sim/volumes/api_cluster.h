@@ -32,6 +32,8 @@ class ApiCluster {
   Response get(const std::string& target);
   Response change(core::HttpMethod method, const std::string& target, Json body = {});
   Response post(const std::string& target, Json body = {});
+  /// For bodies that are not JSON.
+  core::Result<std::string> send(ports::AdminRequest request);
 
   /// Does what `clouduler restore --yes` does with a commit of backups().
   core::Result<void> restore(const core::FileTree& files);
