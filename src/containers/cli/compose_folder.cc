@@ -98,11 +98,11 @@ core::Result<ComposeProject> load_named_files(ComposeOptions options,
   const std::string first = options.files.front();
   options.files.erase(options.files.begin());
   TRY(std::string text, read_named_file(first));
-  ComposeProject project{
-      first,
-      std::move(text),
-      ProjectFiles(fs::path(first).parent_path(), options.allows_outside, options.find_deployed),
-      {}};
+  ComposeProject project{first,
+                         std::move(text),
+                         ProjectFiles(fs::path(first).parent_path(), options.allows_outside,
+                                      options.find_deployed, options.may_stream),
+                         {}};
   container::Texts variables = own_variables();
   // The environment sets only the location of volumes, and flags set the rest.
   container::compose::StackSettings settings;

@@ -24,6 +24,7 @@ struct ComposeOptions {
   bool allows_outside = false;
   /// Called only if the choice of files depends on the deployed stack. Empty: the stack is new.
   FindDeployed find_deployed = {};
+  MayStream may_stream = {};  // Called only for such a source. Empty: the cluster accepts it.
 };
 
 /// Reads the flags of compose_flags().

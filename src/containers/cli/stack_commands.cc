@@ -13,9 +13,11 @@
 #include "containers/cli/commands.h"
 #include "containers/cli/compose_folder.h"
 #include "containers/cli/images/deploy_images.h"
+#include "containers/cli/releases/deploy_binds.h"
 #include "containers/cli/releases/dry_run_text.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/cli/releases/volume_choices.h"
+#include "containers/model/state/features.h"
 #include "containers/service/api/deploy_request.h"
 
 namespace app {
@@ -45,6 +47,7 @@ struct DeployWish {
   std::set<std::string> told;  // What was said against the file before it was sent.
   WaitOptions wait;
   std::optional<DeployImages> images;
+  DeployBinds binds;
   bool is_dry_run = false;
 };
 
@@ -102,6 +105,7 @@ AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
   for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
     if (!deploying.told.contains(warning)) say(warning + "\n");
   }
+  deploying.binds.print_choices(answer);
   const int status = call.show(answer, dry_run_text);
   co_return answer.value("refusal", ApiJson()).is_string() ? kUsage : status;
 }
@@ -113,16 +117,29 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));
   print_volume_changes(accepted);
   if (accepted.value("stopped", false)) {
+    deploying.binds.print_choices(accepted);
     co_return call.show(accepted, fmt::format("{0} is deployed and stays stopped; run `clouduler "
                                               "stack start {0}` to start it\n",
                                               deploying.name));
   }
-  if (!deploying.wait.waits) co_return call.show(accepted, deploying.name + " is deployed\n");
   InstanceWait wait =
       wait_for_stack(deploying.name, json_field::number(accepted, "version"), deadline);
-  CO_TRY(const ApiJson stack, co_await await_up(call.client, std::move(wait)));
-  print_release_warnings(stack);
-  co_return call.show(stack, deploying.name + " is up\n");
+  if (!deploying.wait.waits) {
+    if (deploying.binds.has_large_source()) {
+      CO_TRY_VOID(co_await deploying.binds.await(call, wait, false));
+    }
+    deploying.binds.print_choices(accepted);
+    co_return call.show(accepted, deploying.name + " is deployed\n");
+  }
+  const auto up = co_await deploying.binds.await(call, wait, true);
+  // The files that a volume has kept may be the reason why an instance fails.
+  core::Result<ApiJson> stack = up;
+  if (!up) stack = co_await call.client.get(wait.target);
+  const auto updated = deploying.binds.print_results(accepted, stack.value_or(ApiJson::object()));
+  CO_TRY_VOID(up);
+  CO_TRY_VOID(updated);
+  print_release_warnings(*stack);
+  co_return call.show(*stack, deploying.name + " is up\n");
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
@@ -145,16 +162,25 @@ core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::st
   return ApiJson{{"compose", project.text}, {"variables", variables}, {"files", std::move(files)}};
 }
 
-ports::Task<int> fetch_stack(ports::asio::any_io_executor executor, Endpoints nodes,
-                             std::string name, core::Result<ApiJson>& response) {
+ports::Task<int> fetch_json(ports::asio::any_io_executor executor, Endpoints nodes,
+                            std::string target, core::Result<ApiJson>& response) {
   AdminClient client(http_channel(std::move(executor), std::move(nodes)), kContainerApi.name);
-  response = co_await client.get(stack_target(name));
+  response = co_await client.get(target);
   co_return kDone;
+}
+
+/// An earlier release would ignore a streamed source, and start with an empty volume.
+core::Result<bool> accepts_large_sources(const Endpoints& nodes) {
+  core::Result<ApiJson> response;
+  run_client([&](auto executor) { return fetch_json(executor, nodes, "/v1/cluster", response); });
+  if (!response) return tl::unexpected(response.error());
+  return json_field::number(*response, "format_level") >= container::feature::kVolumeRows.level;
 }
 
 core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const std::string& name) {
   core::Result<ApiJson> response;
-  run_client([&](auto executor) { return fetch_stack(executor, nodes, name, response); });
+  run_client(
+      [&](auto executor) { return fetch_json(executor, nodes, stack_target(name), response); });
   if (!response) return tl::unexpected(response.error());
   using Names = std::set<std::string>;
   DeployedStack stack;
@@ -183,7 +209,13 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
     if (deployed->error().code == core::Errc::not_found) return nullptr;
     return tl::unexpected(deployed->error());
   };
+  std::optional<core::Result<bool>> may_stream;
+  options.may_stream = [&] {
+    if (!may_stream) may_stream = accepts_large_sources(deploying.wish.nodes);
+    return may_stream->value_or(false);
+  };
   TRY(const ComposeProject project, load_compose_project(std::move(options), deploying.name));
+  if (may_stream && !*may_stream) return tl::unexpected(may_stream->error());
   if (deployed && !*deployed && deployed->error().code != core::Errc::not_found) {
     return tl::unexpected(deployed->error());  // The parser would report it as an invalid file.
   }
@@ -191,6 +223,8 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
   TRY(deploying.body, read_stack(project, deploying.told));
   deploying.body.update(volume_choice_fields(flags));
   if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
+  deploying.binds =
+      DeployBinds(deploying.name, flags, project.parsed.spec, project.files.streamed());
   deploying.images = DeployImages{.stack = deploying.name,
                                   .project_directory = project.files.directory().string(),
                                   .spec = project.parsed.spec,

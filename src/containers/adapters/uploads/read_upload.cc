@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/adapters/files/file_start.h"
+#include "base/core/encoding/crc64.h"
 
 namespace adapters {
 namespace {
@@ -125,6 +126,31 @@ core::Result<container::Upload> read_upload(const std::filesystem::path& source)
   UploadReader reader;
   TRY_VOID(reader.scan(source));
   return reader.take();
+}
+
+SourceSummary summarize_source(const std::filesystem::path& source) {
+  SourceSummary summary{.fingerprint = ""};
+  std::uint64_t sum = 0;  // A sum does not depend on the order of a directory's entries.
+  const auto add = [&](const std::string& path) {
+    struct stat status {};
+    if (::lstat(path.c_str(), &status) != 0 || S_ISSOCK(status.st_mode)) return;
+    std::string line = fmt::format("{} {} {} {}", path.substr(source.native().size()),
+                                   status.st_mode, status.st_uid, status.st_gid);
+    if (!S_ISDIR(status.st_mode)) {
+      line +=
+          fmt::format(" {} {} {}", status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
+      summary.files += 1;
+      summary.bytes += static_cast<std::uint64_t>(status.st_size);
+    }
+    sum += core::extend_crc64(0, line);
+  };
+  add(source.native());
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator entry(
+      source, std::filesystem::directory_options::skip_permission_denied, error);
+  for (; !error && entry != decltype(entry)(); entry.increment(error)) add(entry->path().native());
+  summary.fingerprint = fmt::format("{:016x}", sum);
+  return summary;
 }
 
 core::Result<std::string> read_upload_digest(const std::filesystem::path& path) {

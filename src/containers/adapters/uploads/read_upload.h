@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 
@@ -13,6 +14,15 @@ namespace adapters {
 /// Reads a file, or a directory with everything in it. Fails with `limit` as soon as the source
 /// exceeds the limits of an upload.
 core::Result<container::Upload> read_upload(const std::filesystem::path& source);
+
+struct SourceSummary {
+  std::string fingerprint;  // Of the names, modes and owners, and the files' sizes and times.
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+};
+
+/// Summarizes a source of any size without reading its files. It skips unreadable directories.
+SourceSummary summarize_source(const std::filesystem::path& source);
 
 /// Implements VolumeData::upload_digest() for a path that exists.
 core::Result<std::string> read_upload_digest(const std::filesystem::path& path);

@@ -128,6 +128,15 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
 
 }  // namespace
 
+Result<std::shared_ptr<ports::ArchiveReader>> pack_local_path(
+    const ports::asio::any_io_executor& executor, ports::Timers& timers, std::string path) {
+  CopyTask task{.step = CopyTask::Step::pack, .path = std::move(path)};
+  task.use = ports::ArchiveUse::user;
+  const auto stream = std::make_shared<ArchiveStream>(executor, timers);
+  TRY_VOID(stream->start(std::move(task)));
+  return std::shared_ptr<ports::ArchiveReader>(stream);
+}
+
 Task<Result<CopyTask>> LocalVolumeCopies::locate(CopyTask::Step step, Storage storage,
                                                  std::string staging) {
   CopyTask task{.step = step};

@@ -50,4 +50,8 @@ class LocalVolumeCopies final : public ports::VolumeCopies {
   Drives drives_;
 };
 
+/// Archives a directory or a single file of this machine, as an export does.
+core::Result<std::shared_ptr<ports::ArchiveReader>> pack_local_path(
+    const ports::asio::any_io_executor& executor, ports::Timers& timers, std::string path);
+
 }  // namespace adapters

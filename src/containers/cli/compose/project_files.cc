@@ -20,16 +20,15 @@ namespace {
 
 namespace fs = std::filesystem;
 using container::compose::NearbyFile;
-
-std::string listed_path(const std::string& path) {
-  return container::compose::leaves_project(path) ? path : "./" + path;
-}
+using container::compose::source_text;
 
 }  // namespace
 
 ProjectFiles::ProjectFiles(const fs::path& directory, bool allows_outside,
-                           FindDeployed find_deployed)
-    : allows_outside_(allows_outside), find_deployed_(std::move(find_deployed)) {
+                           FindDeployed find_deployed, MayStream may_stream)
+    : allows_outside_(allows_outside),
+      find_deployed_(std::move(find_deployed)),
+      may_stream_(std::move(may_stream)) {
   std::error_code error;
   directory_ = fs::canonical(directory.empty() ? "." : directory, error);
   if (error) directory_ = directory;  // Reading its files reports the cause.
@@ -66,7 +65,11 @@ core::Result<fs::path> ProjectFiles::locate(const std::string& path, const std::
     if (!allows_outside_ && find_deployed_) {
       TRY(deployed, find_deployed_());
     }
-    if (!allows_outside_ && (deployed == nullptr || !deployed->files.contains(name))) {
+    const bool is_deployed =
+        deployed != nullptr &&
+        (deployed->files.contains(name) ||
+         deployed->files.contains(container::compose::streamed_upload_name(path)));
+    if (!allows_outside_ && !is_deployed) {
       return core::fail(core::Errc::invalid,
                         fmt::format("a symbolic link leads out of the project directory, to {}: "
                                     "pass --allow-outside to upload it",
@@ -107,7 +110,9 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
     return NearbyFile{.content = core::encoded(container::Upload())};
   }
   if (!full) return tl::unexpected(full.error());
-  if (tree_bytes_ > container::compose::kMaxUploadBytes) {
+  std::size_t other_bytes = 0;
+  for (const auto& [other, size] : tree_bytes_) other_bytes += size;
+  if (other_bytes > container::compose::kMaxUploadBytes) {
     return core::fail(core::Errc::limit, "the other relative bind mounts exceed the size limit");
   }
   if (const auto failed = failed_trees_.find(path); failed != failed_trees_.end()) {
@@ -122,10 +127,26 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
     if (entry.kind != container::UploadEntry::Kind::directory) ++files;
     bytes += entry.content.size();
   }
-  tree_bytes_ += bytes;
-  listing_.push_back(fmt::format("{} ({} {}, {} bytes)", listed_path(path), files,
+  tree_bytes_[path] = bytes;
+  listing_.push_back(fmt::format("{} ({} {}, {} bytes)", source_text(path), files,
                                  files == 1 ? "file" : "files", bytes));
   return NearbyFile{.content = core::encoded(upload)};
+}
+
+core::Result<NearbyFile> ProjectFiles::read_fingerprint(const std::string& path) {
+  if (may_stream_ && !may_stream_()) {
+    return core::fail(core::Errc::not_found, "the cluster accepts no large source");
+  }
+  const std::string tree = container::compose::tree_upload_name(path);
+  TRY(const fs::path full, locate(path, tree));
+  // The parser has read the source, and found that it does not fit beside the others.
+  if (uploads_.erase(tree) > 0) {
+    tree_bytes_.erase(path);
+    listing_.pop_back();
+  }
+  const adapters::SourceSummary summary = adapters::summarize_source(full);
+  streamed_[source_text(path)] = {full.string(), summary.files, summary.bytes};
+  return NearbyFile{.content = summary.fingerprint};
 }
 
 core::Result<NearbyFile> ProjectFiles::read_mode(const std::string& path) {
@@ -141,13 +162,13 @@ core::Result<NearbyFile> ProjectFiles::read_mode(const std::string& path) {
 core::Result<NearbyFile> ProjectFiles::read(const std::string& name) {
   if (const auto known = uploads_.find(name); known != uploads_.end()) return known->second;
   const auto source = container::compose::read_upload_name(name);
-  if (source.is_mode) {
-    TRY(NearbyFile mode, read_mode(source.path));
-    return uploads_[name] = std::move(mode);
+  if (source.is_mode || source.is_streamed) {
+    TRY(NearbyFile note, source.is_mode ? read_mode(source.path) : read_fingerprint(source.path));
+    return uploads_[name] = std::move(note);
   }
   TRY(NearbyFile file, source.is_tree ? read_tree(source.path) : read_single(source.path));
   if (!source.is_tree) {
-    listing_.push_back(fmt::format("{} ({} bytes)", listed_path(source.path), file.content.size()));
+    listing_.push_back(fmt::format("{} ({} bytes)", source_text(source.path), file.content.size()));
   }
   if (const auto link = links_.find(source.path); link != links_.end()) {
     listing_.back() += " from " + link->second;

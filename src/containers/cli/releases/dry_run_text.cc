@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstddef>
+#include <set>
 #include <vector>
 
 #include "containers/cli/releases/volume_choices.h"
@@ -37,7 +38,19 @@ std::string restart_pace_text(const ApiJson& service) {
   return text + (at_once == 0 ? ", all at once" : fmt::format(", {} at a time", at_once));
 }
 
-std::string service_forecast_text(const ApiJson& service) {
+/// The sources whose update restarts the service.
+std::set<std::string> followed_sources_of(const ApiJson& response, const ApiJson& service) {
+  std::set<std::string> sources;
+  for (const ApiJson& volume : response.value("volumes", ApiJson::array())) {
+    if (volume.value("source_action", "") != "follow" || volume["action"] == "new") continue;
+    for (const ApiJson& name : volume.value("services", ApiJson::array())) {
+      if (name == service["name"]) sources.insert(volume.value("source", ""));
+    }
+  }
+  return sources;
+}
+
+std::string service_forecast_text(const ApiJson& service, const std::set<std::string>& followed) {
   const auto action = service["action"].get<std::string>();
   const auto before = service["instances_before"].get<std::size_t>();
   const auto after = service["instances_after"].get<std::size_t>();
@@ -54,7 +67,9 @@ std::string service_forecast_text(const ApiJson& service) {
         fmt::format("restarts {} ({})", instance_list_text(restarts), restart_pace_text(service)));
   } else {
     if (!failed.empty()) parts.push_back("retries the failed " + instance_list_text(failed));
-    if (service.value("unbuilt", false)) {
+    if (!followed.empty()) {
+      parts.push_back(fmt::format("restarts to update {}", fmt::join(followed, ", ")));
+    } else if (service.value("unbuilt", false)) {
       parts.emplace_back("restarts if its image changes");
     } else if (action == "updated") {
       parts.emplace_back("updated without a restart");
@@ -82,7 +97,7 @@ std::string dry_run_text(const ApiJson& response) {
   } else {
     for (const ApiJson& service : response["services"]) {
       text += fmt::format("{}.{}: {}\n", stack, service.value("name", ""),
-                          service_forecast_text(service));
+                          service_forecast_text(service, followed_sources_of(response, service)));
     }
   }
   return text + volume_plan_text(response) + "dry run: nothing was changed\n";

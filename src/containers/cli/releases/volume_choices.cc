@@ -19,7 +19,9 @@ struct VolumeChoiceFlag {
 
 constexpr std::array<VolumeChoiceFlag, 3> kVolumeChoiceFlags{{
     {"new-volume", "new_volumes", "VOLUME",
-     "Start with an empty volume; its old data is kept until `volume rm`"},
+     "Start with an empty volume, or with the source of a bind such as ./data; the old data is "
+     "kept "
+     "until `volume rm`"},
     {"adopt-volume", "adopt_volumes", "VOLUME[=PLACE]",
      "Use existing data that the command refused to choose; PLACE is a node, drive:DRIVE, or the "
      "service that takes over an anonymous volume"},
@@ -50,7 +52,9 @@ ApiJson volume_choice_fields(const Flags& flags) {
 std::string volume_plan_text(const ApiJson& response) {
   std::string text;
   for (const ApiJson& volume : response.value("volumes", ApiJson::array())) {
-    text += fmt::format("volume {}: {}\n", volume.value("name", ""), volume.value("text", ""));
+    const std::string source = volume.value("source", "");
+    text += fmt::format("volume {}{}: {}\n", volume.value("name", ""),
+                        source.empty() ? "" : " (" + source + ")", volume.value("text", ""));
   }
   return text;
 }

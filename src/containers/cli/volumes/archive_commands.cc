@@ -66,6 +66,16 @@ core::Result<std::string> read_input_chunk(int input) {
   return chunk;
 }
 
+class InputArchive final : public ports::ArchiveReader {
+ public:
+  explicit InputArchive(int input) : input_(input) {}
+
+  ports::Task<core::Result<std::string>> read() override { co_return read_input_chunk(input_); }
+
+ private:
+  int input_;
+};
+
 core::Result<void> write_output_chunk(int output, std::string_view chunk) {
   while (!chunk.empty()) {
     TRY_VOID(check_not_interrupted());
@@ -150,8 +160,9 @@ ports::Task<core::Result<std::uint64_t>> download_archive(AdminCall& call, ApiJs
   }
 }
 
-ports::Task<core::Result<std::uint64_t>> upload_archive(AdminCall& call, ApiJson job, int input,
-                                                        std::string chunk) {
+ports::Task<core::Result<std::uint64_t>> upload_archive(
+    AdminCall& call, ApiJson job, std::shared_ptr<ports::ArchiveReader> archive,
+    std::string chunk) {
   CopyProgress progress;
   for (std::uint64_t size = 0;;) {
     ports::AdminRequest request{
@@ -164,7 +175,7 @@ ports::Task<core::Result<std::uint64_t>> upload_archive(AdminCall& call, ApiJson
     if (length == 0) co_return size;
     size += length;
     progress.report(size);
-    CO_TRY(chunk, read_input_chunk(input));
+    CO_TRY(chunk, co_await archive->read());
   }
 }
 
@@ -244,13 +255,8 @@ AdminTask import_volume(AdminCall& call) {
   const int input = file ? file.fd() : STDIN_FILENO;
   ApiJson request = job_request(call, "import");
   CO_TRY(request, co_await confirm_import(call, request, is_terminal));
-  // Nothing is stopped before the input has begun.
-  CO_TRY(std::string first, read_input_chunk(input));
-  if (first.empty()) co_return core::fail(core::Errc::conflict, "the archive is empty");
-  catch_archive_interrupts();
-  CO_TRY(ApiJson job, co_await begin_job(call, request));
-  auto transfer = upload_archive(call, job, input, std::move(first));
-  CO_TRY(job, co_await stream_archive(call, job, std::move(transfer)));
+  const auto archive = std::make_shared<InputArchive>(input);
+  CO_TRY(const ApiJson job, co_await import_archive(call, request, archive));
   CO_TRY_VOID(co_await await_job_instances(call, job));
   co_return call.show(job, job_result_text(job));
 }
@@ -300,6 +306,17 @@ CommandSpec volume_import_command() {
 }
 
 }  // namespace
+
+ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson request,
+                                                  std::shared_ptr<ports::ArchiveReader> archive) {
+  // Nothing is stopped before the input has begun.
+  CO_TRY(std::string first, co_await archive->read());
+  if (first.empty()) co_return core::fail(core::Errc::conflict, "the archive is empty");
+  catch_archive_interrupts();
+  CO_TRY(const ApiJson job, co_await begin_job(call, request));
+  auto transfer = upload_archive(call, job, archive, std::move(first));
+  co_return co_await stream_archive(call, job, std::move(transfer));
+}
 
 std::vector<CommandSpec> volume_archive_commands() {
   return {volume_export_command(), volume_import_command()};

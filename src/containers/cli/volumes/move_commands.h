@@ -1,9 +1,11 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "base/cli/client/admin_call.h"
+#include "containers/ports/volume_copies.h"
 
 namespace app {
 
@@ -12,6 +14,11 @@ std::vector<CommandSpec> volume_move_commands();
 
 /// `volume export` and `volume import`.
 std::vector<CommandSpec> volume_archive_commands();
+
+/// Begins the import job that `request` describes, sends it the archive, and returns the finished
+/// job. A signal or an error on this side cancels the job.
+ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson request,
+                                                  std::shared_ptr<ports::ArchiveReader> archive);
 
 /// Moves the volumes that keep instances on the node, one job at a time. Warns about a volume that
 /// no other node can take, and fails if a copy fails.

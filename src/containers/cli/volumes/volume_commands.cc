@@ -31,7 +31,8 @@ std::string volume_table(const ApiJson& answer) {
     }
     if (volume["job"].is_object()) volume["job"] = json_field::text(volume["job"], "kind");
   }
-  if (has_records) columns.insert(columns.end(), {"type", "phase", "writers", "job", "location"});
+  if (has_records)
+    columns.insert(columns.end(), {"type", "phase", "writers", "job", "location", "source"});
   return table_of(volumes, columns) + warnings_text(answer);
 }
 

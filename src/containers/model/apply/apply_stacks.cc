@@ -12,6 +12,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
+#include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
 
@@ -232,7 +233,11 @@ Outcome apply_one(State& state, const DeployStack& command) {
   edit_volumes(volumes, command.volumes, next(state.applied));
   DeployStack resolved = command;
   resolve_volumes(volumes, resolved.name, resolved.spec);
-  return deploy_resolved(state, resolved);
+  Outcome outcome = deploy_resolved(state, resolved);
+  if (outcome.holds() && mark_followed_binds(state, command.name, command.followed)) {
+    outcome.verdict = Verdict::applied;
+  }
+  return outcome;
 }
 
 Outcome apply_one(State& state, const RemoveStack& command) {

@@ -7,6 +7,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volume_jobs/job_rules.h"
+#include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
 
@@ -69,8 +70,7 @@ void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
       note(state, at_ms, "volume-moved",
            fmt::format("{} from {} to {}", one.volume.name, from, to));
     } else {
-      row.seed.digest = one.seed.digest;
-      if (!one.seed.source.empty()) row.seed.source = one.seed.source;
+      row.seed = {.source = row.seed.source, .digest = one.seed.digest};
       note(state, at_ms, "volume-replaced", fmt::format("{} on {}", one.volume.name, to));
     }
     row.phase = VolumePhase::staged;
@@ -156,9 +156,15 @@ Outcome apply_one(State& state, const EndVolumeJob& command) {
     if (is_unused && !command.switches) state.volumes.rows.erase(one.volume);
   }
   const std::string& name = job.transfers.front().volume.name;
-  if (command.switches) {
+  if (job.kind == VolumeJob::Kind::follow_source) {
+    const auto is_unmodified = has_failed ? std::nullopt : std::optional(command.switches);
+    for (const VolumeTransfer& one : job.transfers) {
+      end_follow_job(state, one.volume, is_unmodified, command.at_ms);
+    }
+  } else if (command.switches) {
     switch_to_staged(state, job, command.at_ms);
-  } else if (has_failed) {
+  }
+  if (has_failed) {
     note(state, command.at_ms, "volume-job-failed", name_of(job.kind),
          fmt::format("{} failed: {}", name, command.why));
   } else if (is_export_job(job)) {

@@ -1,6 +1,7 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
 #include "containers/model/volumes/volume_users.h"
@@ -25,7 +26,7 @@ bool confirm_volume(State& state, const VolumeKey& key, const VolumeRow& found, 
   }
   if (is_new) row.writers.clear();
   if (is_new) row.job = {};
-  if (row.seed == VolumeSeed()) row.seed = found.seed;
+  if (row.phase == VolumePhase::expected) row.seed.digest = found.seed.digest;
   row.phase = VolumePhase::present;
   row.changed = next(state.applied);
   return true;
@@ -61,6 +62,7 @@ Outcome apply_one(State& state, const ReportVolumes& command) {
 
   bool changes = false;
   for (const auto& [key, found] : command.found) {
+    if (command.run && state.volumes.rows.contains(key) && awaits_stream(state, key)) continue;
     changes = confirm_volume(state, key, found, command.seen) || changes;
     if (!command.run || found.target.empty() || !state.volumes.rows.contains(key)) continue;
     std::string& name = state.volumes.aliases[address_of(command.run->instance, found.target)];

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -53,7 +54,8 @@ std::string find_dependency(const State& state, const InstanceKey& instance,
          at->first.service == dependency.service;
          ++at) {
       has_any = true;
-      if (is_met(state, at->second, dependency.until)) continue;
+      const bool may_run_again = is_completed(at->second) && awaits_follow(state, at->first);
+      if (!may_run_again && is_met(state, at->second, dependency.until)) continue;
       if (!dependency.is_required && has_failed(at->second)) continue;
       return fmt::format("waiting for {} {}", text_of(at->first), verb_of(dependency.until));
     }

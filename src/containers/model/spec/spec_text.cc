@@ -63,6 +63,7 @@ std::string field_text(const Mount& mount) {
     }
   }
   if (mount.upload) source += fmt::format(", {} uploaded entries", mount.upload->entries.size());
+  if (!mount.streamed.empty()) source += ", streamed from the project";
   if (mount.tmpfs_bytes != 0) source += fmt::format(" of {} bytes", mount.tmpfs_bytes);
   if (mount.is_uncopied) source += ", not filled from the image";
   return fmt::format("{} <- {}{}", mount.target, source, mount.read_only ? ", read-only" : "");

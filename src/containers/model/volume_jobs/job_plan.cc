@@ -13,6 +13,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/volume_jobs/destinations.h"
 #include "containers/model/volume_jobs/job_status.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -263,7 +264,11 @@ core::Result<VolumeTransfer> import_transfer(const State& state, VolumeJobReques
   const std::string node = relocates ? std::exchange(request.node, "") : "";
   TRY(const VolumeKey key, select_copy(state, request));
   TRY_VOID(check_job_phase(state, key, request.kind));
-  const VolumeTransfer one{key, relocates ? node : key.node, state.volumes.rows.at(key).storage};
+  VolumeTransfer one{key, relocates ? node : key.node, state.volumes.rows.at(key).storage};
+  if (awaits_stream(state, key)) {
+    const std::string digest = deployed_seed(state, state.volumes.rows.at(key).stack, key.name);
+    if (is_streamed_seed(digest)) one.seed.digest = digest;
+  }
   if (!relocates && !key.node.empty() && member_named(state, key.node) == core::NodeId{}) {
     return refuse_job("the node of volume {} is not a member any more; select one with --node",
                       key.name);

@@ -7,6 +7,7 @@
 
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 
 namespace container {
 namespace {
@@ -198,6 +199,7 @@ std::string find_volume_obstacle(const State& state, const Run& run) {
         is_being_retired(state.volumes, key, use.storage)) {
       return fmt::format("waiting for the data of volume {} to be replaced", use.name);
     }
+    if (std::string seed = find_seed_obstacle(state, key); !seed.empty()) return seed;
     // On a replicated drive, claims order the writers.
     if (!use.is_written || key.node.empty()) continue;
     if (const Run* other = find_replaced_writer(state, run, use.name, row->second)) {

@@ -7,6 +7,7 @@
 #include "containers/model/placement/runs.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -87,7 +88,12 @@ void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
                           .changed = next(state.applied),
                           .is_inferred = !others.empty() && others.front().second.is_inferred};
     const VolumeKey key = copy_on(state, use.name, use.storage, node);
-    VolumeRow& row = state.volumes.rows.try_emplace(key, fresh).first->second;
+    const auto [at, is_new] = state.volumes.rows.try_emplace(key, fresh);
+    VolumeRow& row = at->second;
+    if (is_new && use.kind == VolumeKind::bind) {
+      row.seed.source = deployed_source(state, row.stack, use.name);
+      if (!row.is_inferred) row.seed.digest = deployed_seed(state, row.stack, use.name);
+    }
     InstanceKey user = instance;
     if (use.is_of_instance()) {
       row.kind = use.kind;
@@ -180,6 +186,7 @@ void infer_volume_rows(State& state) {
   }
   for (auto& [key, row] : state.volumes.rows) {
     row.is_inferred = true;
+    row.seed.digest.clear();  // Any earlier version of the stack may have seeded it.
     const bool is_lost = !key.node.empty() && member_named(state, key.node) == core::NodeId{};
     if (is_lost) row.phase = VolumePhase::missing;
   }

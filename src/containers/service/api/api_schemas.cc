@@ -27,7 +27,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "instance_count:uint, up:uint, cluster_network:bool, one_off:bool, stopped:bool, "
     "services?:[StackService], instances?:[Instance], leaving?:[LeavingRun], "
     "volumes?:[InstanceVolume], updates?:[Update], applied_index?:uint, warnings?:[str], "
-    "compose?:str, variables?:[str], files?:[str]|null}"},
+    "compose?:str, variables?:[str], files?:[str]|null, binds?:[Bind]}"},
   {"StackService", "{name:str, image:str, digest:str|null, replicas:uint|'global', "
     "ports:[{address:str, published:uint, container:uint, protocol:str, mode:PortMode}], "
     "mode:'replicated'|'global'|'replicated-job'|'global-job', stopped:bool}"},
@@ -45,7 +45,9 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}}}"},
   {"VolumeChoices", "{new_volumes?:[str], adopt_volumes?:[str], allow_foreign_writers?:[str]}"},
   {"VolumeOutcome", "{name:str, action:'kept'|'adopted'|'new'|'left-behind'|'missing', "
-    "location:str|null, text:str}"},
+    "location:str|null, text:str, source?:str, source_action?:'follow'|'keep', services?:[str]}"},
+  {"Bind", "{volume:str, source:str, node:str, location:str, job:uint|null, error:str|null, "
+    "placed:bool, state:'current'|'updating'|'awaiting-data'|'modified'|'outdated'}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
     "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic], "
     "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool}"},
@@ -87,7 +89,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"FileResult", "{name:str, version?:uint, change?:Change, warnings?:[str]}"},
   {"Volume", "{name:str, node:str, stack:str, kind:str, in_use:bool, used_by:[str], "
     "type?:str, phase?:str, writers?:[str], location?:str, drive?:str|null, path?:str, "
-    "target?:str|null, job?:{id:uint, kind:str, to:str|null}|null}"},
+    "target?:str|null, source?:str|null, job?:{id:uint, kind:str, to:str|null}|null}"},
   {"SavedVolume", "{name:str, type:str, stack?:str, node?:str, drive?:str, path:str, "
     "users?:[str], target?:str, image?:str, seed_source?:str, seed_digest?:str, inferred?:bool, "
     "retired?:bool}"},

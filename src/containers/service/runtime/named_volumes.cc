@@ -40,7 +40,7 @@ ports::Task<core::Result<std::string>> provide_named_volume(ports::VolumeStore& 
     co_return core::fail(
         core::Errc::invalid,
         fmt::format("the volume {} holds a {}, but the bind's source is now a {}; rename the "
-                    "source, or remove the stack and the volume",
+                    "source, or replace the volume with `stack deploy --new-volume`",
                     wanted.name, holds_file ? "file" : "directory",
                     holds_file ? "directory" : "file"));
   }

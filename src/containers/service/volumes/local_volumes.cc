@@ -8,6 +8,7 @@
 #include "base/core/encoding/codec.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_table.h"
 
 namespace drivers {
@@ -153,6 +154,14 @@ Task<Result<void>> LocalVolumes::confirm(container::StatePtr view, container::Ru
                                    .found = volumes_to_confirm(*view, run, instance_volumes),
                                    .run = run};
   if (command.found.empty()) co_return Result<void>();
+  // The stack's source may have changed since the placement, before or after the seeding.
+  for (auto& entry : command.found) {
+    std::string& recorded = entry.second.seed.digest;
+    std::string deployed = deployed_seed(*view, entry.second.stack, entry.first.name);
+    if (recorded.empty() || recorded == deployed || ports_.data == nullptr) continue;
+    CO_TRY(const std::string seeded, co_await ports_.data->upload_digest(entry.second.storage));
+    if (seeded != recorded) recorded = std::move(deployed);
+  }
   CO_TRY_VOID(co_await report(std::move(command)));
   const container::StatePtr after = proposer_.view();
   const auto row = after->instances.find(run.instance);

@@ -6,9 +6,9 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "base/core/encoding/codec.h"
-#include "base/core/encoding/crc64.h"
 #include "containers/model/compose/keys/volumes.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/compose/paths.h"
@@ -17,6 +17,8 @@
 
 namespace container::compose {
 namespace {
+
+constexpr std::size_t kMaxFingerprintLength = 64;
 
 /// Nodes create these entries on disk, so none may lead out of its directory.
 bool is_valid_upload_entry(const Upload& upload, const std::string& path,
@@ -57,12 +59,14 @@ std::optional<UploadEntry> parse_file_mode(std::string_view text) {
 }
 
 std::string shown_source(const std::string& path) {
-  return shown(leaves_project(path) ? path : "./" + path);
+  return shown(source_text(path));
 }
 
 class RelativeBinds {
  public:
   void note_written(const std::string& path) { written_.insert(path); }
+  void count_mount(const std::string& path) { mounts_[path] += 1; }
+  bool is_written(const std::string& path) const { return written_.contains(path); }
 
   void settle(const Place& place, Mount& mount) {
     const std::string path = mount.source;
@@ -131,21 +135,63 @@ class RelativeBinds {
                     shown_source(path), shown_source(*other)));
   }
 
-  void settle_volume(const Place& place, const std::string& path, Mount& mount) {
-    const std::string key = fmt::format("bind-{:016x}", core::extend_crc64(0, "./" + path));
-    set_stack_volume(place, key, mount);
-    mount.is_uncopied = true;  // A bind mount hides the image's files.
-    const auto source = read_source(place, path);
-    if (!source && source.error().code != core::Errc::not_found) {
-      reject(place, path, source.error().context);
+  /// Returns the fingerprint of a source that the client streams instead of uploading it.
+  static std::string read_fingerprint(const Place& place, const std::string& path) {
+    const auto file = place.reading().files(streamed_upload_name(path));
+    if (!file) return "";
+    const std::string& text = file->content;
+    const bool is_valid = !text.empty() && text.size() <= kMaxFingerprintLength &&
+                          text.find_first_not_of("0123456789abcdef") == std::string::npos;
+    if (is_valid) return text;
+    reject(place, path,
+           fmt::format("its fingerprint {} must have 1 to {} hexadecimal digits", shown(text),
+                       kMaxFingerprintLength));
+    return "";
+  }
+
+  /// All mounts of a source are either uploaded or streamed.
+  void attach_seed(const Place& place, const std::string& path, Mount& mount) {
+    if (const auto known = streamed_.find(path); known != streamed_.end()) {
+      mount.streamed = known->second;
       return;
     }
-    if (source) attach(place, path, *source, mount);
+    const auto source = read_source(place, path);
+    const bool is_absent = !source && source.error().code == core::Errc::not_found;
+    const bool is_large =
+        source ? source->bytes > 0 && bytes_ + source->bytes * mounts_.at(path) > kMaxUploadBytes
+               : source.error().code == core::Errc::limit;
+    if (!announced_.contains(path) && (is_absent || is_large)) {
+      mount.streamed = read_fingerprint(place, path);
+    }
+    if (!mount.streamed.empty()) {
+      streamed_[path] = mount.streamed;
+    } else if (source) {
+      attach(place, path, *source, mount);
+    } else if (!is_absent) {
+      reject(place, path, source.error().context);
+      announced_.insert(path);
+    }
+  }
+
+  void settle_volume(const Place& place, const std::string& path, Mount& mount) {
+    const std::string key = bind_volume_key(path);
+    set_stack_volume(place, key, mount);
+    mount.is_uncopied = true;  // A bind mount hides the image's files.
+    attach_seed(place, path, mount);
     if (!announced_.insert(path).second) return;
-    place.warn(fmt::format("{} becomes the stack's volume {}, which {}", shown_source(path), key,
-                           mount.upload ? "is filled once: later changes on either side are not "
-                                          "copied. Add :ro to upload it with every deploy"
-                                        : "starts empty"));
+    const char* fate = "starts empty";
+    if (!mount.streamed.empty()) {
+      fate =
+          "is filled once, because the source is large: later changes on either side are not "
+          "copied";
+    } else if (mount.upload) {
+      fate =
+          "starts as a copy: writes are not copied back, and a deploy updates only an unmodified "
+          "volume of a stack that was created at format level 9 or later. Add :ro if the "
+          "containers only read it";
+    }
+    place.warn(
+        fmt::format("{} becomes the stack's volume {}, which {}", shown_source(path), key, fate));
   }
 
   /// Returns false if the source is not a single file.
@@ -155,7 +201,7 @@ class RelativeBinds {
     if (!file && file.error().code != core::Errc::limit) return false;
     if (!file) {
       reject(place, path, file.error().context);
-    } else if (may_travel(place, file->content.size(), leaves_project(path) ? path : "./" + path)) {
+    } else if (may_travel(place, file->content.size(), source_text(path))) {
       mount.source = name;
       mount.content = std::move(file->content);
       mount.is_executable = file->is_executable;
@@ -209,6 +255,8 @@ class RelativeBinds {
 
   std::set<std::string> written_;
   std::set<std::string> announced_;
+  std::map<std::string, std::size_t> mounts_;  // Their number, by source.
+  Texts streamed_;                             // Fingerprints by source.
   std::map<std::string, Source> sources_;
   std::size_t bytes_ = 0;
 };
@@ -219,15 +267,25 @@ void settle_relative_binds(std::map<std::string, ReadService>& services) {
   RelativeBinds binds;
   for (const auto& [name, service] : services) {
     for (const Mount& mount : service.draft.spec.mounts) {
-      if (mount.kind == MountKind::file && !mount.read_only) binds.note_written(mount.source);
+      if (mount.kind != MountKind::file) continue;
+      binds.count_mount(mount.source);
+      if (!mount.read_only) binds.note_written(mount.source);
     }
   }
+  // Read-only sources cannot be streamed, so they have the first claim on the upload limit.
+  std::vector<std::pair<const Place*, Mount*>> written;
   for (auto& [name, service] : services) {
     std::vector<Mount>& mounts = service.draft.spec.mounts;
     for (std::size_t i = 0; i < mounts.size(); ++i) {
-      if (mounts[i].kind == MountKind::file) binds.settle(service.draft.mount_places[i], mounts[i]);
+      if (mounts[i].kind != MountKind::file) continue;
+      if (binds.is_written(mounts[i].source)) {
+        written.emplace_back(&service.draft.mount_places[i], &mounts[i]);
+      } else {
+        binds.settle(service.draft.mount_places[i], mounts[i]);
+      }
     }
   }
+  for (const auto& [place, mount] : written) binds.settle(*place, *mount);
 }
 
 }  // namespace container::compose

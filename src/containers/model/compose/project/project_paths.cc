@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/core/encoding/crc64.h"
 #include "base/core/encoding/percent.h"
 
 namespace container::compose {
@@ -18,6 +19,7 @@ struct NameForm {
 constexpr NameForm kOutsideForm{".clouduler/outside/", ".file"};
 constexpr NameForm kTreeForm{".clouduler/uploads/", ".upload"};
 constexpr NameForm kModeForm{".clouduler/modes/", ".mode"};
+constexpr NameForm kStreamedForm{".clouduler/streamed/", ".fingerprint"};
 
 std::string name_in_form(const NameForm& form, const std::string& path) {
   return fmt::format("{}{}{}", form.prefix, core::percent_encode(path), form.suffix);
@@ -77,12 +79,32 @@ std::string mode_upload_name(const std::string& path) {
   return name_in_form(kModeForm, path);
 }
 
+std::string streamed_upload_name(const std::string& path) {
+  return name_in_form(kStreamedForm, path);
+}
+
 UploadName read_upload_name(const std::string& name) {
+  if (const auto path = path_in_form(kStreamedForm, name)) {
+    return {.path = project_path("", *path), .is_streamed = true};
+  }
   if (const auto path = path_in_form(kModeForm, name)) {
     return {.path = project_path("", *path), .is_mode = true};
   }
   if (const auto path = path_in_form(kTreeForm, name)) return {project_path("", *path), true};
   return {project_path("", path_in_form(kOutsideForm, name).value_or(name)), false};
+}
+
+std::string source_text(const std::string& path) {
+  return leaves_project(path) ? path : "./" + path;
+}
+
+std::string bind_source_in(const std::string& name) {
+  const UploadName upload = read_upload_name(name);
+  return upload.is_tree || upload.is_streamed ? source_text(upload.path) : "";
+}
+
+std::string bind_volume_key(const std::string& path) {
+  return fmt::format("bind-{:016x}", core::extend_crc64(0, "./" + path));
 }
 
 }  // namespace container::compose

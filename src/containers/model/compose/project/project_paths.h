@@ -32,13 +32,27 @@ std::string tree_upload_name(const std::string& path);
 /// encrypted like a private one, but mounted like any other.
 std::string mode_upload_name(const std::string& path);
 
+/// The upload name that stands for a writable bind's source that is too large to upload. It
+/// replaces the tree_upload_name(), and contains the source's fingerprint in hexadecimal.
+std::string streamed_upload_name(const std::string& path);
+
 struct UploadName {
   std::string path;  // A project path.
   bool is_tree = false;
   bool is_mode = false;
+  bool is_streamed = false;
 };
 
-/// Reverses file_upload_name(), tree_upload_name() and mode_upload_name().
+/// Reverses the functions above.
 UploadName read_upload_name(const std::string& name);
+
+/// A project path as a compose file writes the source of a bind, such as `./data`.
+std::string source_text(const std::string& path);
+
+/// The source_text() of an upload name that stands for a bind's source; otherwise empty.
+std::string bind_source_in(const std::string& name);
+
+/// The key of the volume that holds a writable relative bind.
+std::string bind_volume_key(const std::string& path);
 
 }  // namespace container::compose

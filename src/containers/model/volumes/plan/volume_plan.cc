@@ -9,6 +9,7 @@
 #include "containers/model/volumes/plan/locate_volume.h"
 #include "containers/model/volumes/plan/old_project.h"
 #include "containers/model/volumes/plan/renamed_services.h"
+#include "containers/model/volumes/plan/review_binds.h"
 #include "containers/model/volumes/plan/review_volume.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -127,6 +128,9 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
   }
   check_old_project(draft, wanted);
+  add_new_anonymous(draft, after);
+  add_left_behind(draft, wanted);
+  for (const WantedVolume& volume : wanted) review_bind(draft, after, volume);
   TRY_VOID(check_choices(draft, wanted));
   Words lines;
   for (const auto& [name, text] : draft.refusals) {
@@ -140,11 +144,9 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   // A restore has no options for these decisions, so the user makes them at the start.
   for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);
   plan.stops = plan.stops || !lines.empty();
-  add_new_anonymous(draft, after);
-  add_left_behind(draft, wanted);
   plan.changes_volumes =
       !draft.origins.empty() || std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {
-        return one.action != VolumeAction::kept;
+        return one.action != VolumeAction::kept || one.source_action != SourceAction::none;
       });
   if (!plan.changes.empty()) plan.changes.seen = state.applied;
   return std::move(plan);

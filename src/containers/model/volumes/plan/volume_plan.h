@@ -16,7 +16,8 @@ namespace container {
 // Decides which data a stack's containers get, before a deploy, a rollback or a start. It requires
 // kVolumeRows. See docs/internals/decisions/0049-volume-rows.md.
 
-/// The user's decisions. Each entry names a volume by its name or by its key in the compose file.
+/// The user's decisions. Each entry names a volume by its name, its key in the compose file, or the
+/// source of its relative bind.
 struct VolumeChoices {
   Words new_volumes = {};
   Words adopted = {};  // NAME, or NAME=PLACE with a node, `drive:DRIVE` or a service.
@@ -33,6 +34,7 @@ struct VolumeRequest {
   VolumeChoices choices = {};
   std::set<std::string> stopped = {};  // The services that will be stopped afterwards.
   std::map<std::string, ProjectContainers> old_containers = {};  // By node.
+  Words sent_sources = {};  // The sources of binds that came with the request, such as `./data`.
   bool is_preview = false;  // A refusal is part of the plan, instead of an error.
 };
 
@@ -44,11 +46,17 @@ enum class VolumeAction : std::uint8_t { kept, adopted, created, left_behind, mi
 /// `kept`, `adopted`, `new`, `left-behind` or `missing`.
 const char* name_of(VolumeAction action);
 
+/// What becomes of a bind's volume whose source has changed.
+enum class SourceAction : std::uint8_t { none, follow, keep };
+
 struct VolumeOutcome {
   std::string name;
   VolumeAction action = VolumeAction::kept;
   std::string location = {};  // Empty: the scheduler chooses the node.
   std::string text = {};      // For people; it does not repeat the name.
+  std::string source = {};    // Of a relative bind.
+  SourceAction source_action = SourceAction::none;
+  std::set<std::string> services = {};  // Those that mount it, if it has a `source_action`.
   bool operator==(const VolumeOutcome&) const = default;
 };
 
@@ -59,6 +67,7 @@ struct VolumePlan {
   bool changes_volumes = false;  // The stack's data is not simply what it was.
   bool stops = false;            // See VolumeChoices::stops_if_missing.
   Words warnings = {};
+  Words followed = {};       // See DeployStack::followed.
   std::string refusal = {};  // Of a preview. Such a plan must not be carried out.
 };
 

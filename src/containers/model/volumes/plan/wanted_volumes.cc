@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "containers/model/compose/paths.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 
 namespace container {
 namespace {
@@ -143,6 +144,10 @@ class VolumeCollector {
 };
 
 }  // namespace
+
+bool WantedVolume::is_called(const std::string& word) const {
+  return word == name || word == key || is_bind_source(word, name);
+}
 
 std::vector<WantedVolume> wanted_volumes(const State& state, const std::string& stack,
                                          const StackSpec& spec, const std::string& folder) {

@@ -25,7 +25,7 @@ struct WantedVolume {
 
   bool is_of_instance() const { return kind == VolumeKind::anonymous || kind == VolumeKind::image; }
   /// Whether a user can mean this volume by `word`.
-  bool is_called(const std::string& word) const { return word == name || word == key; }
+  bool is_called(const std::string& word) const;
 };
 
 /// The volumes of `spec`, sorted by name. Anonymous and image volumes are included if they have

@@ -153,6 +153,10 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
   TRY_VOID(add_request_files(asked, inputs.plain.files));
   TRY_VOID(check_paths(inputs.plain.files));
   restrict_file_modes(state, stack, inputs);
+  for (const auto& [name, file] : inputs.plain.files) {
+    if (!container::compose::read_upload_name(name).is_streamed) continue;
+    TRY_VOID(state.cluster.require(container::feature::kVolumeRows.named("a large bind source")));
+  }
 
   inputs.settings = container::compose::decode_settings(variables);
   std::optional<std::string>& location = inputs.settings.volumes;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "containers/model/backup/volume_backup.h"
+#include "containers/model/compose/project/project_paths.h"
 #include "containers/model/volumes/volume_table.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/task_group.h"
@@ -79,6 +80,17 @@ core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked)
   return choices;
 }
 
+container::Words sent_bind_sources(const ApiJson& asked) {
+  container::Words sources;
+  const auto files = asked.find("files");
+  if (files == asked.end() || !files->is_object()) return sources;
+  for (const auto& file : files->items()) {
+    std::string source = container::compose::bind_source_in(file.key());
+    if (!source.empty()) sources.push_back(std::move(source));
+  }
+  return sources;
+}
+
 ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
     const ApiCall& call, container::VolumeRequest request) {
   // The view is older than the responses, so a row that has changed since makes the edit fail.
@@ -111,6 +123,11 @@ ApiJson volume_plan_json(const container::VolumePlan& plan) {
                 {"action", name_of(one.action)},
                 {"location", one.location.empty() ? ApiJson() : ApiJson(one.location)},
                 {"text", one.text}});
+    if (!one.source.empty()) volumes.back()["source"] = one.source;
+    if (one.source_action == container::SourceAction::none) continue;
+    const bool follows = one.source_action == container::SourceAction::follow;
+    volumes.back()["source_action"] = follows ? "follow" : "keep";
+    volumes.back()["services"] = one.services;
   }
   return ApiJson{{"volumes", std::move(volumes)}, {"volumes_changed", plan.changes_volumes}};
 }

@@ -11,6 +11,9 @@ namespace drivers {
 /// `stop_if_volumes_missing`.
 core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked);
 
+/// The sources of relative binds among the request's `files`.
+container::Words sent_bind_sources(const ApiJson& asked);
+
 /// Asks the nodes about the stack's volumes, and plans them. Below kVolumeRows the plan changes
 /// nothing, and a choice is refused.
 ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(

@@ -10,6 +10,7 @@
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/json/view_json.h"
 #include "containers/service/api/json/volumes_json.h"
@@ -104,7 +105,7 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
                 : is_off                      ? "stopped"
                                               : name_of(seen.state)},
       {"ports", published_ports(*moment.view, key)},
-      {"outdated", row.is_outdated},
+      {"outdated", row.is_outdated || (!is_off && awaits_follow(*moment.view, key))},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
       {"why", why.empty() ? ApiJson(nullptr) : ApiJson(why)},
       {"restarts", restart_count(row)},
@@ -249,6 +250,7 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
   json["services"] = std::move(services);
   json.update(instances_json(moment, name));
   json["updates"] = updates_json(row);
+  json["binds"] = binds_json(*moment.view, name);
   json["applied_index"] = core::raw(moment.view->applied);
   json["warnings"] = stack_warnings_json(*moment.view, name);
   json["compose"] = row.source;

@@ -9,6 +9,7 @@
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volume_jobs/job_rules.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
 
@@ -56,7 +57,8 @@ const VolumeEntry* find_docker_volume(const NodeVolumes& found, const VolumeKey&
                                       const VolumeRow& row) {
   const auto node = found.find(key.node);
   if (node == found.end() || !row.storage.drive.empty()) return nullptr;
-  const auto entry = std::ranges::lower_bound(node->second, row.storage.path, {}, &VolumeEntry::name);
+  const auto entry =
+      std::ranges::lower_bound(node->second, row.storage.path, {}, &VolumeEntry::name);
   return entry != node->second.end() && entry->name == row.storage.path ? &*entry : nullptr;
 }
 
@@ -96,11 +98,48 @@ ApiJson volume_row_json(const container::State& state, const VolumeKey& key, con
   json["drive"] = row.storage.drive.empty() ? ApiJson() : ApiJson(row.storage.drive);
   json["path"] = row.storage.path;
   json["target"] = is_of_instance ? ApiJson(row.target) : ApiJson();
+  json["source"] = row.seed.source.empty() ? ApiJson() : ApiJson(row.seed.source);
   json["job"] = running_job_json(state, key, row.job);
   return json;
 }
 
+const char* bind_state_name(const container::State& state, const VolumeKey& key) {
+  const VolumeRow& row = state.volumes.rows.at(key);
+  if (awaits_follow(state, key)) return "updating";
+  if (awaits_stream(state, key)) return "awaiting-data";
+  if (row.seed.is_modified) return "modified";
+  const bool is_known = !row.seed.digest.empty();
+  return is_known && row.seed.digest != deployed_seed(state, row.stack, key.name) ? "outdated"
+                                                                                  : "current";
+}
+
+/// Null unless the copy's latest job has failed.
+ApiJson latest_job_error(const container::State& state, const VolumeKey& key) {
+  for (auto at = state.volume_jobs.rbegin(); at != state.volume_jobs.rend(); ++at) {
+    if (at->second.transfers.front().volume != key) continue;
+    return at->second.why.empty() ? ApiJson() : ApiJson(at->second.why);
+  }
+  return nullptr;
+}
+
 }  // namespace
+
+ApiJson binds_json(const container::State& state, const std::string& stack) {
+  ApiJson binds = ApiJson::array();
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (row.stack != stack || find_bind_mount(state, stack, key.name) == nullptr) continue;
+    binds.push_back(
+        ApiJson{{"volume", key.name},
+                {"source", row.seed.source},
+                {"node", key.node},
+                {"location", location_text(key, row.storage)},
+                {"job", row.job == core::Index{} ? ApiJson() : ApiJson(core::raw(row.job))},
+                {"error", latest_job_error(state, key)},
+                {"placed", !bind_users(state, key).empty()},
+                {"state", bind_state_name(state, key)}});
+  }
+  return binds;
+}
 
 ApiJson volume_list_json(const container::State& state, const std::string& node,
                          const NodeVolumes& found) {

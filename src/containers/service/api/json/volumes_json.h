@@ -28,4 +28,7 @@ ApiJson volumes_json(const container::State& state, const std::string& stack);
 /// left behind by a move, and one for each volume that was left behind.
 ApiJson volume_warnings_json(const container::State& state, const std::string& stack);
 
+/// Each copy of the stack's writable relative binds, and how it relates to its source.
+ApiJson binds_json(const container::State& state, const std::string& stack);
+
 }  // namespace drivers

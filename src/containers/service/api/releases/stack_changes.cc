@@ -116,6 +116,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   DeployStack& command = draft.command;
   container::VolumeRequest request{command.name, command.spec, draft.volume_folder};
   request.is_preview = is_preview;
+  request.sent_sources = sent_bind_sources(call.body);
   CO_TRY(request.choices, read_volume_choices(call.body));
   CO_TRY(command.stops, flag_in(call.body, "stopped", false));
   const container::StatePtr view = call.service.view();
@@ -127,6 +128,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   CO_TRY(container::VolumePlan plan, co_await plan_stack_volumes(call, std::move(request)));
   command.spec = std::move(plan.spec);
   command.volumes = plan.changes;
+  command.followed = plan.followed;
   command.stops = command.stops || plan.stops;
   draft.warnings.insert(draft.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   draft.volumes = volume_plan_json(plan);

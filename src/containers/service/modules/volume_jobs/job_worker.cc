@@ -22,7 +22,7 @@ using ports::Task;
 
 namespace {
 
-/// Each attempt of a move copies everything again. The other jobs cannot replay their stream.
+/// Each attempt of a move copies everything again. An import or export cannot replay its stream.
 constexpr std::uint32_t kMaxMoveAttempts = 5;
 constexpr core::Time kJobRetryPause = std::chrono::seconds(1);
 /// In addition to a writer's grace period. It covers the handover from a failed node.
@@ -59,6 +59,7 @@ struct JobWorker::Work {
   container::Words warnings;
   std::optional<std::string> inbox;  // An import's next chunk.
   bool has_all_input = false;
+  bool switches = true;  // False: a successful job leaves the data in place.
   ports::Signal changed;
 };
 
@@ -95,21 +96,22 @@ Task<void> JobWorker::run(WorkPtr work) {
     const VolumeJob* job = JobContext::running_job(*view, work->id);
     if (job == nullptr) co_return;
     work->job = *job;
-    const bool is_move = job->kind == VolumeJob::Kind::move;
-    if (job->attempt >= (is_move ? kMaxMoveAttempts : 1)) break;
+    const bool may_repeat =
+        job->kind == VolumeJob::Kind::move || job->kind == VolumeJob::Kind::follow_source;
+    if (job->attempt >= (may_repeat ? kMaxMoveAttempts : 1)) break;
     const container::Command next = container::AttemptVolumeJob{work->id, ++work->job.attempt};
     const auto outcome = co_await context_.service.propose(next);
     if (outcome && outcome->verdict == cmdlog::Verdict::applied) {
       const auto done = co_await attempt(work);
       ending.why = done ? "" : done.error().context.substr(0, kMaxJobErrorBytes);
-      if (done || !is_move || !may_retry_job(done.error())) break;
+      if (done || !may_repeat || !may_retry_job(done.error())) break;
       context_.log_warning(
           fmt::format("volume job {} starts again: {}", core::raw(work->id), ending.why));
       work->progress = JobProgress{.problem = ending.why};
     }
     co_await context_.timers.sleep_until(context_.timers.now() + kJobRetryPause);
   }
-  ending.switches = ending.why.empty() && work->job.kind != VolumeJob::Kind::export_archive;
+  ending.switches = ending.why.empty() && work->switches;
   ending.attempt = work->job.attempt;
   ending.warnings = work->warnings;
   co_await end(std::move(ending));
@@ -138,7 +140,10 @@ Task<Result<void>> JobWorker::attempt(WorkPtr work) {
       CO_TRY_VOID(co_await copy(work, i, shape_to_stage(job.transfers[i], states[i])));
     }
   } else if (job.kind == VolumeJob::Kind::export_archive) {
+    work->switches = false;
     CO_TRY_VOID(co_await deliver(work));
+  } else if (job.kind == VolumeJob::Kind::follow_source) {
+    CO_TRY(work->switches, co_await binds_.is_unmodified(job.transfers[0].volume, states[0]));
   } else {
     CO_TRY_VOID(co_await receive(work, shape_to_stage(job.transfers[0], states[0])));
   }

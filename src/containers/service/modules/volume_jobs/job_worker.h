@@ -5,13 +5,15 @@
 #include <string>
 
 #include "containers/service/modules/volume_jobs/archive_sources.h"
+#include "containers/service/modules/volume_jobs/bind_follower.h"
 
 namespace drivers {
 
 /// Carries out the jobs whose worker is this node, up to the command that ends them.
 class JobWorker {
  public:
-  JobWorker(JobContext& context, ArchiveSources& sources) : context_(context), sources_(sources) {}
+  JobWorker(JobContext& context, ArchiveSources& sources, BindFollower& binds)
+      : context_(context), sources_(sources), binds_(binds) {}
 
   /// Begins the work on a running job, unless it has begun.
   void start(core::Index id);
@@ -38,6 +40,7 @@ class JobWorker {
 
   JobContext& context_;
   ArchiveSources& sources_;
+  BindFollower& binds_;
   std::map<core::Index, std::weak_ptr<Work>> works_;  // The task of run() owns each one.
 };
 

@@ -43,6 +43,7 @@ Task<void> VolumeJobsModule::run() {
 
 void VolumeJobsModule::start_tasks(const container::State& view) {
   settler_.settle_rows(view);
+  binds_.start_tasks(view);
   if (view.volume_jobs.empty()) return;
   const std::string self = context_.self();
   for (const auto& entry : view.volume_jobs) {

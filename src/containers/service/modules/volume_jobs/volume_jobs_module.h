@@ -25,7 +25,8 @@ class VolumeJobsModule final : public Module {
   JobContext context_;
   ports::VolumeData& data_;
   ArchiveSources sources_{context_};
-  JobWorker worker_{context_, sources_};
+  BindFollower binds_{context_, data_};
+  JobWorker worker_{context_, sources_, binds_};
   VolumeSettler settler_{context_, data_};
 };
 

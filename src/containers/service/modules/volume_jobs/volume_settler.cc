@@ -125,7 +125,9 @@ Task<Result<void>> VolumeSettler::rename(VolumeKey key, VolumeRow row) {
 
 void VolumeSettler::clean_up(const container::State& view, core::Index id) {
   const container::VolumeJob& job = view.volume_jobs.at(id);
-  if (cleaned_.contains(id) || job.kind == container::VolumeJob::Kind::export_archive) return;
+  const bool stages_data = job.kind == container::VolumeJob::Kind::move ||
+                           job.kind == container::VolumeJob::Kind::import_archive;
+  if (cleaned_.contains(id) || !stages_data) return;
   for (std::size_t i = 0; i < job.transfers.size(); ++i) {
     const auto row = view.volumes.rows.find(destination_of(job.transfers[i]));
     if (row != view.volumes.rows.end() && row->second.staging == job.staging(i)) return;
