@@ -11,6 +11,7 @@
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
 #include "containers/model/volumes/volume_removal.h"
+#include "containers/model/volumes/volume_table.h"
 
 namespace container {
 namespace {
@@ -65,6 +66,25 @@ core::Result<void> check_services(const StackSpec& stack) {
   }
   if (instances > kMostInstances) {
     return refuse_stack("the stack has {} instances; the maximum is {}", instances, kMostInstances);
+  }
+  return {};
+}
+
+/// An anonymous or image volume on a drive is a mount of the service, which all replicas would get.
+core::Result<void> check_instance_volumes(const State& state, const StackSpec& spec) {
+  for (const auto& [name, service] : spec.services) {
+    if ((!service.is_global && service.replicas <= 1) || service.may_share_writers) continue;
+    for (const Mount& mount : service.mounts) {
+      if (mount.kind != MountKind::drive || mount.read_only) continue;
+      const std::string address = address_of(Storage{mount.source, mount.path});
+      for (const auto& [key, row] : copies_of(state.volumes, volume_at(state.volumes, address))) {
+        if (row.target.empty() || row.storage.drive.empty()) continue;
+        return refuse_stack(
+            "service {0} cannot have several instances, because each needs its own volume at {1} "
+            "and the first one's is on {2}; run `clouduler volume move {3} --to NODE` first",
+            name, row.target, address_of(row.storage), key.name);
+      }
+    }
   }
   return {};
 }
@@ -150,6 +170,7 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
     return tl::unexpected(networks.error());
   }
   TRY_VOID(check_no_deleted_mounts(state, stack, spec));
+  TRY_VOID(check_instance_volumes(state, spec));
   return check_writers(state, stack, spec);
 }
 

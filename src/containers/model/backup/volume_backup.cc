@@ -241,7 +241,12 @@ VolumeChanges plan_volume_restore(const State& state, const VolumeTable& saved) 
     if (!is_taken && address != name) changes.aliases.emplace(address, name);
   };
   for (const auto& [saved_name, name] : names) add_alias(saved_name, name);
-  for (const auto& [address, name] : saved.aliases) add_alias(address, names.at(name));
+  for (const auto& [address, name] : saved.aliases) {
+    // Since the backup, the instance may have left its volume behind or handed it to a successor.
+    const auto& [key, row] = copies_of(saved, name).front();
+    const bool is_of_instance = !row.target.empty() && address.ends_with(":" + row.target);
+    if (!is_of_instance || changes.put.contains(key)) add_alias(address, names.at(name));
+  }
   return changes;
 }
 

@@ -41,13 +41,29 @@ std::string declare_volume(StackSpec& stack, const std::string& stack_name,
   return key;
 }
 
+/// Makes a volume that has returned from a drive the first instance's own again. Other replicas
+/// would otherwise mount it too.
+void restore_instance_mount(const VolumeRow& row, const InstanceKey& first, StackSpec& stack) {
+  std::vector<Mount>& mounts = stack.services.at(first.service).mounts;
+  const auto mount = std::ranges::find(mounts, row.target, &Mount::target);
+  if (mount == mounts.end() || storage_of(stack, first.stack, *mount) != row.storage) return;
+  const auto declared = stack.volumes.find(mount->source);
+  if (declared != stack.volumes.end() && declared->second.is_external) return;
+  mount->source.clear();
+  if (row.kind == VolumeKind::image) mounts.erase(mount);
+}
+
 /// An anonymous or image volume that was moved to a drive becomes a mount of that drive.
 void resolve_instance_volumes(const VolumeTable& table, const InstanceKey& first,
                               StackSpec& stack) {
   ServiceSpec& service = stack.services.at(first.service);
   for (const auto& [target, name] : instance_volumes_of(table, first)) {
-    const Storage& storage = *current_storage(table, name);
-    if (storage.drive.empty()) continue;
+    const VolumeRow& row = copies_of(table, name).front().second;
+    const Storage& storage = row.storage;
+    if (storage.drive.empty()) {
+      restore_instance_mount(row, first, stack);
+      continue;
+    }
     if (!is_mounted_over(service, target)) service.mounts.emplace_back().target = target;
     for (Mount& mount : service.mounts) {
       if (mount.target != target || !is_anonymous_mount(mount)) continue;

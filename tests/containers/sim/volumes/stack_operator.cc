@@ -45,6 +45,19 @@ ApiCluster::Json marking_project(ApiCluster::Json services) {
   return project;
 }
 
+ApiCluster::Response StackOperator::change_with_advice(core::HttpMethod method,
+                                                       const std::string& target, Json body) {
+  constexpr std::string_view kAdvice = "may be its successor. Pass --adopt-volume ";
+  Response response = cluster.change(method, target, body);
+  const std::string refusal = response ? "" : response.error().context;
+  for (std::size_t at = refusal.find(kAdvice); at != std::string::npos;
+       at = refusal.find(kAdvice, at)) {
+    at += kAdvice.size();
+    body["adopt_volumes"].push_back(refusal.substr(at, refusal.find(' ', at) - at));
+  }
+  return body.contains("adopt_volumes") ? cluster.change(method, target, body) : response;
+}
+
 ApiCluster::Response StackOperator::deploy(const std::string& stack, const Json& project,
                                            const std::string& content) {
   container::Upload upload;
@@ -58,7 +71,7 @@ ApiCluster::Response StackOperator::deploy(const std::string& stack, const Json&
     body["files"][container::compose::tree_upload_name(role)] =
         drivers::file_json({.content = core::encoded(upload)});
   }
-  return cluster.change(core::HttpMethod::put, "/v1/stacks/" + stack, std::move(body));
+  return change_with_advice(core::HttpMethod::put, "/v1/stacks/" + stack, std::move(body));
 }
 
 std::string StackOperator::find_failure() const {

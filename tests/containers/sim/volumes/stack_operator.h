@@ -26,6 +26,9 @@ class StackOperator {
 
   explicit StackOperator(std::uint64_t seed) : cluster(seed), checker(cluster) {}
 
+  /// Repeats a refused request once with the successors of services that the refusal proposes.
+  Response change_with_advice(core::HttpMethod method, const std::string& target, Json body);
+
   /// As the command line does. `content` is that of the file in the source of each relative bind.
   Response deploy(const std::string& stack, const Json& project, const std::string& content = "a");
 

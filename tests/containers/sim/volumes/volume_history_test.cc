@@ -82,6 +82,10 @@ class History {
   std::uint32_t pick_node() { return pick<std::uint32_t>({1, 2, 3}); }
   void pause(core::Time longest) { cluster_.world().run_for(draw_time(random_, {}, longest)); }
 
+  ApiCluster::Response post(const std::string& target, const Json& body = {}) {
+    return operator_.change_with_advice(HttpMethod::post, target, body);
+  }
+
   Json draw_project(const std::string& stack) {
     std::vector<std::string> roles{"db", "cache"};
     if (stack == "shop") roles = {"db", "api", "worker"};
@@ -103,7 +107,7 @@ class History {
   std::string run_all_services(int replicas) {
     for (auto& [stack, project] : projects_) {
       auto done = operator_.deploy(stack, project);
-      if (done) done = cluster_.post("/v1/stacks/" + stack + "/start");
+      if (done) done = post("/v1/stacks/" + stack + "/start");
       if (!done) return "stack " + stack + " is refused: " + done.error().context;
       for (const auto& service : project["services"].items()) {
         // A service that writes to a replicated drive keeps its one replica.
@@ -231,13 +235,12 @@ class History {
     if (!stack) return std::nullopt;
     const Json service = pick(stack->at("services").get<std::vector<Json>>());
     const auto name = service.at("name").get<std::string>();
-    return cluster_.post(fmt::format("/v1/services/{}.{}/{}", stack_, name, action), body)
-        .has_value();
+    return post(fmt::format("/v1/services/{}.{}/{}", stack_, name, action), body).has_value();
   }
 
   Outcome post_to_stack(const char* action, const Json& body = {}) {
     if (!cluster_.get(stack_path())) return std::nullopt;
-    return cluster_.post(stack_path() + "/" + action, body).has_value();
+    return post(stack_path() + "/" + action, body).has_value();
   }
 
   Outcome deploy() {
@@ -263,7 +266,7 @@ class History {
     random_.chance(50) ? rename_service(project) : change_service(project);
     const Json body{
         {"compose", project.dump()}, {"variables", Json::object()}, {"keep_inputs", true}};
-    return cluster_.change(HttpMethod::put, stack_path(), body).has_value();
+    return operator_.change_with_advice(HttpMethod::put, stack_path(), body).has_value();
   }
 
   Outcome scale() { return post_to_service("scale", {{"replicas", pick<int>({0, 0, 1, 2, 2})}}); }

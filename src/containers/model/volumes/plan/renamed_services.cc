@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "containers/model/reconcile/instance_volumes.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -56,10 +58,15 @@ class RenameFinder {
     const bool is_deployed = draft_.state.stacks.contains(stack_);
     std::map<std::string, Words> successors;
     std::map<std::string, int> predecessors;
+    Words removed_earlier;
     for (const auto& [service, volumes] : owned_) {
       if (services_.contains(service)) {
         check_mode(service, volumes);
-      } else if (!follow_choice(volumes) && (!is_deployed || deployed(service) != nullptr)) {
+      } else if (follow_choice(volumes)) {
+        continue;
+      } else if (is_deployed && deployed(service) == nullptr) {
+        removed_earlier.push_back(service);
+      } else {
         successors[service] = successors_of(volumes);
         for (const std::string& next : successors[service]) predecessors[next] += 1;
       }
@@ -72,20 +79,51 @@ class RenameFinder {
                               has_same_image(services_.at(next.front()), volumes.front());
       if (is_certain) {
         hand_over(volumes, next.front());
-        continue;
+      } else {
+        ask_for_successor(volumes.front(), next);
       }
-      draft_.refusals.emplace(
-          volumes.front().name,
-          fmt::format(
-              "has the data of service {1} at {2}, and service {3} may be its successor. "
-              "Pass --adopt-volume {0}={4} to hand the data over, or --new-volume {0} to leave it "
-              "behind",
-              volumes.front().name, service, volumes.front().target, fmt::join(next, " or "),
-              next.front()));
     }
+    for (const std::string& service : removed_earlier) check_late_successors(owned_.at(service));
   }
 
  private:
+  void ask_for_successor(const OwnedVolume& volume, const Words& next) {
+    draft_.refusals.emplace(
+        volume.name,
+        fmt::format("has the data of service {1} at {2}, and service {3} may be its successor. "
+                    "Pass --adopt-volume {0}={4} to hand the data over, or --new-volume {0} to "
+                    "leave it behind",
+                    volume.name, volume.instance.service, volume.target, fmt::join(next, " or "),
+                    next.front()));
+  }
+
+  /// A service that an earlier deploy removed can return under another name, for example by a
+  /// rollback. A restore leaves that decision to the start, so stopped services count as new.
+  void check_late_successors(const OwnedVolumes& volumes) {
+    Words next;
+    for (const auto& [name, service] : services_) {
+      const bool is_new =
+          deployed(name) == nullptr || is_stopped(draft_.state.stacks.at(stack_), name);
+      const auto fits = [&, &heir = service](const OwnedVolume& one) {
+        return has_same_image(heir, one) && can_inherit(heir, one);
+      };
+      if (!is_new || owned_.contains(name) || heirs_.contains(name)) continue;
+      if (std::ranges::any_of(volumes, fits)) next.push_back(name);
+    }
+    if (!next.empty()) ask_for_successor(volumes.front(), next);
+  }
+
+  /// A version from the history has a drive's mount for a volume that was on the drive at the time.
+  bool can_inherit(const ServiceSpec& service, const OwnedVolume& volume) const {
+    const auto mounts_it = [&](const Mount& mount) {
+      const std::string address = address_of(Storage{mount.source, mount.path});
+      return mount.kind == MountKind::drive && mount.target == volume.target &&
+             volume_at(draft_.state.volumes, address) == volume.name;
+    };
+    return has_place_for(service, volume) ||
+           (has_same_image(service, volume) && std::ranges::any_of(service.mounts, mounts_it));
+  }
+
   const ServiceSpec* deployed(const std::string& service) const {
     return find_spec(draft_.state, {stack_, service, 1});
   }
@@ -110,8 +148,8 @@ class RenameFinder {
     Words names;
     for (const auto& [name, service] : services_) {
       const bool is_new = is_deployed ? deployed(name) == nullptr : !owned_.contains(name);
-      const auto fits = [&next = service](const OwnedVolume& one) {
-        return has_place_for(next, one);
+      const auto fits = [this, &next = service](const OwnedVolume& one) {
+        return can_inherit(next, one);
       };
       if (is_new && std::ranges::any_of(volumes, fits)) names.push_back(name);
     }
@@ -120,6 +158,7 @@ class RenameFinder {
 
   void hand_over(const OwnedVolumes& volumes, const std::string& service) {
     Texts& aliases = draft_.plan.changes.aliases;
+    heirs_.insert(service);
     for (const OwnedVolume& volume : volumes) {
       aliases.try_emplace(address_of(volume.instance, volume.target), "");
       const InstanceKey heir{stack_, service, volume.instance.slot};
@@ -156,6 +195,7 @@ class RenameFinder {
   const std::string& stack_;
   const std::map<std::string, ServiceSpec>& services_;
   std::map<std::string, OwnedVolumes> owned_;  // By service.
+  std::set<std::string> heirs_;                // The services that this plan hands volumes to.
 };
 
 }  // namespace

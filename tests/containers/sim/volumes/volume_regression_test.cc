@@ -1,0 +1,120 @@
+#include <gmock/gmock.h>
+
+#include <iostream>
+
+#include "tests/containers/sim/volumes/stack_operator.h"
+
+// Short forms of the random histories that found faults.
+
+namespace sim::volume_regression_test {
+namespace {
+
+using Json = ApiCluster::Json;
+using testing::HasSubstr;
+
+class VolumeScriptTest : public testing::Test, protected StackOperator {
+ protected:
+  VolumeScriptTest() : StackOperator(1) {}
+
+  void SetUp() override { ASSERT_TRUE(cluster.found()); }
+  void TearDown() override {
+    EXPECT_EQ(settle(), "");
+    if (HasFailure()) std::cout << cluster.trace();
+  }
+
+  /// Each service has an anonymous volume.
+  static Json project_with(const std::vector<std::string>& names) {
+    Json services;
+    for (const std::string& name : names) {
+      services[name] = marking_service("shop", role_of(name), {"anonymous"});
+    }
+    return marking_project(services);
+  }
+
+  /// Returns the stack's version.
+  Json deploy_up(const Json& project) {
+    const Response response = deploy("shop", project);
+    EXPECT_TRUE(response);
+    EXPECT_EQ(settle(), "");
+    return response.value_or(Json::object()).value("version", Json());
+  }
+
+  /// Returns the refusal; empty: the request was accepted, and the cluster has settled.
+  std::string post(const std::string& target, const Json& body = {}) {
+    const Response response = cluster.post(target, body);
+    return response ? settle() : response.error().context;
+  }
+
+  std::string volume_at(const std::string& target) {
+    const Json listed = cluster.get("/v1/volumes").value();
+    for (const Json& volume : listed.at("volumes")) {
+      if (volume.value("target", Json()) != target || volume.at("used_by").empty()) continue;
+      return volume.at("name").get<std::string>();
+    }
+    return "";
+  }
+
+  void move(const std::string& target, const std::string& to) {
+    EXPECT_EQ(
+        post("/v1/volume-jobs", {{"kind", "move"}, {"volume", volume_at(target)}, {"to", to}}), "");
+  }
+
+  core::FileTree saved_backup() {
+    EXPECT_TRUE(cluster.post("/v1/backup/now"));
+    return cluster.backups().back().made.files;
+  }
+};
+
+TEST_F(VolumeScriptTest, ARollbackAsksAboutAServiceThatWasRenamedAndThenRemoved) {
+  const Json version = deploy_up(project_with({"db", "api"}));
+  deploy_up(project_with({"db-a", "api"}));
+  deploy_up(project_with({"api"}));
+  const Json request{{"version", version}};
+  EXPECT_THAT(post("/v1/stacks/shop/rollback", request), HasSubstr("db may be its successor"));
+  EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/stacks/shop/rollback", request));
+}
+
+TEST_F(VolumeScriptTest, TheStartAfterARestoreAsksAboutAServiceThatWasRenamedAndThenRemoved) {
+  deploy_up(project_with({"db", "api"}));
+  const core::FileTree backup = saved_backup();
+  deploy_up(project_with({"db-a", "api"}));
+  deploy_up(project_with({"api"}));
+  ASSERT_TRUE(cluster.restore(backup));
+  EXPECT_EQ(settle(), "");
+  EXPECT_THAT(post("/v1/stacks/shop/start"), HasSubstr("db may be its successor"));
+  EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/stacks/shop/start", {}));
+}
+
+TEST_F(VolumeScriptTest, ARestoreUndoesARenameWithoutStoppingTheStack) {
+  deploy_up(project_with({"db"}));
+  const core::FileTree backup = saved_backup();
+  deploy_up(project_with({"db-a"}));
+  ASSERT_TRUE(cluster.restore(backup));
+  EXPECT_EQ(settle(), "");
+  EXPECT_THAT(checker.running(), testing::ElementsAre("shop.db.1"));
+}
+
+TEST_F(VolumeScriptTest, ReplicasNeverShareAnInstanceVolumeThatIsOrWasOnADrive) {
+  deploy_up(project_with({"db"}));
+  for (const char* target : {"/db/anonymous", "/db/image"}) {
+    move(target, "drive:ssd");
+    EXPECT_THAT(post("/v1/services/shop.db/scale", {{"replicas", 2}}),
+                HasSubstr("each needs its own volume"));
+    move(target, "n2");
+  }
+  EXPECT_EQ(post("/v1/services/shop.db/scale", {{"replicas", 2}}), "");
+  deploy_up(project_with({"db"}));
+  EXPECT_EQ(post("/v1/services/shop.db/scale", {{"replicas", 2}}), "");
+}
+
+TEST_F(VolumeScriptTest, ARollbackToAnEarlierNameTakesOverAnInstanceVolumeOnADrive) {
+  deploy_up(project_with({"api"}));
+  move("/api/anonymous", "drive:shared");
+  const Json version = cluster.get("/v1/stacks/shop").value().at("version");
+  deploy_up(project_with({"api-a"}));
+  EXPECT_EQ(post("/v1/stacks/shop/rollback", {{"version", version}}), "");
+  deploy_up(project_with({"api"}));
+}
+
+}  // namespace
+}  // namespace sim::volume_regression_test
