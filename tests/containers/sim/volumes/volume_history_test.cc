@@ -337,6 +337,7 @@ void run_history(std::uint64_t seed, Counts& counts) {
                          << " build/release/containers_sim_test --gtest_filter='*AnyHistory*'";
 }
 
+// Q64, Q65
 TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
   Counts counts;
   const std::uint64_t only = setting("SIM_SEED", 0);
