@@ -1,13 +1,14 @@
-"""What deploys of a 4 MB relative bind cost a cluster of three container nodes.
+"""What deploys of a relative bind cost a cluster of three container nodes.
 
-    ./dev bench uploads [PART...]        # unchanged, changing and links; about four minutes; needs root
+    ./dev bench uploads [PART...]        # unchanged, changing, links and seed; about six minutes; needs root
 
-docs/reference/benchmarks.md explains the figures. The exit status is 1 if a daemon needed more than 150 MiB, or if a deploy caused an
-election or a missed probe.
+docs/reference/benchmarks.md explains the figures. The exit status is 1 if a daemon needed more than 150 MiB (200 MiB for `seed`), or if a
+deploy caused an election or a missed probe.
 """
 import os
 import pathlib
 import re
+import resource
 import statistics
 import subprocess
 import sys
@@ -25,6 +26,10 @@ UPLOAD_BYTES = 4_000_000
 DEPLOYS = 300
 LINK_DEPLOYS = 12
 MAX_MIB = 150
+SEED_FILES = 1000
+SEED_FILE_BYTES = 1_000_000
+SEED_MAX_MIB = 200
+LINK_BITS_PER_SECOND = 100e6
 SITE = f"""\
 services:
   web:
@@ -85,21 +90,60 @@ def plain_copy_seconds(cluster: Any, project: pathlib.Path) -> float:
         server.kill()
 
 
-def measure_links(cluster: Any, project: pathlib.Path) -> bool:
-    nodes = list(cluster.nodes.values())
-    for node in nodes:
+def limit_links(cluster: Any) -> None:
+    for node in cluster.nodes.values():
         node.host.run("tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "100mbit", "burst", "32k", "latency", "1s")
 
-    def count(pattern: str) -> int:
-        return sum(len(re.findall(pattern, node.output())) for node in nodes)
-    elections, probes = "became the leader|no longer the leader", "missed two probes"
-    before = count(elections), count(probes)
+
+def disturbances(cluster: Any) -> tuple[int, int]:
+    """The changes of leader and the missed probes that the nodes have logged so far."""
+    logs = "".join(node.output() for node in cluster.nodes.values())
+    return len(re.findall("became the leader|no longer the leader", logs)), logs.count("missed two probes")
+
+
+def measure_seed(cluster: Any, project: pathlib.Path) -> bool:
+    """The client sends through node a to a volume on node b."""
+    limit_links(cluster)
+    service = SITE.replace("./html:/html:ro", "./data:/data") + "    deploy: {placement: {constraints: [node.name == b]}}\n"
+    (project / "compose.yaml").write_text(service)
+    (project / "data").mkdir()
+    for number in range(SEED_FILES):
+        (project / f"data/{number}").write_bytes(os.urandom(SEED_FILE_BYTES))
+    before = disturbances(cluster)
+    seconds = deploy(cluster.first, project)
+    client_mib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024
+    changes, missed = (count - earlier for count, earlier in zip(disturbances(cluster), before, strict=True))
+    peak = max(memory_mib(node, "VmHWM") for node in cluster.nodes.values())
+    cluster.wait_running("site.web.1")
+    size = int(cluster.nodes["b"].host.docker("exec", "site-web-1", "sh", "-c", "cat /data/* | wc -c"))
+    again = deploy(cluster.first, project)
+    host = cluster.first.host
+    server = host.popen(sys.executable, "-m", "http.server", "--bind", host.address, "--directory", project / "data", "8000",
+                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        (project / "data/plain").write_bytes(os.urandom(size // 10))
+        words = "curl", "-sf", "--retry", "5", "--retry-connrefused", "-o", "/dev/null", "-w", "%{speed_download}"
+        plain = float(cluster.nodes["b"].host.run(*words, f"http://{host.address}:8000/plain"))
+    finally:
+        server.kill()
+    print(f"the first deploy of a writable bind with {SEED_FILES} files and {size / 1e9:.1f} GB over 100 Mbit/s links\n")
+    print("| Deploy, s | Share of the link | curl's share | Peak RSS of a daemon, MiB | Of any client, MiB "
+          "| Changes of leader | Missed probes | Next deploy, s |\n|--:|--:|--:|--:|--:|--:|--:|--:|")
+    print(f"| {seconds:.1f} | {size * 8 / seconds / LINK_BITS_PER_SECOND:.0%} | {plain * 8 / LINK_BITS_PER_SECOND:.0%} | {peak:.0f} "
+          f"| {client_mib:.0f} | {changes} | {missed} | {again:.2f} |")
+    return size == SEED_FILES * SEED_FILE_BYTES and changes == 0 and missed == 0 and peak <= SEED_MAX_MIB
+
+
+def measure_links(cluster: Any, project: pathlib.Path) -> bool:
+    nodes = list(cluster.nodes.values())
+    limit_links(cluster)
+    before = disturbances(cluster)
     times = []
     for number in range(LINK_DEPLOYS):
         write_site(project)
         times.append(deploy(nodes[number % len(nodes)], project))
         time.sleep(1)
-    changes, missed = count(elections) - before[0], count(probes) - before[1]
+    changes, missed = (count - earlier for count, earlier in zip(disturbances(cluster), before, strict=True))
     print(f"{LINK_DEPLOYS} deploys with changing content over 100 Mbit/s links, through each node in turn\n")
     print("| Median deploy, s | Slowest | curl to both other nodes | Changes of leader | Nodes that missed probes |\n|--:|--:|--:|--:|--:|")
     print(f"| {statistics.median(times):.2f} | {max(times):.2f} | {plain_copy_seconds(cluster, project):.2f} | {changes} | {missed} |")
@@ -114,13 +158,15 @@ def measure(part: str) -> bool:
             project = pathlib.Path(folder) / "site"
             write_site(project)
             print(f"\nload {os.getloadavg()[0]:.1f}; ", end="")
+            if part == "seed":
+                return measure_seed(cluster, project)
             return measure_links(cluster, project) if part == "links" else measure_memory(cluster, project, part == "changing")
     finally:
         network.close()
 
 
 def main() -> int:
-    known = ["unchanged", "changing", "links"]
+    known = ["unchanged", "changing", "links", "seed"]
     parts = sys.argv[1:] or known
     if not set(parts) <= set(known):
         sys.exit(f"unknown part in {' '.join(parts)}; use {', '.join(known)}")

@@ -120,6 +120,27 @@ TEST(ComposeProjectTest, AWrittenSourceIsOneVolumeForAllServices) {
   EXPECT_TRUE(on_drive.spec.volumes.empty());
 }
 
+TEST(ComposeProjectTest, AWrittenSourceThatDoesNotFitIsStreamedForAllItsMounts) {
+  const std::string text =
+      "services: {a: {image: x, volumes: ['./data:/d']}, b: {image: x, volumes: ['./data:/d', "
+      "'./site:/s:ro']}}";
+  const std::string third = directory_with("f", std::string(kMaxUploadBytes / 3 + 1, 'x'));
+  Texts files{{tree_upload_name("data"), third}, {tree_upload_name("site"), third}};
+  EXPECT_THAT(messages_of(parse(text, files)), HasSubstr("exceed 4 MiB"));
+
+  files[streamed_upload_name("data")] = "1f";
+  const ParsedStack at_client = parse(text, files);
+  ASSERT_FALSE(at_client.has_errors()) << messages_of(at_client);
+  for (const auto& [name, service] : at_client.spec.services) {
+    EXPECT_EQ(service.mounts.at(0).streamed, "1f");
+    EXPECT_FALSE(service.mounts.at(0).has_upload());
+  }
+  files.erase(tree_upload_name("data"));
+  EXPECT_TRUE(parse(text, files).spec == at_client.spec);
+  files[streamed_upload_name("data")] = "";
+  EXPECT_THAT(messages_of(parse(text, files)), HasSubstr("hexadecimal digits"));
+}
+
 TEST(ComposeProjectTest, AnUploadCannotLeadOutOfItsDirectoryOrExceedTheLimit) {
   const auto messages = [](const std::string& upload) {
     return messages_of(parse("services: {a: {image: x, volumes: ['./d:/d:ro']}}",
