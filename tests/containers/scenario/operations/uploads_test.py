@@ -45,7 +45,7 @@ def wait_for_site(cluster, digest):
                                       capture_output=True, check=False)
                 if hashlib.sha256(done.stdout).hexdigest() == digest:
                     assert node.host.docker("exec", container, "stat", "-c", "%a %u %g", "/tls.key").strip() == "600 70 71"
-                    assert node.host.docker("exec", container, "cat", "/tls.key") == KEY
+                    assert node.host.docker("exec", container, "cat", "/tls.key").strip() == KEY
                     return node, container
         return None
     return wait_for("a container with the site", find, PATIENCE_SEC)
@@ -76,7 +76,7 @@ def test_uploads_outlive_a_key_rotation_a_lost_majority_and_a_lost_cluster(docke
     assert b.put("/v1/stacks/site", kept | {"dry_run": True})["change"] == "none"
     assert b.put("/v1/stacks/site", kept)["version"] == site["version"]
     assert wait_for_site(cluster, second) == running
-    assert a.run("service", "run", "--api", a.url, "site.web", "--", "cat", "/tls.key") == KEY
+    assert a.run("service", "run", "--api", a.url, "site.web", "--", "cat", "/tls.key").strip() == KEY
 
     before = stored(a)
     assert len(before) == 3, "two directories and the key"
@@ -104,7 +104,9 @@ def test_uploads_outlive_a_key_rotation_a_lost_majority_and_a_lost_cluster(docke
     wait_for("the backup", lambda: state(late) == "saved", PATIENCE_SEC)
     late.terminate()
     late.host.docker("rm", "-f", *late.containers())
-    shutil.rmtree(late.dir / "data")
+    for lost in late.dir / "data", cluster.shared:
+        shutil.rmtree(lost)
+    cluster.shared.mkdir()
     late.run("init", "--config", late.config)
     late.start().wait_ready()
     cli(late, "restore", remote, "--recovery-key-file", key, "--yes")
