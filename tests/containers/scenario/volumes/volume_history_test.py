@@ -129,6 +129,10 @@ class History:
         except BaseException:
             for words in (("instance", "ls"), ("volume", "ls"), ("volume", "jobs"), ("events",)):
                 self.cli(*words)
+            for job in self.read("/v1/volume-jobs")["jobs"]:
+                print(self.read(f"/v1/volume-jobs/{job['id']}"))
+            for node in self.nodes:
+                print(f"---- the log of {node.name}", *node.output().splitlines()[-40:], sep="\n")
             raise
 
     # ---- steps -----------------------------------------------------------------------------------
