@@ -77,6 +77,11 @@ std::optional<ApiJson> DeployBinds::find_waiting_copy(const ApiJson& stack) cons
 }
 
 bool DeployBinds::may_need_transfer(const ApiJson& stack) const {
+  for (const ApiJson& copy : json_field::list(stack, "binds")) {
+    const bool is_open = copy["state"] == "updating" || copy["state"] == "awaiting-data";
+    const bool is_large = streamed_.contains(json_field::text(copy, "source"));
+    if (is_open && is_large && copy["placed"] == true) return true;
+  }
   return std::ranges::any_of(json_field::list(stack, "instances"), [this](const ApiJson& instance) {
     if (!services_.contains(json_field::text(instance, "service"))) return false;
     const bool is_unplaced = instance["desired"] == "running" && instance["node"].is_null();

@@ -106,7 +106,10 @@ ApiJson volume_row_json(const container::State& state, const VolumeKey& key, con
 const char* bind_state_name(const container::State& state, const VolumeKey& key) {
   const VolumeRow& row = state.volumes.rows.at(key);
   if (awaits_follow(state, key)) return "updating";
-  if (awaits_stream(state, key)) return "awaiting-data";
+  if (awaits_stream(state, key)) {
+    // An import is refused until the old data has left the storage.
+    return is_being_retired(state.volumes, key, row.storage) ? "updating" : "awaiting-data";
+  }
   if (row.seed.is_modified) return "modified";
   const bool is_known = !row.seed.digest.empty();
   return is_known && row.seed.digest != deployed_seed(state, row.stack, key.name) ? "outdated"
