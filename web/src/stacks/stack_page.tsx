@@ -58,6 +58,10 @@ export function StackPage({ name }: { name: string }) {
     setOutcome(result)
     refresh()
   }
+  const onChanged = () => {
+    setOutcome(undefined)
+    refresh()
+  }
   const select = (next: typeof action) => {
     setOutcome(undefined)
     setAction(next)
@@ -76,7 +80,7 @@ export function StackPage({ name }: { name: string }) {
         <a key={path} href={linkTo("stacks", name, path)} aria-current={path === tab ? "page" : undefined}>{title}</a>)}
     </nav>
     {!stack && <Empty error={error} />}
-    {stack && tab === "" && <Overview stack={stack} onChanged={refresh} />}
+    {stack && tab === "" && <Overview stack={stack} onChanged={onChanged} />}
     {tab === "logs" && <StackLogs key={service} stack={name} services={stack?.services ?? []} service={service} />}
     {stack && tab === "resources" && <StackUsage stack={name} />}
     {stack && tab === "history" && <><History stack={name} /><Updates stack={stack} /></>}

@@ -22,7 +22,7 @@ export function choiceFields(choices: Choices): Record<string, string[]> {
 export function VolumeChoices({ id, choices, onInput }: { id: string, choices: Choices, onInput: (choices: Choices) => void }) {
   return <fieldset class="volume-choices">
     <legend>Volume choices</legend>
-    <p class="hint">Enter volume names, separated by spaces. They apply to one request only.</p>
+    <p class="hint">Enter volume names, separated by spaces. They are not stored with the stack.</p>
     {FIELDS.map(({ field, flag, hint }) => <div class="field" key={field}>
       <label for={`${id}-${field}`}>{flag}</label>
       <input id={`${id}-${field}`} value={choices[field] ?? ""} spellcheck={false} autocomplete="off" aria-describedby={`${id}-${field}-hint`}

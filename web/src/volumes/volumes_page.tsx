@@ -33,7 +33,7 @@ function Phase({ volume: { phase, job } }: { volume: Volume }) {
 }
 
 function usersText(volume: Volume): string {
-  return volume.used_by.join(", ") || (volume.in_use ? "a container" : "unused")
+  return volume.used_by.join(", ") || (volume.in_use ? "a container" : "nothing")
 }
 
 function Buttons({ volume, onSelect }: { volume: Volume, onSelect: (action: Action) => void }) {
@@ -67,7 +67,7 @@ export function VolumesPage() {
   return <>
     <header class="bar">
       <h1>Volumes</h1>
-      <Search label="Search by name, stack or location" value={search} onInput={setSearch} />
+      <Search label="Search by name or location" value={search} onInput={setSearch} />
     </header>
     <OutcomeNotice outcome={outcome} />
     <Warnings warnings={data?.warnings} />

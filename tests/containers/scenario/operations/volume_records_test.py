@@ -91,6 +91,7 @@ def test_every_kind_is_listed_and_is_removed_only_after_its_stack(cluster):
 def test_the_web_ui_stops_starts_adopts_removes_and_moves(cluster):
     host = cluster.first.host
     deploy(cluster, "ui", "data:/data")
+    host.docker("volume", "create", "--label", "com.docker.compose.project=other", "ui_extra")
     host.docker("run", "--rm", "--network=none", "-v", "ui_extra:/data", IMAGE, "sh", "-c", "echo foreign >/data/mark")
     subprocess.run([NODE_JS, "test/volume_pages.mjs", cluster.first.url], cwd=ROOT / "web", check=True)
     assert inside(cluster, "ui", "cat /data/mark") == ["foreign"]
@@ -128,7 +129,7 @@ def test_a_restore_finds_the_volumes_and_stops_a_stack_whose_volume_is_gone(clus
     printed = cli(cluster, *restore, "--yes")
     assert "stack lost is restored but stopped" in printed
     assert "`clouduler stack start lost --new-volume lost_data`" in printed
-    assert {one["name"]: one["stopped"] for one in node.get("/v1/stacks")["stacks"]} == {"idle": True, "kept": False, "lost": True}
+    assert [node.get(f"/v1/stacks/{name}")["stopped"] for name in ("idle", "kept", "lost")] == [True, False, True]
     assert inside(cluster, "kept", "cat /data/mark") == ["kept"]
     assert volumes(cluster, "lost")["lost_data"]["phase"] == "missing"
     assert "new:" not in cli(cluster, *restore, "--yes")
