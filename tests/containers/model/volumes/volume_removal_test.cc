@@ -63,7 +63,7 @@ TEST_F(VolumeRemovalTest, AStoppedServiceAndOneWithoutReplicasStillUseTheirVolum
   const VolumeKey cache{volume_at(world.state().volumes, "shop.db.1:/cache"), "a"};
   for (const std::uint32_t replicas : {1U, 0U}) {
     spec.services["db"].replicas = replicas;
-    world.deploy("shop", spec);
+    EXPECT_NE(deploy("shop", spec), Verdict::invalid);
     EXPECT_THAT(obstacle(data), HasSubstr("is used by shop.db;"));
     EXPECT_THAT(obstacle(cache), HasSubstr("is used by shop.db.1;"));
     EXPECT_THAT(obstacle(data, Removal::forget), HasSubstr("is used by"));

@@ -137,6 +137,8 @@ TEST_F(VolumeRowsModuleTest, AForeignContainerKeepsAVolumeUnmarked) {
   const VolumeKey key = add_volume("shop_data", 2, kData);
   ports::ContainerConfig foreign;
   foreign.name = "backup";
+  foreign.image = "good";
+  host(2).machine().images.insert("good");
   foreign.mounts.push_back({.kind = ports::ContainerConfig::Mount::Kind::volume,
                             .source = "shop_data",
                             .target = "/data"});
