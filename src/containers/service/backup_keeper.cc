@@ -81,6 +81,7 @@ Task<Result<std::string>> BackupKeeper::save(StatePtr view) {
     CO_TRY(inputs,
            co_await inline_inputs(stack.first, *inputs, options_.read_upload, ports_.secrets));
   }
+  seal_seed_digests(backup.volumes, ports_.secrets);
   const bool is_next = head && head->cluster == backup.stamp.cluster;
   ports::NewGitCommit commit{.parent = newest ? std::move(newest->id) : "",
                              .files = files_of(backup),

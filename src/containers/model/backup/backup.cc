@@ -63,7 +63,9 @@ Backup backup_of(const State& state) {
   }
   for (const auto& [name, row] : state.stacks) {
     if (row.cause.kind == DeployCause::Kind::run) continue;
-    backup.stacks[name] = {.source = row.source, .inputs = row.inputs, .state = {row.is_stopped, row.stopped, row.follows_sources}};
+    backup.stacks[name] = {.source = row.source,
+                           .inputs = row.inputs,
+                           .state = {row.is_stopped, row.stopped, row.follows_sources}};
   }
   add_networks_to_backup(state, backup);
   backup.volumes = saved_volumes(state.volumes);
@@ -77,6 +79,7 @@ core::Result<Backup> open_backup(Backup backup, const SecretBox& secrets) {
   for (auto& [name, stack] : backup.stacks) {
     if (stack.inputs) TRY_VOID(open_inputs(secrets, name, *stack.inputs));
   }
+  open_seed_digests(backup.volumes, secrets);
   return backup;
 }
 

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "base/core/encoding/base64.h"
 #include "base/core/json/json_reader.h"
 #include "containers/model/backup/json_fields.h"
 #include "containers/model/backup/layout.h"
@@ -25,6 +26,11 @@ constexpr std::array kSavedKinds{VolumeKind::named, VolumeKind::anonymous, Volum
 bool is_saved(const VolumeRow& row) {
   if (row.phase == VolumePhase::expected) return row.is_inferred;
   return row.phase != VolumePhase::retiring && row.phase != VolumePhase::deleting;
+}
+
+/// No stack has the empty name, so this is no file's place.
+std::string place_of_seed(const VolumeKey& key) {
+  return place_of_file("", key.name);
 }
 
 bool is_saved_name(const std::string& name) {
@@ -146,10 +152,26 @@ VolumeTable saved_volumes(const VolumeTable& table) {
                        .target = row.target,
                        .image = row.image,
                        .is_inferred = row.is_inferred,
-                       .seed = row.seed};
+                       .seed = {row.seed.source, row.seed.digest}};
   }
   copy_aliases(table, saved);
   return saved;
+}
+
+void seal_seed_digests(VolumeTable& saved, const SecretBox& secrets) {
+  for (auto& [key, row] : saved.rows) {
+    if (row.seed.digest.empty()) continue;
+    const std::string digest = std::exchange(row.seed.digest, "");
+    core::append_base64(secrets.seal(place_of_seed(key), digest), row.seed.digest);
+  }
+}
+
+void open_seed_digests(VolumeTable& saved, const SecretBox& secrets) {
+  for (auto& [key, row] : saved.rows) {
+    if (row.seed.digest.empty()) continue;
+    const std::string sealed = core::decode_base64(row.seed.digest).value_or("");
+    row.seed.digest = secrets.open(place_of_seed(key), sealed).value_or("");
+  }
 }
 
 BackupJson volumes_object(const VolumeTable& saved) {

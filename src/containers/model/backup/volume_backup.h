@@ -17,6 +17,13 @@ inline constexpr std::size_t kMaxRestoredVolumes = 10'000;
 /// The rows that have or had data, without the fields that change when containers restart.
 VolumeTable saved_volumes(const VolumeTable& table);
 
+/// Encrypts the digests of seeds, which would let a reader of the repository test guesses of an
+/// encrypted file's content.
+void seal_seed_digests(VolumeTable& saved, const SecretBox& secrets);
+
+/// The reverse. A digest that cannot be decrypted becomes unknown, which loses no data.
+void open_seed_digests(VolumeTable& saved, const SecretBox& secrets);
+
 /// The content of volumes.json. `POST /v1/volumes` accepts the same object.
 nlohmann::ordered_json volumes_object(const VolumeTable& saved);
 
