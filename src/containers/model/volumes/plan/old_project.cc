@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/reconcile/instance_volumes.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -38,11 +39,16 @@ void check_uploaded_data(PlanDraft& draft, const std::string& node, const Projec
                          const WantedVolume& volume) {
   if (volume.kind != VolumeKind::bind || !volume.writers.contains(old.service)) return;
   if (draft.is_chosen(draft.request.choices.foreign_writers, volume)) return;
+  std::string source;
+  for (const std::string& sent : draft.request.sent_sources) {
+    if (is_bind_source(sent, volume.name)) source = sent;
+  }
   refuse_once(draft, volume.name,
-              fmt::format("is a copy of a relative bind of service {}, and container {} on node {} "
-                          "may still write to the original. Stop that container, or pass "
-                          "--allow-foreign-writers {} if the copy may be incomplete",
-                          old.service, old.name, node, volume.name));
+              fmt::format("is a copy of {}, and container {} on node {} may still write to the "
+                          "original. Stop that container, or pass --allow-foreign-writers {} to "
+                          "accept an incomplete copy",
+                          source.empty() ? "a relative bind" : source, old.name, node,
+                          source.empty() ? volume.name : source));
 }
 
 }  // namespace

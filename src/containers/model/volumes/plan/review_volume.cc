@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -37,6 +38,11 @@ class VolumeReviewer {
 
   void add(VolumeAction action, std::string location, std::string text) {
     draft_.plan.outcomes.push_back({volume_.name, action, std::move(location), std::move(text)});
+  }
+
+  /// For a flag in a message.
+  const std::string& short_name() const {
+    return is_anonymous_volume(volume_.name) && !volume_.key.empty() ? volume_.key : volume_.name;
   }
 
   void refuse(const std::string& text) { draft_.refusals.emplace(volume_.name, text); }
@@ -102,13 +108,13 @@ class VolumeReviewer {
       add(VolumeAction::adopted, location, "adopted on " + location);
     } else if (const auto from = draft_.origins.find(volume_.name); from != draft_.origins.end()) {
       add(VolumeAction::kept, location,
-          fmt::format("kept on {}; service {} takes it over from {}", location,
-                      *volume_.services.begin(), from->second));
+          fmt::format("kept on {}; service {} takes over {} from service {}", location,
+                      *volume_.services.begin(), row.target, from->second));
     } else if (std::ranges::count(volume_.declared, row.storage) == 0) {
       const Storage& declared = volume_.declared.front();
       add(VolumeAction::kept, location,
-          fmt::format("kept on {}, not {}; `clouduler volume move` relocates it", location,
-                      declared.drive.empty() ? "in a new Docker volume" : address_of(declared)));
+          fmt::format("kept on {} instead of {}; `clouduler volume move` moves the data", location,
+                      declared.drive.empty() ? "a new Docker volume" : address_of(declared)));
     } else {
       add(VolumeAction::kept, location, "kept on " + location);
     }
@@ -136,7 +142,7 @@ class VolumeReviewer {
             fmt::format("on {} is written by container {}, which this cluster does not manage. "
                         "Stop that container, or pass --allow-foreign-writers {} if both may "
                         "write",
-                        location, user.name, volume_.name));
+                        location, user.name, short_name()));
       }
     }
   }

@@ -137,7 +137,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
     lines.push_back(fmt::format("volume {} {}", name, text));
   }
   if (!lines.empty() && !request.choices.stops_if_missing) {
-    plan.refusal = fmt::format("{}", fmt::join(lines, "\n"));
+    plan.refusal = fmt::format("{}", fmt::join(lines, ".\n"));
     if (!request.is_preview) return core::fail(core::Errc::conflict, plan.refusal);
     lines.clear();
   }

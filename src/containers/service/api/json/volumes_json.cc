@@ -42,7 +42,12 @@ std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::S
     }
   }
   for (const auto& [key, row] : state.volumes.rows) {
-    if (row.target.empty() || !row.storage.drive.empty() || row.is_retired()) continue;
+    if (!row.storage.drive.empty() || row.is_retired()) continue;
+    if (row.target.empty()) {
+      // Nodes also report an anonymous volume that a compose file mounts by its name.
+      uses.erase({key.node, row.storage.path});
+      continue;
+    }
     const std::vector<container::InstanceKey> users = current_users(state, key);
     const auto reported = uses.find({key.node, key.name});
     if (reported != uses.end()) reported->second.is_in_use = !users.empty();
