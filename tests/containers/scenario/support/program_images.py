@@ -13,7 +13,7 @@ POSTGRES_IMAGE = "test/postgres"
 POSTGRES_ENTRYPOINT = """\
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
   initdb --username=postgres --auth=scram-sha-256 --pwfile="$POSTGRES_PASSWORD_FILE" --no-locale
-  echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+  echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
 fi
 exec postgres -c 'listen_addresses=*' -c unix_socket_directories=
 """
@@ -41,8 +41,8 @@ def image(hosts, folder, name, *changes):
     (folder / "image.tar").unlink()
 
 
-def import_postgres(hosts, folder):
-    with image(hosts, folder, POSTGRES_IMAGE, "USER 999:999", f"ENV PATH={PROGRAMS}:/bin", 'CMD ["sh", "-e", "/start"]') as root:
+def import_postgres(hosts, folder, *changes):
+    with image(hosts, folder, POSTGRES_IMAGE, "USER 999:999", f"ENV PATH={PROGRAMS}:/bin", 'CMD ["sh", "-e", "/start"]', *changes) as root:
         for file in ("initdb", "postgres", "pg_isready", "../lib/plpgsql.so", "../lib/dict_snowball.so"):
             copy_with_libraries((PROGRAMS / file).resolve(), root)
         for path in (f"usr/share/postgresql/{PROGRAMS.parent.name}", "usr/share/zoneinfo"):
