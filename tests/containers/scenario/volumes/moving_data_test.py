@@ -264,7 +264,8 @@ def test_an_export_stops_the_writer_and_a_foreign_writer_is_refused(lab):
     archive, messages = lab.cli("volume", "export", "blog_data", "--live")
     assert "stopping" not in messages
     assert lab.cluster.first.instance("blog.db.1")["container"] == container
-    assert "./marks" in tarfile.open(fileobj=io.BytesIO(archive)).getnames()
+    with tarfile.open(fileobj=io.BytesIO(archive)) as files:
+        assert "./marks" in files.getnames()
 
     with subprocess.Popen(lab.command("volume", "export", "blog_data"), stdout=subprocess.PIPE, stderr=subprocess.PIPE) as export:
         export.stdout.read(1)
@@ -284,8 +285,10 @@ def test_an_export_stops_the_writer_and_a_foreign_writer_is_refused(lab):
     lab.cluster.remove("blog")
 
 
-def test_a_full_disk_fails_the_move_and_the_writer_restarts(lab):
+def test_a_deploy_uses_an_imported_volume_and_a_full_disk_fails_its_move(lab):
+    lab.cli("volume", "import", "full_data", "--node", "b", stdin=tar_of(("imported", {})))
     home, away = lab.deploy("full", ["data:/data"])
+    assert (home.name, lab.inside("full", "cat /data/imported")) == ("b", "imported")
     lab.inside("full", "head -c 3000000 /dev/urandom >/data/bulk")
     small = lab.cluster.shared / "small"
     small.mkdir()

@@ -136,7 +136,10 @@ Task<Result<void>> ArchiveSources::await_delivery(TransferId id, JobProgress& pr
     };
     const bool is_in_time =
         co_await context_.wait(session->changed, has_advanced, kJobStallTimeout);
-    if (!is_in_time) co_return core::fail(Errc::conflict, "the client has read nothing for 1m");
+    if (is_in_time) continue;
+    const bool is_waiting = session->produced <= session->wanted && !session->is_packed;
+    co_return core::fail(Errc::conflict, is_waiting ? "the storage has not responded for 1m"
+                                                    : "the client has read nothing for 1m");
   }
   if (!session->error.empty()) co_return core::fail(Errc::conflict, session->error);
   co_return Result<void>();
