@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "containers/model/backup/volume_backup.h"
 
 namespace drivers {
 

@@ -111,6 +111,22 @@ TEST(VolumeBackupTest, AMalformedRowIsRefusedWithItsPlace) {
   EXPECT_THAT(error("[7]"), HasSubstr("must be a JSON object"));
 }
 
+TEST(VolumeBackupTest, TheDigestOfASeedIsEncryptedAndAlwaysToTheSameBytes) {
+  const SecretBox secrets("key of the cluster");
+  const auto sealed_files = [&secrets] {
+    Backup backup = backup_with_volumes();
+    seal_seed_digests(backup.volumes, secrets);
+    return files_of(backup);
+  };
+  const std::string text = sealed_files().at("volumes.json").content;
+  EXPECT_THAT(text, testing::Not(HasSubstr("\"00ff\"")));
+  EXPECT_EQ(sealed_files().at("volumes.json").content, text);
+  const Backup read = read_backup(sealed_files()).value();
+  EXPECT_EQ(open_backup(read, secrets).value().volumes, saved_table());
+  const VolumeTable other = open_backup(read, SecretBox("other")).value().volumes;
+  EXPECT_EQ(other.rows.at({"shop_db", ""}).seed.digest, "");
+}
+
 TEST(VolumeBackupTest, AStackBringsTheVolumesThatItCreatedOrUses) {
   const VolumeTable selected = volumes_of_stacks(saved_table(), {"blog"});
   EXPECT_THAT(selected.rows, ElementsAre(Key(VolumeKey{"shop_db", ""})));
