@@ -73,13 +73,10 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
   Task<Result<std::string>> read() override {
     // After the end, Asio would wait for another event of the socket, and none follows.
     if (has_ended_) co_return std::string();
-    // Asio would wait forever in a second read at the end of the stream.
-    if (has_ended_) co_return std::string();
     std::string chunk(ports::kArchiveChunkBytes, '\0');
     const auto [error, count] =
         co_await ports::asio::async_read(socket_, ports::asio::buffer(chunk), &whole_chunk, kAwait);
     if (error) CO_TRY_VOID(co_await result());
-    has_ended_ = error.failed();
     has_ended_ = error.failed();
     chunk.resize(count);
     co_return chunk;
