@@ -81,8 +81,9 @@ core::Result<void> check_instance_volumes(const State& state, const StackSpec& s
         if (row.target.empty() || row.storage.drive.empty()) continue;
         return refuse_stack(
             "service {0} cannot have several instances, because each needs its own volume at {1} "
-            "and the first one's is on {2}; run `clouduler volume move {3} --to NODE` first",
-            name, row.target, address_of(row.storage), key.name);
+            "and the first one's is on {2}; run `clouduler volume move {3} --to {4}` first",
+            name, row.target, address_of(row.storage), key.name,
+            key.node.empty() ? "NODE" : key.node);
       }
     }
   }

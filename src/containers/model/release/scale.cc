@@ -10,6 +10,7 @@
 #include "containers/model/compose/keys/no_effect.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_groups.h"
 
 namespace container {
 namespace {
@@ -124,6 +125,13 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
   if (obstacle.empty()) {
     const auto allowed = check(state, stack, command.spec);
     if (!allowed) obstacle = allowed.error().context;
+  }
+  if (obstacle.empty() && current->replicas == 0 && !state.volumes.rows.empty()) {
+    State after = state;
+    after.stacks.at(stack).spec = command.spec;
+    for (const auto& [name, text] : find_separated_volumes(state, after, stack)) {
+      obstacle += fmt::format("{}volume {} {}", obstacle.empty() ? "" : ".\n", name, text);
+    }
   }
   if (!obstacle.empty()) {
     return core::fail(core::Errc::invalid, fmt::format("cannot scale {}.{} to {}: {}", stack,

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <array>
+#include <sstream>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
@@ -13,6 +15,19 @@ namespace {
 
 constexpr core::Time kSettleTimeout = std::chrono::seconds(120);
 constexpr core::Time kSettlePause = std::chrono::milliseconds(500);
+
+/// The three words after each occurrence of `phrase`.
+std::vector<std::array<std::string, 3>> find_advice(const core::Error& refusal,
+                                                    std::string_view phrase) {
+  std::vector<std::array<std::string, 3>> found;
+  const std::string& text = refusal.context;
+  for (std::size_t at = text.find(phrase); at != std::string::npos; at = text.find(phrase, at)) {
+    at += phrase.size();
+    std::istringstream rest(text.substr(at));
+    for (std::string& word : found.emplace_back()) rest >> word;
+  }
+  return found;
+}
 
 }  // namespace
 
@@ -45,17 +60,31 @@ ApiCluster::Json marking_project(ApiCluster::Json services) {
   return project;
 }
 
+ApiCluster::Response StackOperator::move_and_wait(Json request) {
+  request["kind"] = "move";
+  Response job = cluster.post("/v1/volume-jobs", std::move(request));
+  for (int polls = 0; job && job->at("state") != "done"; ++polls) {
+    if (polls == 20) return core::fail(core::Errc::unknown, "the move is not done");
+    cluster.world().run_for(kSettlePause);
+    job = cluster.get("/v1/volume-jobs/" + job->at("id").dump());
+  }
+  return job;
+}
+
 ApiCluster::Response StackOperator::change_with_advice(core::HttpMethod method,
                                                        const std::string& target, Json body) {
-  constexpr std::string_view kAdvice = "may be its successor. Pass --adopt-volume ";
   Response response = cluster.change(method, target, body);
-  const std::string refusal = response ? "" : response.error().context;
-  for (std::size_t at = refusal.find(kAdvice); at != std::string::npos;
-       at = refusal.find(kAdvice, at)) {
-    at += kAdvice.size();
-    body["adopt_volumes"].push_back(refusal.substr(at, refusal.find(' ', at) - at));
+  for (int tries = 0; !response && tries < 3; ++tries) {
+    const auto successors = find_advice(response.error(), "its successor. Pass --adopt-volume ");
+    const auto moves = find_advice(response.error(), "has data. Run `clouduler volume move ");
+    if (successors.empty() && moves.empty()) break;
+    for (const auto& words : successors) body["adopt_volumes"].push_back(words[0]);
+    for (const auto& words : moves) {
+      (void)move_and_wait({{"volume", words[0]}, {"to", words[2].substr(0, words[2].find('`'))}});
+    }
+    response = cluster.change(method, target, body);
   }
-  return body.contains("adopt_volumes") ? cluster.change(method, target, body) : response;
+  return response;
 }
 
 ApiCluster::Response StackOperator::deploy(const std::string& stack, const Json& project,

@@ -26,8 +26,11 @@ class StackOperator {
 
   explicit StackOperator(std::uint64_t seed) : cluster(seed), checker(cluster) {}
 
-  /// Repeats a refused request once with the successors of services that the refusal proposes.
+  /// Repeats a refused request with the successors, and after the moves, that the refusal proposes.
   Response change_with_advice(core::HttpMethod method, const std::string& target, Json body);
+
+  /// Begins a move, and waits up to 10 seconds for it. Fails unless it is done by then.
+  Response move_and_wait(Json request);
 
   /// As the command line does. `content` is that of the file in the source of each relative bind.
   Response deploy(const std::string& stack, const Json& project, const std::string& content = "a");

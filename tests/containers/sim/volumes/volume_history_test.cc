@@ -107,12 +107,13 @@ class History {
   std::string run_all_services(int replicas) {
     for (auto& [stack, project] : projects_) {
       auto done = operator_.deploy(stack, project);
+      cluster_.world().run_for(milliseconds(500));  // Another node may get the next request.
       if (done) done = post("/v1/stacks/" + stack + "/start");
       if (!done) return "stack " + stack + " is refused: " + done.error().context;
       for (const auto& service : project["services"].items()) {
         // A service that writes to a replicated drive keeps its one replica.
-        (void)cluster_.post(fmt::format("/v1/services/{}.{}/scale", stack, service.key()),
-                            {{"replicas", replicas}});
+        (void)post(fmt::format("/v1/services/{}.{}/scale", stack, service.key()),
+                   {{"replicas", replicas}});
       }
     }
     return operator_.settle();
@@ -177,14 +178,9 @@ class History {
     for (const Json& volume : drivers::json_field::list(held, "volumes")) {
       const auto user = volume.at("instances").at(0).get<std::string>();
       if (!has_all_services(user.substr(0, user.find('.')))) continue;
-      auto job = cluster_.post("/v1/volume-jobs",
-                               {{"kind", "move"}, {"volume", volume.at("name")}, {"node", name}});
+      const auto job = operator_.move_and_wait({{"volume", volume.at("name")}, {"node", name}});
       if (!job && job.error().code == core::Errc::not_found) continue;  // It moved with another.
-      for (int polls = 0; job && job->at("state") != "done" && polls < 50; ++polls) {
-        cluster_.world().run_for(milliseconds(200));
-        job = cluster_.get("/v1/volume-jobs/" + job->at("id").dump());
-      }
-      count("move for a drain", job && job->at("state") == "done", has_fault);
+      count("move for a drain", job.has_value(), has_fault);
     }
   }
 

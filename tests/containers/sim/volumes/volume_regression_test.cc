@@ -97,9 +97,13 @@ TEST_F(VolumeScriptTest, ARestoreUndoesARenameWithoutStoppingTheStack) {
 TEST_F(VolumeScriptTest, ReplicasNeverShareAnInstanceVolumeThatIsOrWasOnADrive) {
   deploy_up(project_with({"db"}));
   for (const char* target : {"/db/anonymous", "/db/image"}) {
+    move(target, "n2");
     move(target, "drive:ssd");
-    EXPECT_THAT(post("/v1/services/shop.db/scale", {{"replicas", 2}}),
-                HasSubstr("each needs its own volume"));
+    Json scaled = project_with({"db"});
+    scaled["services"]["db"]["deploy"]["replicas"] = 2;
+    const Response refused = deploy("shop", scaled);
+    ASSERT_FALSE(refused);
+    EXPECT_THAT(refused.error().context, HasSubstr(volume_at(target) + " --to n2` first"));
     move(target, "n2");
   }
   EXPECT_EQ(post("/v1/services/shop.db/scale", {{"replicas", 2}}), "");
@@ -114,6 +118,36 @@ TEST_F(VolumeScriptTest, ARollbackToAnEarlierNameTakesOverAnInstanceVolumeOnADri
   deploy_up(project_with({"api-a"}));
   EXPECT_EQ(post("/v1/stacks/shop/rollback", {{"version", version}}), "");
   deploy_up(project_with({"api"}));
+}
+
+// Seed 8.
+TEST_F(VolumeScriptTest, ARenamedServiceFindsTheVolumesOfARemovedStackAfterARestore) {
+  deploy_up(project_with({"db"}));
+  ASSERT_TRUE(cluster.change(core::HttpMethod::remove, "/v1/stacks/shop"));
+  ASSERT_EQ(settle(), "");
+  ASSERT_EQ(rebuild(), "");
+  deploy_up(project_with({"db-a"}));
+}
+
+// Seeds 15, 42 and 50.
+TEST_F(VolumeScriptTest, AServiceThatJoinsAGroupDoesNotPullAnotherAwayFromItsImageVolume) {
+  Json project = project_with({"api"});
+  project["services"]["cache"] = marking_service("shop", "cache", {});
+  deploy_up(project);
+  move("/api/anonymous", "n1");
+  move("/cache/image", "n2");
+  for (Json& service : project["services"]) service.erase("network_mode");
+  const std::string advice = "volume move " + volume_at("/cache/image") + " --to n1";
+  const Response joined = cluster.change(core::HttpMethod::put, "/v1/stacks/shop",
+                                         {{"compose", project.dump()}, {"cluster_network", false}});
+  ASSERT_FALSE(joined);
+  EXPECT_THAT(joined.error().context, HasSubstr(advice));
+
+  project["services"]["api"]["deploy"]["replicas"] = 0;
+  deploy_up(project);
+  const Json one{{"replicas", 1}};
+  EXPECT_THAT(post("/v1/services/shop.api/scale", one), HasSubstr(advice));
+  EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/services/shop.api/scale", one));
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ class VolumeLocator {
       const auto found = draft_.reported(key, row.storage);
       const bool is_back = row.phase == VolumePhase::missing && found && found->exists &&
                            (!found->is_empty || is_ours({key, row.storage, *found}));
-      if (is_back) (changes_.put[key] = row).phase = VolumePhase::present;
+      if (is_back) changes_.put.try_emplace(key, row).first->second.phase = VolumePhase::present;
       has_data = has_data || is_back || may_have_data(key, row);
     }
     if (has_data && adoption_ && !adoption_->empty()) choose_rows();

@@ -11,6 +11,7 @@
 #include "containers/model/volumes/plan/renamed_services.h"
 #include "containers/model/volumes/plan/review_binds.h"
 #include "containers/model/volumes/plan/review_volume.h"
+#include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -100,6 +101,11 @@ std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& re
       storages.insert(row.storage);
     }
   }
+  // A renamed service may take over a volume that no node has confirmed since a restore.
+  for (const auto& [key, row] : state.volumes.rows) {
+    const bool is_of_instance = row.stack == request.stack && !row.target.empty();
+    if (is_of_instance && row.phase == VolumePhase::missing) storages.insert(row.storage);
+  }
   return storages;
 }
 
@@ -123,9 +129,16 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   after.volumes = state.volumes;
   edit_volumes(after.volumes, plan.changes, next(state.applied));
   resolve_volumes(after.volumes, request.stack, plan.spec);
-  after.stacks[request.stack].spec = plan.spec;
+  StackRow& planned = after.stacks[request.stack];
+  planned.spec = plan.spec;
+  planned.is_stopped = false;
+  planned.stopped.assign(request.stopped.begin(), request.stopped.end());
   for (const WantedVolume& volume : wanted) {
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
+  }
+  for (const auto& [name, text] : find_separated_volumes(state, after, request.stack)) {
+    draft.refusals.emplace(name,
+                           fmt::format("{}, or pass --new-volume {} to start empty", text, name));
   }
   check_old_project(draft, wanted);
   add_new_anonymous(draft, after);
