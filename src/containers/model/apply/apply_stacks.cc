@@ -178,6 +178,23 @@ void carry_operator_state(const StackRow& before, StackRow& after) {
   }
 }
 
+/// Whether a service that the deploy may be renaming has got a volume that its plan did not see.
+bool has_unplanned_volume(const State& state, const DeployStack& command) {
+  const auto is_added = [&](const auto& service) {
+    return find_spec(state, {command.name, service.first, 1}) == nullptr;
+  };
+  const core::Index seen = command.volumes.seen;
+  if (seen == core::Index{} || std::ranges::none_of(command.spec.services, is_added)) return false;
+  for (const InstanceKey& instance : instances_with_volumes(state.volumes, command.name)) {
+    if (command.spec.services.contains(instance.service)) continue;
+    for (const auto& [target, name] : instance_volumes_of(state.volumes, instance)) {
+      const VolumeRow& row = copies_of(state.volumes, name).front().second;
+      if (row.phase != VolumePhase::expected && row.changed > seen) return true;
+    }
+  }
+  return false;
+}
+
 /// Requires that the command's mounts are resolved.
 Outcome deploy_resolved(State& state, const DeployStack& command) {
   const auto found = state.stacks.find(command.name);
@@ -227,7 +244,9 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
 
 Outcome apply_one(State& state, const DeployStack& command) {
   if (!state.cluster.supports(feature::kVolumeRows)) return deploy_resolved(state, command);
-  if (!is_current(state.volumes, command.volumes)) return {.verdict = Verdict::changed_since};
+  if (!is_current(state.volumes, command.volumes) || has_unplanned_volume(state, command)) {
+    return {.verdict = Verdict::changed_since};
+  }
   // The proposer may have taken the spec from the history, or from a view before a volume moved.
   VolumeTable volumes = state.volumes;
   edit_volumes(volumes, command.volumes, next(state.applied));

@@ -90,6 +90,29 @@ core::Result<void> check_instance_volumes(const State& state, const StackSpec& s
   return {};
 }
 
+/// A move to a drive was accepted for the replicas that its users had at the time.
+core::Result<void> check_moving_volumes(const State& state, const std::string& stack,
+                                        const StackSpec& spec) {
+  if (state.volume_jobs.empty()) return {};
+  for (const auto& [name, service] : spec.services) {
+    if ((!service.is_global && service.replicas <= 1) || service.may_share_writers) continue;
+    for (const VolumeUse& use : volumes_of(state.volumes, spec, {stack, name, 1})) {
+      for (const auto& [key, row] : copies_of(state.volumes, use.name)) {
+        if (row.job == core::Index{} || !use.is_written) continue;
+        for (const VolumeTransfer& one : state.volume_jobs.at(row.job).transfers) {
+          const bool has_one_writer = one.to_node.empty() || !row.target.empty();
+          if (one.volume != key || one.to.drive.empty() || !has_one_writer) continue;
+          return refuse_stack(
+              "service {} cannot have several instances, because its volume {} is being copied to "
+              "{}; to prevent that, run `clouduler volume cancel {}`",
+              name, key.name, address_of(one.to), core::raw(row.job));
+        }
+      }
+    }
+  }
+  return {};
+}
+
 /// All drives that some node says are replicated.
 std::map<std::string, Drive> replicated_drives(const State& state) {
   std::map<std::string, Drive> drives;
@@ -172,6 +195,7 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
   }
   TRY_VOID(check_no_deleted_mounts(state, stack, spec));
   TRY_VOID(check_instance_volumes(state, spec));
+  TRY_VOID(check_moving_volumes(state, stack, spec));
   return check_writers(state, stack, spec);
 }
 

@@ -173,9 +173,14 @@ class Scheduler {
       }
     };
     look_at(&InstanceRow::wanted);
-    for (const Member& member : unit.waiting) {
-      for (const DataPin& pin : data_pins(state_, *board_.slots()[member.slot].key)) {
-        if (board_.seat_of(pin.node) != kNowhere) seats.push_back(board_.seat_of(pin.node));
+    // A stopped service has missed the others' failover, so its data may be on another node.
+    for (const bool stopped : {false, true}) {
+      for (const Member& member : unit.waiting) {
+        const InstanceKey& key = *board_.slots()[member.slot].key;
+        if (is_stopped(state_.stacks.at(key.stack), key.service) != stopped) continue;
+        for (const DataPin& pin : data_pins(state_, key)) {
+          if (board_.seat_of(pin.node) != kNowhere) seats.push_back(board_.seat_of(pin.node));
+        }
       }
     }
     look_at(&InstanceRow::last);

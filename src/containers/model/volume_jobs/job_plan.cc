@@ -171,7 +171,10 @@ core::Result<void> check_users_restart(const State& state, const VolumeJob& job)
     for (const InstanceKey& user : instances_using(state, one.volume)) {
       const bool is_pinned = job.kind == JobKind::move && !one.to_node.empty();
       const bool is_placed = state.instances.at(user).node != core::NodeId{};
-      if ((!is_pinned && !is_placed) || find_spec(state, user)->runs_once) continue;
+      const bool starts_later =
+          job.kind == JobKind::move && is_stopped(state.stacks.at(user.stack), user.service);
+      if ((!is_pinned && !is_placed && !starts_later) || find_spec(state, user)->runs_once)
+        continue;
       nodes[user] = one.to_node;
       before.stacks.at(user.stack).is_stopped = false;
       std::erase(before.stacks.at(user.stack).stopped, user.service);

@@ -18,13 +18,12 @@ struct MemberPin {
 
 /// The pins of the instance and of those beside it, strongest first. It omits the pins that a
 /// failover, a drain or a constraint overrules in any case, and those without data.
-std::vector<MemberPin> pins_of_group(const State& state, const InstanceKey& instance,
-                                     bool includes_stopped) {
+std::vector<MemberPin> pins_of_group(const State& state, const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
   std::vector<MemberPin> pins;
   for (const InstanceKey& member : beside(stack.spec, instance)) {
-    if (!includes_stopped && is_stopped(stack, member.service)) continue;
     for (const DataPin& pin : data_pins(state, member)) {
+      if (pin.may_fail_over && is_stopped(stack, member.service)) continue;
       const auto node = state.nodes.find(pin.node);
       if (node == state.nodes.end()) continue;
       const bool is_usable = node->second.is_reachable &&
@@ -42,13 +41,12 @@ std::vector<MemberPin> pins_of_group(const State& state, const InstanceKey& inst
   return pins;
 }
 
-Texts separated_volumes(const State& state, const std::string& stack, bool includes_stopped) {
+Texts separated_volumes(const State& state, const std::string& stack) {
   Texts texts;
   for (const InstanceKey& instance : instances_with_volumes(state.volumes, stack)) {
     const ServiceSpec* service = find_spec(state, instance);
     if (service == nullptr || service->replicas == 0) continue;
-    if (is_stopped(state.stacks.at(stack), instance.service)) continue;
-    const std::vector<MemberPin> pins = pins_of_group(state, instance, includes_stopped);
+    const std::vector<MemberPin> pins = pins_of_group(state, instance);
     for (const auto& [member, pin] : pins) {
       const MemberPin& anchor = pins.front();
       if (member != instance || !pin.may_fail_over || pin.node == anchor.pin.node) continue;
@@ -66,9 +64,9 @@ Texts separated_volumes(const State& state, const std::string& stack, bool inclu
 }  // namespace
 
 Texts find_separated_volumes(const State& before, const State& after, const std::string& stack) {
-  Texts texts = separated_volumes(after, stack, true);
+  Texts texts = separated_volumes(after, stack);
   if (texts.empty()) return texts;
-  for (const auto& [name, text] : separated_volumes(before, stack, false)) texts.erase(name);
+  for (const auto& [name, text] : separated_volumes(before, stack)) texts.erase(name);
   return texts;
 }
 

@@ -314,6 +314,21 @@ TEST_F(VolumePlanTest, ARenamedServiceWaitsForTheOldWriterAndKeepsItsAnonymousVo
   EXPECT_EQ(find_volume_obstacle(state(), run), "");
 }
 
+// Seed 204 of the volume histories.
+TEST_F(VolumePlanTest, ARenameFailsIfTheOldServiceHasGotAVolumeSinceThePlan) {
+  deploy(with_volume({}));
+  const auto planned = plan(with_volume({}, "database"));
+  ASSERT_TRUE(planned);
+  start("shop.db.1", 3);
+  const DeployStack late{.name = "shop",
+                         .spec = planned->spec,
+                         .source = "",
+                         .variables = {},
+                         .volumes = planned->changes};
+  EXPECT_EQ(world_.run(late).verdict, cmdlog::Verdict::changed_since);
+  EXPECT_THAT(deploy(with_volume({}, "database")), ElementsAre("kept node c"));
+}
+
 TEST_F(VolumePlanTest, TheSuccessorOfARemovedServiceMustBeCertain) {
   deploy(with_volume({}));
   start("shop.db.1", 3);

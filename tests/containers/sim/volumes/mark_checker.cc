@@ -90,30 +90,26 @@ MarkChecker::Series& MarkChecker::series_for(const Writer& writer, const std::st
   const std::string key =
       is_shared ? whole : fmt::format("{}{}.{} ", whole, role_of(instance.service), instance.slot);
   Series*& series = current_[key];
-  if (series != nullptr && is_image && writer.data()->empty()) {
-    series->left_in = find_failed_copy(*series);
-    if (!series->left_in.empty()) {
-      reached_["image left behind"] += 1;
-      series = nullptr;
-    }
+  if (series != nullptr && is_image && writer.data()->empty() && is_on_failed_node(*series)) {
+    reached_["image left behind"] += 1;
+    series->is_left_behind = true;
+    series = nullptr;
   }
   if (series == nullptr) {
     const bool is_of_replica = is_image || target.ends_with("/anonymous");
-    series = &series_.emplace_back(
-        Series{fmt::format("{}#{}", key, series_.size()), is_of_replica ? key : whole});
+    series = &series_.emplace_back(Series{fmt::format("{}#{}", key, series_.size()),
+                                          is_of_replica ? key : whole, writer.storage.path});
   }
   return *series;
 }
 
-std::string MarkChecker::find_failed_copy(const Series& series) {
+bool MarkChecker::is_on_failed_node(const Series& series) {
   for (const std::uint32_t node : series.failed_nodes) {
     for (const auto& [storage, data] : cluster_.host(node).volumes().all()) {
-      if (storage.drive.empty() && last_mark_in(*data, series.name) == series.last) {
-        return storage.path;
-      }
+      if (storage.drive.empty() && last_mark_in(*data, series.name) == series.last) return true;
     }
   }
-  return "";
+  return false;
 }
 
 /// Different roles, and the replicas of one service, share a volume by design.
@@ -150,10 +146,10 @@ void MarkChecker::check_at_rest() {
       fail(fmt::format("no storage has all of the '{}' any more", series.name));
     }
     const auto reports_it = [&series](const std::string& event) {
-      return event.find(series.left_in + ",") != std::string::npos;
+      return event.find(series.first_path + ",") != std::string::npos;
     };
-    if (!series.left_in.empty() && std::ranges::none_of(events_, reports_it)) {
-      fail(fmt::format("volume {} was left behind without an event", series.left_in));
+    if (series.is_left_behind && std::ranges::none_of(events_, reports_it)) {
+      fail(fmt::format("volume {} was left behind without an event", series.first_path));
     }
   }
   for (const Writer& writer : writers_) {

@@ -35,12 +35,13 @@ class MarkChecker {
 
  private:
   struct Series {
-    std::string name;    // Its file in the volume, which holds the number of the last mark.
-    std::string volume;  // Only series with the same value may share storage.
+    std::string name;        // Its file in the volume, which holds the number of the last mark.
+    std::string volume;      // Only series with the same value may share storage.
+    std::string first_path;  // Of its first storage. That is the name of an image's volume.
     std::uint64_t last = 0;
     std::string location = {};
     std::set<std::uint32_t> failed_nodes = {};  // Since the cluster was last healthy with it.
-    std::string left_in = {};                   // The Docker volume in which it was left behind.
+    bool is_left_behind = false;
   };
 
   struct Writer {
@@ -56,8 +57,8 @@ class MarkChecker {
 
   void start(ContainerHost& host, const SimMachine::Span& span);
   Series& series_for(const Writer& writer, const std::string& target);
-  /// The Docker volume with all of the series' marks on a node that has failed; empty: none.
-  std::string find_failed_copy(const Series& series);
+  /// Whether a node that has failed has all of the series' marks in a Docker volume.
+  bool is_on_failed_node(const Series& series);
   void check_overlap(const Writer& writer);
   void write(const Writer& writer);
   void tick();

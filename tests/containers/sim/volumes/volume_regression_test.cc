@@ -150,5 +150,38 @@ TEST_F(VolumeScriptTest, AServiceThatJoinsAGroupDoesNotPullAnotherAwayFromItsIma
   EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/services/shop.api/scale", one));
 }
 
+// Seed 214.
+TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
+  Json project = marking_project(
+      {{"cache", marking_service("shop", "cache", {})}, {"db", marking_service("shop", "db", {})}});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/db/image", "n2");
+  EXPECT_EQ(post("/v1/services/shop.cache/stop"), "");
+  checker.allow_failover(2);
+  EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "drained"}}), "");
+  EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "active"}}), "");
+  EXPECT_EQ(post("/v1/services/shop.db/restart"), "");
+  EXPECT_THAT(post("/v1/stacks/shop/start"), HasSubstr("shop.cache.1 would start without it"));
+}
+
+// Seed 133.
+TEST_F(VolumeScriptTest, AServiceIsNotScaledUpWhileItsVolumeMovesToADrive) {
+  deploy_up(project_with({"api"}));
+  const Json request{
+      {"kind", "move"}, {"volume", volume_at("/api/anonymous")}, {"to", "drive:shared"}};
+  ASSERT_TRUE(cluster.post("/v1/volume-jobs", request));
+  cluster.world().run_for(std::chrono::milliseconds(50));
+  EXPECT_THAT(post("/v1/services/shop.api/scale", {{"replicas", 2}}), HasSubstr("is being copied"));
+}
+
+TEST_F(VolumeScriptTest, AVolumeOfTwoStoppedServicesDoesNotMoveToAReplicatedDrive) {
+  deploy_up(marking_project({{"api", marking_service("shop", "api", {"shared"})},
+                             {"worker", marking_service("shop", "worker", {"shared"})}}));
+  EXPECT_EQ(post("/v1/stacks/shop/stop"), "");
+  const Json request{{"kind", "move"}, {"volume", "shop_shared"}, {"to", "drive:shared"}};
+  EXPECT_THAT(post("/v1/volume-jobs", request), HasSubstr("could not run after the move"));
+}
+
 }  // namespace
 }  // namespace sim::volume_regression_test

@@ -161,7 +161,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
       !draft.origins.empty() || std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {
         return one.action != VolumeAction::kept || one.source_action != SourceAction::none;
       });
-  if (!plan.changes.empty()) plan.changes.seen = state.applied;
+  plan.changes.seen = state.applied;
   return std::move(plan);
 }
 
