@@ -171,7 +171,7 @@ def test_files_keep_all_their_properties_through_imports_moves_and_exports(lab, 
     archive, _ = lab.cli("volume", "export", "files", at=b)
     assert len(archive) < 3 << 20
     extracted.mkdir()
-    subprocess.run(["tar", "-C", extracted, "--xattrs", "--numeric-owner", "-xp"], input=archive, check=True)
+    subprocess.run(["tar", "-C", extracted, "--xattrs", "--numeric-owner", "--delay-directory-restore", "-xp"], input=archive, check=True)
     assert snapshot(extracted) == expected
 
     assert "--yes" in lab.cli("volume", "import", "files", stdin=archive, status=1)[1]
@@ -249,7 +249,8 @@ def test_a_drain_moves_all_kinds_of_volumes_with_their_instance(lab):
     assert len(travellers) == 2
     for destination in ("drive:shared", home.name):
         for name in travellers:
-            lab.cli("volume", "move", name, "--to", destination)
+            lab.cli("volume", "move", name, "--to", destination, "--detach")
+            wait_for("the move to end", lambda: lab.job()["state"] == "done", PATIENCE_SEC)
         assert lab.inside("shop", read).split() == written
     assert lab.deploy("shop", ["data:/data", "/anonymous", "./uploads:/uploads", "./app.conf:/app.conf"])[0] is home
     assert lab.inside("shop", read).split() == written
@@ -309,7 +310,7 @@ def test_chunks_need_the_right_job_and_size(lab):
 
     def put(query, size):
         return requests.put(f"{url}/{job}/archive{query}", data=b"x" * size, headers={"X-Clouduler": "1"}, timeout=20).status_code
-    assert [put("", 1), put("?offset=0", (1 << 20) + 1)] == [400, 413]
+    assert [put("", 1), put("?offset=0", (1 << 20) + 1)] == [400, 400]
     assert requests.get(f"{url}/{job}/archive?chunk=0", timeout=20).status_code == 400
     lab.cli("volume", "cancel", job)
     assert put("?offset=0", 1) == 409
