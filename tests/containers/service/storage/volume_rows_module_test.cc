@@ -101,7 +101,8 @@ TEST_F(VolumeRowsModuleTest, TheListHasLocationUsersAndWritersEvenWhileTheNodeIs
   EXPECT_EQ(listed()["volumes"].dump(),
             R"([{"name":"shop_data","node":"n3","stack":"shop","kind":"named","in_use":true,)"
             R"("used_by":["shop.db"],"type":"named","phase":"present","writers":["shop.db.1"],)"
-            R"("location":"node n3","drive":null,"path":"shop_data","target":null,"job":null}])");
+            R"("location":"node n3","drive":null,"path":"shop_data","target":null,)"
+            R"("source":null,"job":null}])");
   cut_power(3);
   const drivers::ApiJson response = listed();
   EXPECT_EQ(response["volumes"].at(0)["used_by"].dump(), R"(["shop.db"])");
