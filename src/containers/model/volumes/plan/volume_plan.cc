@@ -44,9 +44,11 @@ void add_new_anonymous(PlanDraft& draft, const State& after) {
 
 void add_left_behind(PlanDraft& draft, const std::vector<WantedVolume>& wanted) {
   const auto add = [&draft](const VolumeKey& key, const char* fate) {
-    const std::string location = location_text(key, draft.state.volumes.rows.at(key).storage);
+    const VolumeRow& row = draft.state.volumes.rows.at(key);
+    const std::string location = location_text(key, row.storage);
     draft.plan.outcomes.push_back({key.name, VolumeAction::left_behind, location,
-                                   fmt::format("left behind on {}{}", location, fate)});
+                                   fmt::format("left behind on {}{}", location, fate),
+                                   row.seed.source});
   };
   for (const VolumeKey& key : draft.plan.changes.retired) add(key, " as a retired copy");
   for (const VolumeOutcome& one : draft.passed_over) draft.plan.outcomes.push_back(one);
