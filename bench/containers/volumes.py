@@ -54,7 +54,7 @@ def timed(work: Callable[[], object]) -> float:
 
 def measure_round(cluster: Any, name: str, source: Any, target: Any) -> tuple[float, float, float, float]:
     """Returns the seconds of the move, of rsync, of the sync after rsync, and of rsync's comparison by checksum."""
-    rsync = ["rsync", "-aHAXS", "--numeric-ids", f"{source.dir}/docker/volumes/{name}/_data/", f"rsync://{target.host.address}/data/{name}"]
+    rsync = ["rsync", "-aHAX", "--numeric-ids", f"{source.dir}/docker/volumes/{name}/_data/", f"rsync://{target.host.address}/data/{name}"]
     os.sync()
     copy = timed(lambda: source.host.run(*rsync))
     sync = timed(lambda: target.host.run("sync", "-f", target.dir))
