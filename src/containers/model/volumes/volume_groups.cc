@@ -36,7 +36,9 @@ std::vector<MemberPin> pins_of_group(const State& state, const InstanceKey& inst
     }
   }
   std::ranges::stable_sort(pins, {}, [&state](const MemberPin& one) {
-    return std::pair(one.pin.may_fail_over, !state.instances.contains(one.member));
+    const auto row = state.instances.find(one.member);
+    const bool is_placed = row != state.instances.end() && row->second.node != core::NodeId{};
+    return std::pair(one.pin.may_fail_over, !is_placed);
   });
   return pins;
 }

@@ -329,6 +329,17 @@ TEST_F(VolumePlanTest, ARenameFailsIfTheOldServiceHasGotAVolumeSinceThePlan) {
   EXPECT_THAT(deploy(with_volume({}, "database")), ElementsAre("kept node c"));
 }
 
+TEST_F(VolumePlanTest, AServiceWithOnlyALaterReplicasVolumeMayStillBeASuccessor) {
+  StackSpec both = with_volume({});
+  both.services.merge(with_volume({}, "database").services);
+  both.services.at("database").replicas = 2;
+  deploy(both);
+  start("shop.db.1", 3);
+  start("shop.database.2", 2);
+  remove_stack();
+  EXPECT_THAT(refusal(with_volume({}, "database")), HasSubstr("database may be its successor"));
+}
+
 TEST_F(VolumePlanTest, TheSuccessorOfARemovedServiceMustBeCertain) {
   deploy(with_volume({}));
   start("shop.db.1", 3);

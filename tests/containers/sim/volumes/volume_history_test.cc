@@ -25,7 +25,7 @@ using Counts = std::map<std::string, std::uint64_t>;
 #if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
 constexpr std::uint64_t kHistories = 3;
 #else
-constexpr std::uint64_t kHistories = 30;
+constexpr std::uint64_t kHistories = 40;
 #endif
 constexpr std::uint64_t kHistoriesToReachAll = 30;
 constexpr int kRounds = 14;
@@ -231,7 +231,11 @@ class History {
     if (!stack) return std::nullopt;
     const Json service = pick(stack->at("services").get<std::vector<Json>>());
     const auto name = service.at("name").get<std::string>();
-    return post(fmt::format("/v1/services/{}.{}/{}", stack_, name, action), body).has_value();
+    const auto done = post(fmt::format("/v1/services/{}.{}/{}", stack_, name, action), body);
+    // A path on a drive allows only one replica.
+    const bool has_drive =
+        !done && done.error().context.find("several instances would write") != std::string::npos;
+    return has_drive ? Outcome() : done.has_value();
   }
 
   Outcome post_to_stack(const char* action, const Json& body = {}) {

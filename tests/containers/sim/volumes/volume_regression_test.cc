@@ -120,6 +120,15 @@ TEST_F(VolumeScriptTest, ARollbackToAnEarlierNameTakesOverAnInstanceVolumeOnADri
   deploy_up(project_with({"api"}));
 }
 
+TEST_F(VolumeScriptTest, ARedeployOfARemovedStackReportsThatABindMayFollowItsSource) {
+  const Json project = marking_project({{"api", marking_service("shop", "api", {"bind"})}});
+  deploy_up(project);
+  ASSERT_TRUE(cluster.change(core::HttpMethod::remove, "/v1/stacks/shop"));
+  ASSERT_EQ(settle(), "");
+  EXPECT_THAT(deploy("shop", project, "changed").value_or(Json()).dump(),
+              HasSubstr("the new files replace its data unless that was modified"));
+}
+
 // Seed 8.
 TEST_F(VolumeScriptTest, ARenamedServiceFindsTheVolumesOfARemovedStackAfterARestore) {
   deploy_up(project_with({"db"}));

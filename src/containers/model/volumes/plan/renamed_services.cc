@@ -107,7 +107,7 @@ class RenameFinder {
       const auto fits = [&, &heir = service](const OwnedVolume& one) {
         return has_same_image(heir, one) && can_inherit(heir, one);
       };
-      if (!is_new || owned_.contains(name) || heirs_.contains(name)) continue;
+      if (!is_new || has_first_volume(name) || heirs_.contains(name)) continue;
       if (std::ranges::any_of(volumes, fits)) next.push_back(name);
     }
     if (!next.empty()) ask_for_successor(volumes.front(), next);
@@ -126,6 +126,13 @@ class RenameFinder {
 
   const ServiceSpec* deployed(const std::string& service) const {
     return find_spec(draft_.state, {stack_, service, 1});
+  }
+
+  bool has_first_volume(const std::string& service) const {
+    const auto is_first = [](const OwnedVolume& one) { return one.instance.slot == 1; };
+    const auto found = owned_.find(service);
+    return found != owned_.end() &&
+           (services_.at(service).is_global || std::ranges::any_of(found->second, is_first));
   }
 
   /// Returns whether the user has decided what becomes of the service's volumes.
@@ -147,7 +154,7 @@ class RenameFinder {
     const bool is_deployed = draft_.state.stacks.contains(stack_);
     Words names;
     for (const auto& [name, service] : services_) {
-      const bool is_new = is_deployed ? deployed(name) == nullptr : !owned_.contains(name);
+      const bool is_new = is_deployed ? deployed(name) == nullptr : !has_first_volume(name);
       const auto fits = [this, &next = service](const OwnedVolume& one) {
         return can_inherit(next, one);
       };

@@ -133,6 +133,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   resolve_volumes(after.volumes, request.stack, plan.spec);
   StackRow& planned = after.stacks[request.stack];
   planned.spec = plan.spec;
+  planned.follows_sources = planned.follows_sources || !state.stacks.contains(request.stack);
   planned.is_stopped = false;
   planned.stopped.assign(request.stopped.begin(), request.stopped.end());
   for (const WantedVolume& volume : wanted) {
