@@ -195,13 +195,23 @@ bool has_unplanned_volume(const State& state, const DeployStack& command) {
   return false;
 }
 
+/// Whether the stack is as the command leaves it. A deploy that was applied after the command's
+/// plan counts as the command itself, which its proposer may repeat.
+bool is_deployed(const State& state, const DeployStack& command) {
+  const auto found = state.stacks.find(command.name);
+  if (found == state.stacks.end()) return false;
+  const StackRow& row = found->second;
+  return row.spec == command.spec && row.source == command.source &&
+         row.variables == command.variables && row.inputs == command.inputs &&
+         (command.volumes.empty() || row.version > command.volumes.seen) &&
+         (!command.stops || row.is_stopped);
+}
+
 /// Requires that the command's mounts are resolved.
 Outcome deploy_resolved(State& state, const DeployStack& command) {
   const auto found = state.stacks.find(command.name);
   const bool is_there = found != state.stacks.end();
-  if (is_there && found->second.spec == command.spec && found->second.source == command.source &&
-      found->second.variables == command.variables && found->second.inputs == command.inputs &&
-      command.volumes.empty() && (!command.stops || found->second.is_stopped)) {
+  if (is_deployed(state, command)) {
     return {.verdict = Verdict::redundant, .value = core::raw(found->second.version)};
   }
   if (is_there && command.is_new) return {.verdict = Verdict::changed_since};
@@ -245,6 +255,7 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
 Outcome apply_one(State& state, const DeployStack& command) {
   if (!state.cluster.supports(feature::kVolumeRows)) return deploy_resolved(state, command);
   if (!is_current(state.volumes, command.volumes) || has_unplanned_volume(state, command)) {
+    if (is_deployed(state, command)) return deploy_resolved(state, command);
     return {.verdict = Verdict::changed_since};
   }
   // The proposer may have taken the spec from the history, or from a view before a volume moved.

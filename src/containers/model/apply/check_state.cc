@@ -28,6 +28,7 @@ class StateCheck {
     check_slots();
     check_files();
     check_backup();
+    check_volumes();
     expect(writers_ == state_.writers,
            "the index of drive writers does not match the running containers");
     check_writers();
@@ -38,6 +39,31 @@ class StateCheck {
   template <class... Args>
   void expect(bool holds, fmt::format_string<Args...> rule, Args&&... args) {
     if (!holds && broken_.empty()) broken_ = fmt::format(rule, std::forward<Args>(args)...);
+  }
+
+  void check_volumes() {
+    for (const auto& [key, row] : state_.volumes.rows) {
+      const auto job = state_.volume_jobs.find(row.job);
+      expect(
+          row.job == core::Index{} || (job != state_.volume_jobs.end() && job->second.is_running()),
+          "volume {} is locked by a job that is not running", key.name);
+      for (const Run& run : row.writers) {
+        const auto placed = state_.instances.find(run.instance);
+        const bool is_placed = placed != state_.instances.end() &&
+                               placed->second.node != core::NodeId{} &&
+                               placed->second.epoch == run.epoch;
+        expect(is_placed || state_.leaving.contains(run), "volume {} has a writer that has stopped",
+               key.name);
+      }
+    }
+    for (const auto& [id, job] : state_.volume_jobs) {
+      for (const VolumeTransfer& one : job.transfers) {
+        const auto row = state_.volumes.rows.find(one.volume);
+        const bool is_locked = row != state_.volumes.rows.end() && row->second.job == id;
+        expect(is_locked || !job.is_running() || job.is_live, "a job has lost its volume {}",
+               one.volume.name);
+      }
+    }
   }
 
   void check_node(core::NodeId id, const NodeRow& node) {

@@ -164,7 +164,7 @@ TEST(StoredMountsTest, TheCommandsOfLevel8KeepTheirEncoding) {
       CompleteFence{Index{8}, NodeId{2}, "shared", Index{11}, 12},
       ReleaseFencedClaims{Index{8}, {{"shop", "db", 1}, 13}},
       SetFailoverSettings{.settings = {.drive_timeout_ms = 14'000}}};
-  ASSERT_EQ(commands.at(4).index() + 1, std::variant_size_v<Command>);
+  ASSERT_EQ(commands.at(4).index(), 51U);  // stored_volumes_test.cc has the later kinds.
   Words written;
   for (const Command& command : commands) {
     EXPECT_EQ(format_of(command), 8U);

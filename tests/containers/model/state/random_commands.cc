@@ -5,6 +5,7 @@
 
 #include "containers/model/state/features.h"
 #include "tests/containers/model/state/random_mount_commands.h"
+#include "tests/containers/model/state/random_volume_commands.h"
 #include "tests/containers/support/container_world.h"
 
 namespace tests {
@@ -27,6 +28,9 @@ class Proposer {
     if (!state_.cluster.identity.is_known()) return found();
     if (state_.cluster.supports(container::feature::kStorageFencing) && random_.chance(15)) {
       return random_mount_command(random_, state_);
+    }
+    if (state_.cluster.supports(container::feature::kVolumeRows) && random_.chance(12)) {
+      return random_volume_command(random_, state_);
     }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
