@@ -63,6 +63,11 @@ TEST_F(HomesTest, WhoIsToldToRunElsewhereInheritsNothing) {
 }
 
 TEST_F(HomesTest, WhatARemovedStackHasLeftUnderAnotherNameIsPointedOut) {  // Q13
+  // With volume rows the new service finds the volume, and needs no warning.
+  world_ = tests::ContainerWorld();
+  world_.upgrade(feature::kVolumeRows.level - 1);
+  world_.deploy("shop", stack_of("db"));
+  world_.place("shop.db.1", 2);
   world_.apply(RemoveStack{.name = "shop"});
   EXPECT_TRUE(home_warnings(world_.state(), "shop", stack_of("db")).empty());
   EXPECT_THAT(home_warnings(world_.state(), "shop", stack_of("pg")),
