@@ -89,6 +89,7 @@ void RaftSim::start(int member) {
   settings.heartbeat_ms = kHeartbeatMs;
   settings.snapshot_entries = 20;
   settings.kept_entries = 5;
+  settings.snapshot_bytes = 64 << 20;  // A large backlog is then sent as entries.
   settings.seed = random_.next();
   started.member =
       std::make_unique<RaftMember>(*started.disk, *started.log, settings, world_of(member), [] {});

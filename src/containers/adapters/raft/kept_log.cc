@@ -24,7 +24,7 @@ core::Result<KeptLog> read_kept_log(std::optional<ports::LogSnapshot> newest,
                                     const StoredRaftLog& stored) {
   AppliedLog log;
   if (newest) log.keep_snapshot(std::move(*newest));
-  RaftApplier applier(log, 0);
+  RaftApplier applier(log, 0, 0);
   KeptLog kept;
   if (stored.snapshot) {
     TRY_VOID(applier.restore(*stored.snapshot));

@@ -4,8 +4,6 @@
 
 #include <utility>
 
-#include "containers/adapters/raft/raft_options.h"
-
 namespace adapters {
 
 core::Result<std::optional<core::Index>> RaftApplier::apply(const RaftEntry& entry) {
@@ -36,7 +34,7 @@ core::Result<void> RaftApplier::restore(const RaftSnapshot& snapshot) {
 std::optional<std::string> RaftApplier::take_snapshot_if_due() {
   const bool has_enough_entries = index_ > snapshot_index_ &&  //
                                   index_ - snapshot_index_ >= snapshot_entries_;
-  const bool has_enough = has_enough_entries || bytes_since_snapshot_ >= kRaftSnapshotBytes;
+  const bool has_enough = has_enough_entries || bytes_since_snapshot_ >= due_bytes_;
   if (!has_enough || bytes_since_snapshot_ < snapshot_bytes_) return std::nullopt;
   std::string bytes = encode();
   note_snapshot(bytes.size());

@@ -13,8 +13,8 @@ namespace adapters {
 /// Applies raft's committed entries to the command log, and decides when a snapshot is worth it.
 class RaftApplier {
  public:
-  RaftApplier(AppliedLog& log, unsigned snapshot_entries)
-      : log_(log), snapshot_entries_(snapshot_entries) {}
+  RaftApplier(AppliedLog& log, unsigned snapshot_entries, std::uint64_t due_bytes)
+      : log_(log), snapshot_entries_(snapshot_entries), due_bytes_(due_bytes) {}
 
   /// The last entry of raft's log that was applied.
   std::uint64_t index() const { return index_; }
@@ -34,6 +34,7 @@ class RaftApplier {
 
   AppliedLog& log_;
   const unsigned snapshot_entries_;
+  const std::uint64_t due_bytes_;
   std::uint64_t index_ = 0;
   std::uint64_t snapshot_index_ = 0;
   std::uint64_t snapshot_bytes_ = 0;

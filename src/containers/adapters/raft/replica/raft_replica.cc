@@ -25,7 +25,7 @@ RaftReplica::RaftReplica(RaftStorage& storage, AppliedLog& log, const MemberSett
       world_(std::move(world)),
       listener_(std::move(listener)),
       core_(settings, storage),
-      applier_(log, settings.snapshot_entries),
+      applier_(log, settings.snapshot_entries, settings.snapshot_bytes),
       sender_({settings_, world_, storage_, core_, entries_, applier_, committed_}) {}
 
 core::Result<void> RaftReplica::start() {

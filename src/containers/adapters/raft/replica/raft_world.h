@@ -6,6 +6,7 @@
 
 #include "base/core/ids.h"
 #include "containers/adapters/raft/raft_message.h"
+#include "containers/adapters/raft/raft_options.h"
 
 namespace adapters {
 
@@ -16,6 +17,7 @@ struct MemberSettings {
   unsigned heartbeat_ms = 100;
   unsigned snapshot_entries = 1024;
   unsigned kept_entries = 1024;  // At least 1.
+  std::uint64_t snapshot_bytes = kRaftSnapshotBytes;
   std::uint64_t seed = 1;
 };
 
