@@ -284,7 +284,8 @@ std::string ContainerRun::unrest() {
     if (std::string vote = find_unsettled_vote(*host, *view); !vote.empty()) return vote;
   }
   if (!view->leaving.empty()) {
-    return text_of(view->leaving.begin()->first.instance) + " is still leaving";
+    return text_of(view->leaving.begin()->first.instance) + " is still leaving; " +
+           find_unplaced(*view);
   }
   std::string problem = find_unplaced(*view);
   if (problem.empty()) problem = find_unfinished_update(*view, "crash");
