@@ -165,7 +165,7 @@ TEST(RaftLogTest, FewLargeEntriesAreTrimmedFromMemoryAndDisk) {
   group.start(1);
   group.append("last");
   group.join(2);
-  EXPECT_EQ(group.run(group.at(2).read(core::Index{kEntries}, 1))->at(0).payload, "last");
+  EXPECT_EQ(group.log_of(2), Payloads{"last"});
 }
 
 TEST(RaftLogTest, ARemovedMemberIsNoLongerNeeded) {
