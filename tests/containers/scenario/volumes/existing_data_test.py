@@ -50,6 +50,18 @@ def test_a_foreign_writer_stops_the_first_deploy_unless_it_is_allowed(cluster):
     assert "container old-writer" in cluster.cli("stack", "start", "foreign", fails=True)
 
 
+def test_a_deploy_names_the_host_directory_and_the_anonymous_data_of_an_old_container(cluster):
+    b = cluster.nodes["b"]
+    directory = f"{b.dir}/directory:/host"
+    b.host.docker("run", "--network=none", "--name=old-db", f"--label={COMPOSE_LABEL}=old", "--label=com.docker.compose.service=db",
+                  "-v", directory, "-v", "/empty", VOLUME_IMAGE, "touch", "/image/row")
+    services = {"db": idle_service(directory, "/empty", image=VOLUME_IMAGE)}
+    printed = cluster.deploy_file("old", services, "--dry-run", fails=True)
+    assert re.findall(r"volume (\S+) would start empty, but container old-db on node b", printed) == ["old.db.1:/image"]
+    assert "give the service the constraint `node.name == b`" in printed
+    assert "old.db: created" in cluster.redeploy("old", "--new-volume", "old.db.1:/image", "--dry-run")
+
+
 def test_a_renamed_service_waits_for_the_old_writer_and_keeps_all_volumes(cluster):
     script = "trap 'sleep 2; echo stop >>/data/log; exit' TERM; echo start >>/data/log; sleep 9999 & wait"
     service = idle_service("data:/data", "/anonymous", image=VOLUME_IMAGE, command=["sh", "-c", script], stop_grace_period="1m")

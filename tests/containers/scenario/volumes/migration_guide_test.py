@@ -88,8 +88,9 @@ class Project:
             yield check_commits
 
 
-def test_a_compose_project_moves_into_the_cluster_and_back(cluster):
+def test_a_compose_project_moves_into_the_cluster_and_back(cluster, request):
     shop = Project(cluster, "shop")
+    request.addfinalizer(lambda: shop.shell("docker compose down"))  # The next test needs the port.
     preview, name_volumes, *move, move_back = shop.steps
     shop.shell("echo secret >password.txt; mkdir uploads; docker compose up --detach")
     shop.in_web("touch /uploads/old /sessions/old; chown 33 /uploads/old")
@@ -109,7 +110,6 @@ def test_a_compose_project_moves_into_the_cluster_and_back(cluster):
         check_commits()
         assert shop.node.containers() == []
         assert shop.in_web("stat -c %u /uploads/new /uploads/old; ls /sessions") == ["0", "33", "new", "old"]
-    shop.shell("docker compose down")
 
 
 def test_a_swarm_stack_moves_into_the_cluster_and_back(cluster):
