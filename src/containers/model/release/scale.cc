@@ -126,7 +126,7 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
     const auto allowed = check(state, stack, command.spec);
     if (!allowed) obstacle = allowed.error().context;
   }
-  if (obstacle.empty() && current->replicas == 0 && !state.volumes.rows.empty()) {
+  if (obstacle.empty() && replicas > current->replicas && !state.volumes.rows.empty()) {
     State after = state;
     after.stacks.at(stack).spec = command.spec;
     for (const auto& [name, text] : find_separated_volumes(state, after, stack)) {

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 #include <vector>
 
 #include "containers/model/spec/parts.h"
@@ -14,50 +16,77 @@ namespace {
 struct MemberPin {
   InstanceKey member;
   DataPin pin;
+  bool can_move = false;  // `volume move` accepts it before the change.
+  bool is_placed = false;
 };
 
-/// The pins of the instance and of those beside it, strongest first. It omits the pins that a
-/// failover, a drain or a constraint overrules in any case, and those without data.
-std::vector<MemberPin> pins_of_group(const State& state, const InstanceKey& instance) {
+/// Whether the scheduler would keep to an image volume's pin, and the volume has data.
+bool is_lasting_pin(const State& state, const InstanceKey& member, const DataPin& pin) {
+  const NodeRow& node = state.nodes.at(pin.node);
+  const VolumeRow& row = state.volumes.rows.at(pin.volume);
+  return row.kind == VolumeKind::image && row.phase != VolumePhase::expected && node.is_reachable &&
+         node.availability != Availability::drained &&
+         allows_node(state, *find_spec(state, member), node.name);
+}
+
+/// The pins of the instance and of those beside it. The first one's node is the best for all.
+std::vector<MemberPin> pins_of_group(const State& before, const State& state,
+                                     const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
   std::vector<MemberPin> pins;
   for (const InstanceKey& member : beside(stack.spec, instance)) {
+    const bool is_held = is_stopped(stack, member.service);
+    if (is_held && &state == &before) continue;
+    const auto row = before.instances.find(member);
+    const bool is_placed = row != before.instances.end() && row->second.node != core::NodeId{};
     for (const DataPin& pin : data_pins(state, member)) {
-      if (pin.may_fail_over && is_stopped(stack, member.service)) continue;
-      const auto node = state.nodes.find(pin.node);
-      if (node == state.nodes.end()) continue;
-      const bool is_usable = node->second.is_reachable &&
-                             node->second.availability != Availability::drained &&
-                             allows_node(state, *find_spec(state, member), node->second.name);
-      if (!pin.may_fail_over ||
-          (is_usable && state.volumes.rows.at(pin.volume).phase != VolumePhase::expected)) {
-        pins.push_back({member, pin});
-      }
+      if (!state.nodes.contains(pin.node)) continue;
+      if (pin.may_fail_over && (is_held || !is_lasting_pin(state, member, pin))) continue;
+      const auto volume = before.volumes.rows.find(pin.volume);
+      const bool can_move =
+          volume != before.volumes.rows.end() && (volume->second.phase == VolumePhase::present ||
+                                                  volume->second.phase == VolumePhase::staged);
+      pins.push_back({member, pin, can_move, is_placed});
     }
   }
-  std::ranges::stable_sort(pins, {}, [&state](const MemberPin& one) {
-    const auto row = state.instances.find(one.member);
-    const bool is_placed = row != state.instances.end() && row->second.node != core::NodeId{};
-    return std::pair(one.pin.may_fail_over, !is_placed);
+  std::ranges::stable_sort(pins, {}, [](const MemberPin& one) {
+    return std::tuple(one.can_move, one.pin.may_fail_over, !one.is_placed);
   });
   return pins;
 }
 
-Texts separated_volumes(const State& state, const std::string& stack) {
+/// The wanted instances that may have volumes.
+std::set<InstanceKey> instances_with_data(const State& state, const std::string& stack) {
+  std::set<InstanceKey> instances;
+  for (const auto& [name, service] : state.stacks.at(stack).spec.services) {
+    instances.insert({stack, name, 1});
+  }
+  for (const auto& [key, row] : state.volumes.rows) {
+    instances.insert(row.users.begin(), row.users.end());
+  }
+  std::erase_if(instances, [&](const InstanceKey& one) {
+    const ServiceSpec* service = one.stack == stack ? find_spec(state, one) : nullptr;
+    return service == nullptr || service->is_global || one.slot > service->replicas;
+  });
+  return instances;
+}
+
+Texts separated_volumes(const State& before, const State& state, const std::string& stack) {
   Texts texts;
-  for (const InstanceKey& instance : instances_with_volumes(state.volumes, stack)) {
-    const ServiceSpec* service = find_spec(state, instance);
-    if (service == nullptr || service->replicas == 0) continue;
-    const std::vector<MemberPin> pins = pins_of_group(state, instance);
-    for (const auto& [member, pin] : pins) {
+  for (const InstanceKey& instance : instances_with_data(state, stack)) {
+    if (data_pins(state, instance).empty()) continue;
+    const std::vector<MemberPin> pins = pins_of_group(before, state, instance);
+    for (const MemberPin& one : pins) {
       const MemberPin& anchor = pins.front();
-      if (member != instance || !pin.may_fail_over || pin.node == anchor.pin.node) continue;
-      if (state.volumes.rows.at(pin.volume).kind != VolumeKind::image) continue;
-      texts[pin.volume.name] = fmt::format(
-          "is on node {0}, but {1} would start without it on node {2}, where {3} has data. Run "
-          "`clouduler volume move {4} --to {2}` first",
-          pin.volume.node, text_of(instance), state.nodes.at(anchor.pin.node).name,
-          text_of(anchor.member), pin.volume.name);
+      if (one.member != instance || one.pin.node == anchor.pin.node) continue;
+      // Such a volume can move only after the change, and its instance waits until then.
+      if (!one.can_move && !one.pin.may_fail_over) continue;
+      const VolumeKey& key = one.pin.volume;
+      texts[key.name] = fmt::format(
+          "is on node {0}, but {1} must run on node {2}, where {3} has data. Run `clouduler volume "
+          "move {4} --to {2} --node {0}` first",
+          key.node, text_of(instance), state.nodes.at(anchor.pin.node).name, text_of(anchor.member),
+          key.name);
     }
   }
   return texts;
@@ -66,9 +95,10 @@ Texts separated_volumes(const State& state, const std::string& stack) {
 }  // namespace
 
 Texts find_separated_volumes(const State& before, const State& after, const std::string& stack) {
-  Texts texts = separated_volumes(after, stack);
-  if (texts.empty()) return texts;
-  for (const auto& [name, text] : separated_volumes(before, stack)) texts.erase(name);
+  if (after.volumes.rows.empty()) return {};
+  Texts texts = separated_volumes(before, after, stack);
+  if (texts.empty() || !before.stacks.contains(stack)) return texts;
+  for (const auto& [name, text] : separated_volumes(before, before, stack)) texts.erase(name);
   return texts;
 }
 

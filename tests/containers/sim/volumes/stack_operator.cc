@@ -16,10 +16,10 @@ namespace {
 constexpr core::Time kSettleTimeout = std::chrono::seconds(120);
 constexpr core::Time kSettlePause = std::chrono::milliseconds(500);
 
-/// The three words after each occurrence of `phrase`.
-std::vector<std::array<std::string, 3>> find_advice(const core::Error& refusal,
+/// The five words after each occurrence of `phrase`.
+std::vector<std::array<std::string, 5>> find_advice(const core::Error& refusal,
                                                     std::string_view phrase) {
-  std::vector<std::array<std::string, 3>> found;
+  std::vector<std::array<std::string, 5>> found;
   const std::string& text = refusal.context;
   for (std::size_t at = text.find(phrase); at != std::string::npos; at = text.find(phrase, at)) {
     at += phrase.size();
@@ -80,7 +80,9 @@ ApiCluster::Response StackOperator::change_with_advice(core::HttpMethod method,
     if (successors.empty() && moves.empty()) break;
     for (const auto& words : successors) body["adopt_volumes"].push_back(words[0]);
     for (const auto& words : moves) {
-      (void)move_and_wait({{"volume", words[0]}, {"to", words[2].substr(0, words[2].find('`'))}});
+      (void)move_and_wait({{"volume", words[0]},
+                           {"to", words[2]},
+                           {"node", words[4].substr(0, words[4].find('`'))}});
     }
     response = cluster.change(method, target, body);
   }

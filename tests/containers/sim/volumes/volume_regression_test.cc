@@ -159,6 +159,21 @@ TEST_F(VolumeScriptTest, AServiceThatJoinsAGroupDoesNotPullAnotherAwayFromItsIma
   EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/services/shop.api/scale", one));
 }
 
+// Seeds 9, 64 and 113.
+TEST_F(VolumeScriptTest, AServiceThatMissedItsGroupsMoveReturnsOnlyAfterAnotherMove) {
+  Json project = project_with({"api", "worker"});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/api/anonymous", "n1");
+  Json fewer = project;
+  fewer["services"].erase("worker");
+  deploy_up(fewer);
+  move("/api/anonymous", "n2");
+  ASSERT_EQ(rebuild(), "");
+  deploy_up(project);
+  EXPECT_THAT(cluster.trace(), HasSubstr("shop.api.1 must run on node n1, where shop.worker.1"));
+}
+
 // Seed 214.
 TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
   Json project = marking_project(
@@ -171,7 +186,7 @@ TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
   EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "drained"}}), "");
   EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "active"}}), "");
   EXPECT_EQ(post("/v1/services/shop.db/restart"), "");
-  EXPECT_THAT(post("/v1/stacks/shop/start"), HasSubstr("shop.cache.1 would start without it"));
+  EXPECT_THAT(post("/v1/stacks/shop/start"), HasSubstr("shop.cache.1 must run on node"));
 }
 
 // Seed 133.

@@ -140,8 +140,8 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
   }
   for (const auto& [name, text] : find_separated_volumes(state, after, request.stack)) {
-    draft.refusals.emplace(name,
-                           fmt::format("{}, or pass --new-volume {} to start empty", text, name));
+    const bool is_image = copies_of(after.volumes, name).front().second.kind == VolumeKind::image;
+    draft.refusals.emplace(name, is_image ? text + ", or pass --new-volume " + name : text);
   }
   check_old_project(draft, wanted);
   add_new_anonymous(draft, after);
