@@ -112,6 +112,7 @@ def test_a_compose_project_moves_into_the_cluster_and_back(cluster, request):
         assert shop.in_web("stat -c %u /uploads/new /uploads/old; ls /sessions") == ["0", "33", "new", "old"]
 
 
+@pytest.mark.long
 def test_a_swarm_stack_moves_into_the_cluster_and_back(cluster):
     blog = Project(cluster, "blog")
     *move, move_back = blog.steps
