@@ -8,6 +8,7 @@
 
 #include "containers/model/apply/check_state.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/schedule/explain.h"
 #include "containers/model/state/format.h"
 #include "sim/base/draw.h"
 #include "sim/containers/rollout/rollout_judge.h"
@@ -321,7 +322,9 @@ std::string ContainerRun::find_unplaced(const container::State& view) {
     if (key.service == "crash" || is_completed(row)) continue;
     // A one-off run that a fault interrupted must be reported as failed.
     if (find_spec(view, key)->runs_once && row.seen.state == RunState::failed) continue;
-    if (row.node == core::NodeId{}) return text_of(key) + " waits for a node";
+    if (row.node == core::NodeId{}) {
+      return text_of(key) + " waits for a node: " + explain(container::Board(view), key).text;
+    }
     if (row.is_outdated) return text_of(key) + " runs as it did before the last deploy";
     if (!running.contains({key, row.epoch})) return text_of(key) + " does not run: " + row.seen.why;
     if (row.seen.state != RunState::running) {

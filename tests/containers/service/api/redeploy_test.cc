@@ -97,10 +97,16 @@ TEST_F(RedeployTest, AChangeThatReachesOnlyLaterContainersProducesAWarning) {
   run("shop.web.1", 1);
   EXPECT_EQ(deploy(file("mem_reservation: 64m", "one")), "[]");
   EXPECT_THAT(deploy(file("mem_reservation: 32m", "one")), HasSubstr("memory reservation"));
-  EXPECT_THAT(deploy(file("mem_reservation: 32m", "two")),
-              HasSubstr("new name two of volume data"));
   EXPECT_TRUE(still_runs());
   EXPECT_EQ(deploy(file("mem_reservation: 16m, labels: [a=b]", "three")), "[]");
+  EXPECT_FALSE(still_runs());
+}
+
+TEST_F(RedeployTest, AnotherNameOfAVolumeReplacesTheContainer) {
+  const std::string file = web_with("volumes: ['data:/data']") + "volumes: {data: {name: ";
+  deploy(file + "one}}");
+  run("shop.web.1", 1);
+  EXPECT_EQ(deploy(file + "two}}"), "[]");
   EXPECT_FALSE(still_runs());
 }
 

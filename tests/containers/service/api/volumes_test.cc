@@ -51,7 +51,19 @@ TEST_F(DefaultDriveTest, ADriveThatNoNodeHasGetsAWarning) {
   EXPECT_FALSE(warns(""));
 }
 
+TEST_F(DefaultDriveTest, AStackThatHasLeftDataOnANodeFindsItDespiteTheDefault) {
+  deploy("old");
+  service.world.place("old.db.1", 2);
+  service.stored[core::NodeId{2}][{"", "old_data"}] = {.exists = true,
+                                                       .labels = {{"io.clouduler.stack", "old"}}};
+  EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/old"), "200 ");
+  set("shared");
+  EXPECT_EQ(deploy("old"), "a node");
+}
+
 TEST_F(DefaultDriveTest, AStackThatHasLeftDataOnANodeHasToSayWhereItsVolumesAre) {
+  service.world = tests::ContainerWorld();
+  service.world.upgrade(container::feature::kVolumeRows.level - 1);
   deploy("old");
   service.world.place("old.db.1", 2);
   EXPECT_EQ(refusal(HttpMethod::remove, "/v1/stacks/old"), "200 ");
