@@ -285,8 +285,13 @@ std::string ContainerRun::unrest() {
     if (std::string vote = find_unsettled_vote(*host, *view); !vote.empty()) return vote;
   }
   if (!view->leaving.empty()) {
-    return text_of(view->leaving.begin()->first.instance) + " is still leaving; " +
-           find_unplaced(*view);
+    std::string text = text_of(view->leaving.begin()->first.instance) + " is still leaving";
+    const container::Board board(*view);
+    for (const auto& [key, row] : view->instances) {
+      if (row.node != core::NodeId{} || is_completed(row)) continue;
+      text += fmt::format("; {}: {}", text_of(key), explain(board, key).text);
+    }
+    return text;
   }
   std::string problem = find_unplaced(*view);
   if (problem.empty()) problem = find_unfinished_update(*view, "crash");

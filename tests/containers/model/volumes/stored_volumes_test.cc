@@ -37,6 +37,7 @@ VolumeChanges full_changes() {
 DeployStack full_deploy() {
   ServiceSpec service = tests::writer("db", "db");
   service.mounts.front().stored = {std::string(64, 'a'), 7};
+  service.mounts.front().streamed = "fingerprint";
   StackInputs inputs;
   inputs.files["key"].stored = {std::string(64, 'b'), 8};
   inputs.files["key"].is_private = true;
