@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -169,6 +171,26 @@ class ServiceUpdate {
   std::vector<Member> members_;
 };
 
+/// Whether an instance of the run's stack can get an address only from a serving run such as this
+/// one. The run's replacement may depend on that instance.
+bool holds_needed_address(const State& state, const Run& run, const LeavingRow& row) {
+  const std::string& stack = run.instance.stack;
+  for (auto at = state.instances.lower_bound({stack, "", 0});
+       at != state.instances.end() && at->first.stack == stack; ++at) {
+    const bool waits = at->second.node == core::NodeId{} && !is_completed(at->second);
+    if (!waits || at->first.service == run.instance.service) continue;
+    if (!find_hold(state, at->first).empty()) continue;
+    const std::string network = find_full_network(state, at->first);
+    const auto frees_one = [&](const auto& other) {
+      return !other.second.is_serving && other.second.addresses.contains(network);
+    };
+    if (row.addresses.contains(network) && std::ranges::none_of(state.leaving, frees_one)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Whether a serving run must stop although its replacement is not up.
 bool cannot_wait(const State& state, const Run& run, const LeavingRow& row) {
   const auto instance = state.instances.find(run.instance);
@@ -176,7 +198,8 @@ bool cannot_wait(const State& state, const Run& run, const LeavingRow& row) {
   if (instance == state.instances.end() || !node.is_reachable) return true;
   const bool is_stranded =
       node.availability == Availability::drained && instance->second.node == core::NodeId{};
-  return is_stranded || !stop_first_reason(*find_spec(state, run.instance)).empty();
+  return is_stranded || holds_needed_address(state, run, row) ||
+         !stop_first_reason(*find_spec(state, run.instance)).empty();
 }
 
 /// `update` is null if the service no longer exists.

@@ -3,9 +3,11 @@
 
 #include <set>
 
+#include "containers/model/network/allocation.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/schedule/standby.h"
+#include "containers/model/schedule/updates.h"
 #include "tests/containers/model/network/network_world.h"
 
 namespace container {
@@ -115,6 +117,31 @@ TEST_F(NetworkScheduleTest, AStandbyNodeSupportsTheNetwork) {
   world_.change_facts(static_cast<std::uint32_t>(core::raw(first)),
                       [](NodeFacts& facts) { facts.network = {.missing = "wg is missing"}; });
   EXPECT_NE(standby_of(world_.state(), key, NodeId{1}).value(), first);
+}
+
+// Seed 28 of the container simulation.
+TEST_F(NetworkScheduleTest, AServingRunGivesUpTheAddressThatAnotherServiceWaitsFor) {
+  world_.use_small_subnets();
+  ServiceSpec web = networked("web", 11);
+  web.update.is_start_first = true;
+  world_.deploy("shop", cluster_stack({web, networked("db")}));
+  settle();
+  const container::Run db = world_.run_of("shop.db.1");
+  world_.withdraw("shop.db.1");
+  world_.confirm(db);
+  for (std::uint64_t slot = 1; find_full_network(world_.state(), db.instance).empty(); ++slot) {
+    const std::string id = "shop.web." + std::to_string(slot);
+    const container::Run old = world_.run_of(id);
+    Seen running;
+    running.state = RunState::running;
+    const auto node = static_cast<std::uint32_t>(core::raw(world_.row(id).node));
+    world_.apply(ReportInstances{world_.life(node), {{old, running}}});
+    world_.apply(WithdrawInstance{world_.lead(), old.instance, old.epoch, 0, true});
+    world_.place(id, node);
+  }
+  const std::vector<Command> planned = Updates().plan(world_.state(), core::Time{}, 0);
+  EXPECT_TRUE(std::ranges::any_of(
+      planned, [](const Command& one) { return std::holds_alternative<ReleaseRun>(one); }));
 }
 
 TEST_F(NetworkScheduleTest, AnInstanceWaitsForAFreeAddress) {

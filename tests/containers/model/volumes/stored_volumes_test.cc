@@ -11,8 +11,8 @@ namespace {
 
 using core::Index;
 
-const VolumeKey kKey{"shop_db", "b"};
-const VolumeSeed kSeed{"data", "old", "new", true};
+const VolumeKey kStoredKey{"shop_db", "b"};
+const VolumeSeed kStoredSeed{"data", "old", "new", true};
 
 VolumeRow full_row() {
   return {.kind = VolumeKind::bind,
@@ -27,11 +27,15 @@ VolumeRow full_row() {
           .is_inferred = true,
           .job = Index{5},
           .staging = "token-0",
-          .seed = kSeed};
+          .seed = kStoredSeed};
 }
 
 VolumeChanges full_changes() {
-  return {Index{6}, {kKey}, {{"old", "c"}}, {{kKey, full_row()}}, {{"drive:ssd/x", "shop_db"}}};
+  return {Index{6},
+          {kStoredKey},
+          {{"old", "c"}},
+          {{kStoredKey, full_row()}},
+          {{"drive:ssd/x", "shop_db"}}};
 }
 
 DeployStack full_deploy() {
@@ -56,7 +60,7 @@ DeployStack full_deploy() {
 TEST(StoredVolumesTest, TheCommandsOfLevel9KeepTheirEncoding) {
   const VolumeJob job{.kind = VolumeJob::Kind::follow_source,
                       .phase = VolumeJob::Phase::failed,
-                      .transfers = {{kKey, "c", {"ssd", "db"}, kSeed, true}},
+                      .transfers = {{kStoredKey, "c", {"ssd", "db"}, kStoredSeed, true}},
                       .worker = "c",
                       .token = "token",
                       .why = "full",
@@ -70,12 +74,12 @@ TEST(StoredVolumesTest, TheCommandsOfLevel9KeepTheirEncoding) {
   const std::vector<Command> commands{
       full_deploy(),
       ChangeVolumes{full_changes(), 11},
-      ReportVolumes{life, Index{12}, {{kKey, full_row()}}, run, 14},
+      ReportVolumes{life, Index{12}, {{kStoredKey, full_row()}}, run, 14},
       SetStopped{"shop", "db", false, full_changes(), 15},
       BeginVolumeJob{job, Index{16}},
       EndVolumeJob{Index{17}, true, "why", 18, 2, {"skipped"}},
       AttemptVolumeJob{Index{17}, 3},
-      SettleVolume{kKey, Index{19}, SettleVolume::Step::no_data, 20}};
+      SettleVolume{kStoredKey, Index{19}, SettleVolume::Step::no_data, 20}};
   ASSERT_EQ(commands.back().index() + 1, std::variant_size_v<Command>);
   Words written;
   for (const Command& command : commands) {
