@@ -29,6 +29,21 @@ bool is_lasting_pin(const State& state, const InstanceKey& member, const DataPin
          allows_node(state, *find_spec(state, member), node.name);
 }
 
+/// The instance's pins once the running moves have ended.
+std::vector<DataPin> pins_after_moves(const State& state, const InstanceKey& instance) {
+  std::vector<DataPin> pins = data_pins(state, instance);
+  for (const auto& [id, job] : state.volume_jobs) {
+    if (!job.is_running() || job.kind != VolumeJob::Kind::move) continue;
+    for (const VolumeTransfer& one : job.transfers) {
+      if (std::ranges::count(current_users(state, one.volume), instance) == 0) continue;
+      std::erase_if(pins, [&one](const DataPin& pin) { return pin.volume == one.volume; });
+      if (!one.to_node.empty())
+        pins.push_back({.volume = {}, .node = member_named(state, one.to_node)});
+    }
+  }
+  return pins;
+}
+
 /// The pins of the instance and of those beside it. The first one's node is the best for all.
 std::vector<MemberPin> pins_of_group(const State& before, const State& state,
                                      const InstanceKey& instance) {
@@ -39,7 +54,7 @@ std::vector<MemberPin> pins_of_group(const State& before, const State& state,
     if (is_held && &state == &before) continue;
     const auto row = before.instances.find(member);
     const bool is_placed = row != before.instances.end() && row->second.node != core::NodeId{};
-    for (const DataPin& pin : data_pins(state, member)) {
+    for (const DataPin& pin : pins_after_moves(state, member)) {
       if (!state.nodes.contains(pin.node)) continue;
       if (pin.may_fail_over && (is_held || !is_lasting_pin(state, member, pin))) continue;
       const auto volume = before.volumes.rows.find(pin.volume);

@@ -91,7 +91,7 @@ class History:
     def fault(self, kind):
         """Hits a node at a random time during the steps, and may last until its instances have failed over."""
         node = self.random.choice(self.nodes)
-        self.checker.allow_failover(node.name)
+        self.checker.allow_failover(node.host)
         timer = threading.Timer(self.random.uniform(0, 1.5), node.kill9 if kind == "kill_daemon" else node.power_off)
         end = time.monotonic() + self.random.choice([2, 14])
         print(f"{kind} of {node.name} in {timer.interval:.2f} s")
@@ -245,7 +245,7 @@ class History:
 
     def drain(self, *flags):
         self.drained = self.drained or self.random.choice(self.nodes).name
-        self.checker.allow_failover(self.drained)
+        self.checker.allow_failover(self.cluster.nodes[self.drained].host)
         return self.cli("node", "drain", self.drained, *flags)
 
     def drain_with_volumes(self):

@@ -66,11 +66,18 @@ class Run:
         return (target, "" if (target, self.slot) == ("/shared", "1") else role_of(self.service), self.slot)
 
 
+def has_last_mark(host, run):
+    """Whether a Docker volume of the host has the run's last mark."""
+    root = host.docker("info", "--format", "{{.DockerRootDir}}")
+    return bool(host.run("sh", "-c", f"grep -lsxF '{run.name} {run.marks}' {root}/volumes/*/_data/marks || true"))
+
+
 class MarkChecker:
     def __init__(self, folder):
         self.folder = folder
         folder.mkdir()
-        self.failed_nodes = {}  # For each run: the nodes that were killed or drained since its image volume was last checked.
+        self.failed_in_round = set()
+        self.failed_hosts = {}  # For each run: the hosts that were killed or drained since its image volume was last checked.
         self.left_behind = set()  # Runs whose marks in their image volume were left behind.
         self.events = []  # The instances of the `volume-left-behind` events that no empty volume has used up.
         self.checked = set()  # The targets at which a container had the marks of an earlier one.
@@ -87,15 +94,15 @@ class MarkChecker:
                 found.append(Run(file.name, service, slot, node, float(began), float(ended), int(marks)))
         return sorted(found, key=lambda run: run.began)
 
-    def allow_failover(self, node):
-        self.failed_nodes.setdefault(None, set()).add(node)
+    def allow_failover(self, host):
+        self.failed_in_round.add(host)
 
     def check(self, containers):
         """`containers` has the host and the ID of each running container by (service, slot). The cluster must be at rest."""
         runs = self.runs()
-        failed = self.failed_nodes.pop(None, set())
         for run in runs:
-            self.failed_nodes.setdefault(run.name, set()).update(failed)
+            self.failed_hosts.setdefault(run.name, set()).update(self.failed_in_round)
+        self.failed_in_round.clear()
         for old, new in itertools.combinations(runs, 2):
             replaces = old.slot == new.slot or (old.service != new.service and old.node == new.node)
             if role_of(old.service) == role_of(new.service) and replaces:
@@ -115,8 +122,9 @@ class MarkChecker:
         lost = [run for run in runs if found[run.name] != run.marks]
         if len({run.name for run in runs if role_of(run.service) == role_of(own.service)}) > 1 and not lost:
             self.checked.add(target)
+        is_left_behind = is_image and lost and any(has_last_mark(host, lost[-1]) for host in self.failed_hosts[lost[-1].name])
         for run in lost:
-            is_excused = is_image and not found[run.name] and run.node in self.failed_nodes[run.name]
+            is_excused = is_left_behind and not found[run.name]
             assert is_excused, f"{own.service}.{own.slot} on {own.node} has {found[run.name]} of the marks of {run} at {target}"
         if is_image:
             replica = (role_of(own.service), own.slot)
@@ -124,4 +132,4 @@ class MarkChecker:
             self.events = [other for other in self.events if other != replica]
             self.left_behind.update(run.name for run in lost)
             for run in runs:
-                self.failed_nodes[run.name].clear()
+                self.failed_hosts[run.name].clear()

@@ -189,6 +189,21 @@ TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
   EXPECT_THAT(post("/v1/stacks/shop/start"), HasSubstr("shop.cache.1 must run on node"));
 }
 
+// Seed 165.
+TEST_F(VolumeScriptTest, AServiceDoesNotRejoinAGroupThatIsMovingAwayFromItsVolume) {
+  Json project = project_with({"api"});
+  project["services"]["cache"] = marking_service("shop", "cache", {});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/api/anonymous", "n1");
+  EXPECT_EQ(post("/v1/services/shop.cache/scale", {{"replicas", 0}}), "");
+  const Json request{{"kind", "move"}, {"volume", volume_at("/api/anonymous")}, {"to", "n2"}};
+  ASSERT_TRUE(cluster.post("/v1/volume-jobs", request));
+  cluster.world().run_for(std::chrono::milliseconds(50));
+  EXPECT_THAT(post("/v1/services/shop.cache/scale", {{"replicas", 1}}),
+              HasSubstr("must run on node n2"));
+}
+
 // Seed 133.
 TEST_F(VolumeScriptTest, AServiceIsNotScaledUpWhileItsVolumeMovesToADrive) {
   deploy_up(project_with({"api"}));
