@@ -116,6 +116,24 @@ def read_everything(probe):
         probe.command(f"{group} {name}", *arguments)
 
 
+def use_volumes(probe, node):
+    probe.call("POST", "/v1/services/{shop.web}/stop", {})
+    probe.call("POST", "/v1/stacks/{shop}/stop", {})
+    archive = node.dir / "data.tar"
+    probe.run("volume", "export", "shop_data", "-o", archive)
+    probe.command("volume import", "shop_data", "-i", archive, "--yes")
+    job = "/v1/volume-jobs/{%d}" % probe.call("POST", "/v1/volume-jobs", {"kind": "export", "volume": "shop_data"})["id"]
+    probe.read(f"/v1/volume-jobs {job}")
+    probe.call("DELETE", job)
+    probe.call("GET", "/v1/volume-jobs/{1}/archive?chunk=0", status=404)
+    probe.call("PUT", "/v1/volume-jobs/{1}/archive?offset=0", status=404, headers={"X-Clouduler": "1"})
+    probe.command("volume jobs")
+    probe.call("POST", "/v1/volumes", {"volumes": [], "dry_run": True})
+    probe.call("POST", "/v1/services/{shop.web}/start", {})
+    probe.call("POST", "/v1/stacks/{shop}/start", {})
+    wait_settled(probe)
+
+
 def use_second_node(probe, node):
     """The node joins, gets an instance, fails and is removed."""
     token = probe.call("POST", "/v1/tokens", {"role": "learner"})["token"]
@@ -152,6 +170,7 @@ def container_entries(network, folder):
     use_stacks(probe, a)
     read_everything(probe)
     use_backup(probe, a)
+    use_volumes(probe, a)
     use_second_node(probe, b)
     probe.call("POST", "/v1/services/{shop.pool}/run", {"command": ["true"]})
     probe.call("DELETE", "/v1/stacks/{shop}")
