@@ -12,6 +12,7 @@ SYSTEM_LIBRARIES = {
     "libssl.so.3": "libssl3", "libcrypto.so.3": "libssl3", "libcurl.so.4": "libcurl4", "libssh2.so.1": "libssh2-1",
     "libgssapi_krb5.so.2": "libgssapi-krb5-2", "libpq.so.5": "libpq5", "libsqlite3.so.0": "libsqlite3-0",
     "libz.so.1": "zlib1g", "libzstd.so.1": "libzstd1", "liblz4.so.1": "liblz4-1", "libpcre2-8.so.0": "libpcre2-8-0",
+    "libarchive.so.13": "libarchive13",
 }
 # One header of each library that is compiled or statically linked into the program.
 LINKED_IN = ("boost/version.hpp", "tl/expected.hpp", "nlohmann/json.hpp", "CLI/CLI.hpp", "SQLiteCpp/SQLiteCpp.h", "raft.h")

@@ -122,7 +122,8 @@ def use_volumes(probe, node):
     archive = node.dir / "data.tar"
     probe.run("volume", "export", "shop_data", "-o", archive)
     probe.command("volume import", "shop_data", "-i", archive, "--yes")
-    job = "/v1/volume-jobs/{%d}" % probe.call("POST", "/v1/volume-jobs", {"kind": "export", "volume": "shop_data"})["id"]
+    export = probe.call("POST", "/v1/volume-jobs", {"kind": "export", "volume": "shop_data"})
+    job = f"/v1/volume-jobs/{{{export['id']}}}"
     probe.read(f"/v1/volume-jobs {job}")
     probe.call("DELETE", job)
     probe.call("GET", "/v1/volume-jobs/{1}/archive?chunk=0", status=404)

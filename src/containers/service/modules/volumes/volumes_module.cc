@@ -95,7 +95,8 @@ class RemovalUnderWay {
 
 }  // namespace
 
-VolumesModule::VolumesModule(ModuleContext context, VolumePorts ports, std::function<void()> on_removed)
+VolumesModule::VolumesModule(ModuleContext context, VolumePorts ports,
+                             std::function<void()> on_removed)
     : context_(std::move(context)), ports_(ports), on_removed_(std::move(on_removed)) {
   context_.requests.handle(NodeRequest::volumes, [this](core::NodeId, std::string message) {
     return serve(std::move(message));
@@ -123,9 +124,8 @@ Result<ApiTask> remove_volume(ApiCall& call) {
 Task<Result<VolumesModule::Survey>> VolumesModule::survey(std::string node, std::string name) {
   const container::StatePtr view = context_.service.view();
   std::set<core::NodeId> nodes = member_ids(*view);
-  std::erase_if(nodes, [&](core::NodeId id) {
-    return !node.empty() && view->nodes.at(id).name != node;
-  });
+  std::erase_if(nodes,
+                [&](core::NodeId id) { return !node.empty() && view->nodes.at(id).name != node; });
   const auto is_there = [&node](const auto& row) { return row.first.node == node; };
   if (nodes.empty() && std::ranges::none_of(view->volumes.rows, is_there)) {
     co_return no_such("node", node);
@@ -369,8 +369,8 @@ Task<Result<void>> VolumesModule::delete_row(VolumeKey key) {
 Task<Result<void>> VolumesModule::delete_data(container::VolumeRow row) {
   if (!row.storage.drive.empty()) {
     CO_TRY_VOID(co_await erase_volume_data(*ports_.copies, row));
-    context_.log_line(fmt::format("removed the volume {} at an operator's request",
-                                  address_of(row.storage)));
+    context_.log_line(
+        fmt::format("removed the volume {} at an operator's request", address_of(row.storage)));
     co_return Result<void>();
   }
   CO_TRY(Entries entries, co_await list_here(row.storage.path));

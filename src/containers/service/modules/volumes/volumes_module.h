@@ -10,8 +10,8 @@
 #include "containers/ports/volume_copies.h"
 #include "containers/ports/volume_data.h"
 #include "containers/ports/volume_store.h"
-#include "containers/service/api/json/volumes_json.h"
 #include "containers/service/api/api_call.h"
+#include "containers/service/api/json/volumes_json.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -30,9 +30,9 @@ struct VolumeRemovalRequest {
   container::Removal removal = container::Removal::with_data;
 };
 
-/// `GET /v1/volumes` and `DELETE /v1/volumes/NAME`. The volume rows are the list, and each node adds
-/// its Docker volumes that have no row. A node that can access the data carries out a removal; see
-/// model/volumes/volume_removal.h.
+/// `GET /v1/volumes` and `DELETE /v1/volumes/NAME`. The volume rows are the list, and each node
+/// adds its Docker volumes that have no row. A node that can access the data carries out a removal;
+/// see model/volumes/volume_removal.h.
 class VolumesModule final : public Module {
  public:
   /// `on_removed` is called on the logic thread after this node has removed a volume.
@@ -66,8 +66,7 @@ class VolumesModule final : public Module {
   ports::Task<core::Result<void>> check_unmounted(container::VolumeKey key);
   ports::Task<core::Result<void>> delete_row(container::VolumeKey key);
   ports::Task<core::Result<void>> delete_data(container::VolumeRow row);
-  ports::Task<core::Result<void>> change_rows(container::VolumeChanges changes,
-                                                     std::string name);
+  ports::Task<core::Result<void>> change_rows(container::VolumeChanges changes, std::string name);
 
   ModuleContext context_;
   VolumePorts ports_;
