@@ -314,6 +314,13 @@ TEST_F(VolumePlanTest, ARenamedServiceWaitsForTheOldWriterAndKeepsItsAnonymousVo
   EXPECT_EQ(find_volume_obstacle(state(), run), "");
 }
 
+// Seed 798 of the volume histories.
+TEST_F(VolumePlanTest, ARestoreDoesNotMissAnAnonymousVolumeThatIsAboutToBeCreated) {
+  deploy(with_volume({}));
+  world_.place("shop.db.1", 3);
+  EXPECT_THAT(deploy(with_volume({}), {.stops_if_missing = true}), ElementsAre("new"));
+}
+
 // Seed 204 of the volume histories.
 TEST_F(VolumePlanTest, ARenameFailsIfTheOldServiceHasGotAVolumeSinceThePlan) {
   deploy(with_volume({}));

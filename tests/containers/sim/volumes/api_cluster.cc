@@ -136,6 +136,7 @@ void ApiCluster::start_daemon(std::uint32_t node) {
   std::shared_ptr<Daemon>& daemon = sites_.back()->daemons.at(node - 1);
   if (daemon) return;
   note(fmt::format("n{} starts", node));
+  if (!host(node).has_power()) host(node).machine().start_engine();
   host(node).restore_power();
   host(node).start_daemon();
   daemon = std::make_shared<Daemon>(*host(node).daemon(), host(node).volume_jobs());
@@ -154,6 +155,7 @@ void ApiCluster::kill_daemon(std::uint32_t node) {
 void ApiCluster::cut_power(std::uint32_t node) {
   note(fmt::format("n{} loses its power", node));
   host(node).cut_power();
+  host(node).machine().stop_engine();  // It would carry out the calls that are under way.
   sites_.back()->daemons.at(node - 1).reset();
 }
 

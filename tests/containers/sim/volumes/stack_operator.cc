@@ -184,7 +184,10 @@ std::string StackOperator::rebuild() {
   const core::FileTree files = cluster.backups().back().made.files;
   const Json before = stack_states();
   auto done = cluster.found();
-  if (done) done = cluster.restore(files);
+  if (!done) return done.error().context;
+  done = cluster.restore(files);
+  // A node that has not applied the previous step yet refuses a stack, and asks for a retry.
+  if (!done && done.error().code == core::Errc::conflict) done = cluster.restore(files);
   if (!done) return "the restore has failed: " + done.error().context;
   std::string problem = settle();
   const Json after = stack_states();

@@ -107,6 +107,8 @@ class History {
   std::string run_all_services(int replicas) {
     for (auto& [stack, project] : projects_) {
       auto done = operator_.deploy(stack, project);
+      if (!done && done.error().context.ends_with("and retry"))
+        done = operator_.deploy(stack, project);
       cluster_.world().run_for(milliseconds(500));  // Another node may get the next request.
       if (done) done = post("/v1/stacks/" + stack + "/start");
       if (!done) return "stack " + stack + " is refused: " + done.error().context;

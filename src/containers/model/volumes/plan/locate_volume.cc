@@ -170,7 +170,9 @@ class VolumeLocator {
     }
     if (!found.empty()) return adopt(std::move(found));
     if (had_data) return;
-    if (draft_.request.choices.stops_if_missing && !exists) return record_as_missing();
+    // An instance's volume without data got its name from this cluster, so no backup has it.
+    const bool is_missing = !exists && !volume_.is_of_instance();
+    if (draft_.request.choices.stops_if_missing && is_missing) return record_as_missing();
     create(exists);
   }
 
