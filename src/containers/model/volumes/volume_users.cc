@@ -32,6 +32,12 @@ void leave_instance_volumes(State& state, const InstanceKey& instance, const std
     if (!use.is_of_instance() || state.volumes.rows.contains({use.name, node})) continue;
     state.volumes.aliases.erase(address_of(instance, use.target));
     for (auto& [key, row] : copies_of(state.volumes, use.name)) row.users.clear();
+    // The names of new volumes depend on the arrival. After a move, the instance can fail over to
+    // its last node, where it must not get a second volume with the moved one's name.
+    const auto placed = state.instances.find(instance);
+    if (placed != state.instances.end() && placed->second.epoch == core::raw(next(state.applied))) {
+      placed->second.arrived = placed->second.epoch;
+    }
   }
 }
 
