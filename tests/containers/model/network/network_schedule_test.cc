@@ -122,6 +122,7 @@ TEST_F(NetworkScheduleTest, AStandbyNodeSupportsTheNetwork) {
 // Seed 28 of the container simulation.
 TEST_F(NetworkScheduleTest, AServingRunGivesUpTheAddressThatAnotherServiceWaitsFor) {
   world_.use_small_subnets();
+  world_.deploy("shop", cluster_stack({networked("web")}));
   ServiceSpec web = networked("web", 11);
   web.update.is_start_first = true;
   world_.deploy("shop", cluster_stack({web, networked("db")}));
