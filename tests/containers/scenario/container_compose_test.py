@@ -65,7 +65,8 @@ def test_a_service_that_is_renamed_finds_its_volume(cluster, tmp_path):  # noqa:
     cluster.remove("renamed")
     (tmp_path / "compose.yaml").write_text(COUNTER % "third")
     deploy = [BINARY, "stack", "deploy", "-c", tmp_path / "compose.yaml", "renamed", "--api", cluster.first.url]
-    assert f"renamed.pg left volumes on node {home}" in subprocess.run(deploy, capture_output=True, text=True, check=True).stderr
+    subprocess.run(deploy, check=True)
+    assert starts_seen_by(cluster, "renamed.third.1") == 3
     cluster.remove("renamed")
 
 

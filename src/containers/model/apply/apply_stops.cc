@@ -3,6 +3,7 @@
 
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
+#include "containers/model/apply/check_stack.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -44,6 +45,10 @@ Outcome apply_one(State& state, const SetStopped& command) {
   }
   if (stack.is_stopped == stops_stack && stack.stopped == stopped && command.volumes.empty()) {
     return {.verdict = Verdict::redundant};
+  }
+
+  if (!command.is_stopped && !check_start(state, command.stack, command.service)) {
+    return {.verdict = Verdict::changed_since};
   }
 
   change_volumes(state, command.volumes, command.at_ms);

@@ -77,6 +77,7 @@ void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
     row.storage = one.to;
     row.staging = job.staging(i);
     row.is_inferred = false;
+    row.is_labelled = false;
   }
   change_volumes(state, changes, at_ms);
 }

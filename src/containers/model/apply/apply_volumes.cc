@@ -22,8 +22,10 @@ bool confirm_volume(State& state, const VolumeKey& key, const VolumeRow& found, 
   const auto [at, is_new] = state.volumes.rows.try_emplace(key, found);
   VolumeRow& row = at->second;
   if (!is_new && row.phase != VolumePhase::expected && row.phase != VolumePhase::missing) {
-    return false;
+    const bool has_labels = row.phase == VolumePhase::present && found.is_labelled;
+    return has_labels && !std::exchange(row.is_labelled, true);
   }
+  row.is_labelled = found.is_labelled;
   if (is_new) row.writers.clear();
   if (is_new) row.job = {};
   if (row.phase == VolumePhase::expected) row.seed.digest = found.seed.digest;

@@ -199,4 +199,12 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
   return check_writers(state, stack, spec);
 }
 
+core::Result<void> check_start(const State& state, const std::string& stack,
+                               const std::string& service) {
+  StackSpec starting = state.stacks.at(stack).spec;
+  std::erase_if(starting.services,
+                [&](const auto& one) { return !service.empty() && one.first != service; });
+  return check_one_off_writers(state, stack, starting, replicated_drives(state));
+}
+
 }  // namespace container

@@ -11,4 +11,8 @@ namespace container {
 /// service, the value and the rule; apply refuses it for the same reason.
 core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec);
 
+/// conflict: a one-off run writes to data of the service, or of any service if `service` is empty.
+core::Result<void> check_start(const State& state, const std::string& stack,
+                               const std::string& service);
+
 }  // namespace container

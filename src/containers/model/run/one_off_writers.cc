@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -38,6 +39,7 @@ std::string contested_data(const std::vector<Claim>& own, const std::vector<Clai
 std::vector<Claim> held_data(const State& state, const InstanceKey& key, const InstanceRow& row,
                              const std::map<std::string, Drive>& drives) {
   const ServiceSpec& service = *find_spec(state, key);
+  if (is_stopped(state, key, row)) return {};
   if (has_finished(row)) return service.runs_once ? std::vector<Claim>() : row.claims;
   std::vector<Claim> claims =
       written_data(state.stacks.at(key.stack).spec, key.stack, service, drives);

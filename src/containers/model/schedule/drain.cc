@@ -6,6 +6,7 @@
 #include "containers/model/placement/runs.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -33,7 +34,7 @@ DrainForecast forecast_drain(const State& state, core::NodeId node) {
   after.nodes.at(node).availability = Availability::drained;
   std::vector<InstanceKey> affected;
   for (auto& [key, row] : after.instances) {
-    if (row.last != node || is_completed(row)) continue;
+    if (row.last != node || is_completed(row) || is_stopped(state, key, row)) continue;
     affected.push_back(key);
     withdraw(after, key, row);
   }

@@ -85,6 +85,25 @@ std::string explain_writer(const State& state, const ServiceSpec& spec, const Se
   return fmt::format("waiting for confirmation that {} has stopped on node {}", name, node->name);
 }
 
+/// The remedy for a volume whose node is down or gone; otherwise empty.
+std::string explain_absent_volume(const State& state, const InstanceKey& instance) {
+  for (const DataPin& pin : pins_against(state, instance, core::NodeId{~0U})) {
+    const auto node = state.nodes.find(pin.node);
+    if (pin.volume.name.empty() || (node != state.nodes.end() && node->second.is_reachable))
+      continue;
+    return fmt::format(
+        "; volume {0} {1} restore it with `clouduler volume import {0}`, or start the stack with "
+        "--new-volume {0}",
+        pin.volume.name,
+        node == state.nodes.end()
+            ? std::string("is missing:")
+            : fmt::format("is on node {0}: if that node is lost for good, run `clouduler node rm "
+                          "{0}`, and then",
+                          pin.volume.node));
+  }
+  return "";
+}
+
 Explanation explain_full_network(const State& state, const std::string& network) {
   for (const auto& [run, row] : state.leaving) {
     if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
@@ -146,9 +165,9 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
             .is_unschedulable = true};
   }
   const std::string others = member_names(board, unit.waiting, instance);
-  return {.text = fmt::format("no node fits{}{}: {}",
+  return {.text = fmt::format("no node fits{}{}: {}{}",
                               others.empty() ? "" : " this instance together with ", others,
-                              failures.text()),
+                              failures.text(), explain_absent_volume(state, instance)),
           .is_unschedulable = true};
 }
 

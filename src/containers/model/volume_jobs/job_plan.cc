@@ -33,6 +33,12 @@ core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& 
     if (key.node == request.node) return key;
     nodes.push_back(key.node);
   }
+  if (!nodes.empty() && !request.node.empty() && !nodes.front().empty()) {
+    return core::fail(core::Errc::not_found,
+                      fmt::format("volume '{:.250}' is recorded on node {}, not on node {:.250}",
+                                  request.volume, fmt::join(nodes, ", "), request.node),
+                      "if that node is lost for good, first run `clouduler node rm`");
+  }
   if (nodes.empty() || !request.node.empty()) {
     return core::fail(core::Errc::not_found,
                       fmt::format("volume '{:.250}' does not exist{}", request.volume,

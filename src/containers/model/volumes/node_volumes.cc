@@ -35,6 +35,10 @@ std::map<VolumeKey, Storage> volumes_with_data(const State& state, const Run& ru
   return storages;
 }
 
+bool has_lost_data(const VolumeRow& row, const StorageState& found) {
+  return !found.exists || (row.is_labelled && found.is_empty && found.labels.empty());
+}
+
 Texts recorded_instance_volumes(const State& state, const Run& run) {
   Texts names;
   for (const VolumeUse& use : volumes_of(state, run.instance)) {

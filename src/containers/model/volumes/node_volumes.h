@@ -15,6 +15,10 @@ namespace container {
 std::map<VolumeKey, Storage> volumes_with_data(const State& state, const Run& run,
                                                const Words& targets);
 
+/// Whether a row's data is gone. Docker creates a deleted volume again, empty and without labels,
+/// for any container that mounts its name.
+bool has_lost_data(const VolumeRow& row, const StorageState& found);
+
 /// The names that rows give to the run's anonymous and image volumes on its node, by target.
 Texts recorded_instance_volumes(const State& state, const Run& run);
 

@@ -70,6 +70,7 @@ struct VolumeRow {
   core::Index job{};  // Not 0: a key of State::volume_jobs. No user of the volume is placed.
   std::string staging = {};
   VolumeSeed seed = {};
+  bool is_labelled = false;  // Its Docker volume had labels when a container was created.
   bool operator==(const VolumeRow&) const = default;
 
   bool is_retired() const { return phase >= VolumePhase::retiring; }

@@ -253,7 +253,7 @@ container::Words missing_volume_lines(const ApiJson& response) {
   }
   if (lines.empty() || !json_field::flag(response, "stopped")) return {};
   lines.push_back(fmt::format(
-      "To restore the data, run `clouduler volume import NAME FILE` for each volume, and then "
+      "To restore the data, run `clouduler volume import NAME -i FILE` for each volume, and then "
       "`clouduler stack start {}`",
       json_field::text(response, "name")));
   lines.push_back(

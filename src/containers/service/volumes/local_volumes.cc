@@ -125,19 +125,49 @@ Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> stor
   co_return states;
 }
 
+/// Avoids a full inspection, which lists all containers, for a Docker volume that has its labels.
+Task<Result<bool>> LocalVolumes::has_lost(container::VolumeRow row) {
+  if (row.storage.drive.empty()) {
+    CO_TRY(const bool exists, co_await ports_.engine.has_volume(row.storage.path));
+    if (!exists || !row.is_labelled) co_return !exists;
+    CO_TRY(const bool is_labelled, co_await has_labels(row.storage));
+    if (is_labelled) co_return false;
+  }
+  if (ports_.data == nullptr) co_return false;
+  std::vector<Storage> one(1, row.storage);
+  CO_TRY(const auto states, co_await ports_.data->inspect(std::move(one)));
+  co_return has_lost_data(row, states.front());
+}
+
+Task<Result<bool>> LocalVolumes::has_labels(Storage storage) {
+  if (!storage.drive.empty() || ports_.volumes == nullptr) co_return false;
+  CO_TRY(const auto volume, co_await ports_.volumes->find(storage.path));
+  co_return volume && !volume->labels.empty();
+}
+
+/// Returns `found` with the rows of the run whose Docker volumes are newly seen with labels.
+Task<Result<container::VolumeRows>> LocalVolumes::add_labelled(container::StatePtr view,
+                                                               container::Run run,
+                                                               container::Words targets,
+                                                               container::VolumeRows found) {
+  container::VolumeRows open = found;
+  for (const auto& entry : volumes_with_data(*view, run, targets)) {
+    const container::VolumeRow& row = view->volumes.rows.at(entry.first);
+    if (!row.is_labelled) open.emplace(entry.first, row);
+  }
+  for (auto& entry : open) {
+    CO_TRY(entry.second.is_labelled, co_await has_labels(entry.second.storage));
+    if (entry.second.is_labelled || found.contains(entry.first)) found[entry.first] = entry.second;
+  }
+  co_return found;
+}
+
 Task<Result<void>> LocalVolumes::check(container::StatePtr view, container::Run run,
                                        container::Words targets) {
   for (const auto& entry : volumes_with_data(*view, run, targets)) {
     const Storage& storage = entry.second;
-    bool exists = true;
-    if (storage.drive.empty()) {
-      CO_TRY(exists, co_await ports_.engine.has_volume(storage.path));
-    } else if (ports_.data != nullptr) {
-      std::vector<Storage> one(1, storage);
-      CO_TRY(const auto states, co_await ports_.data->inspect(std::move(one)));
-      exists = states.front().exists;
-    }
-    if (exists) continue;
+    CO_TRY(const bool is_lost, co_await has_lost(view->volumes.rows.at(entry.first)));
+    if (!is_lost) continue;
     co_return core::fail(
         core::Errc::invalid,
         fmt::format("volume {0} had data on {1}, but it is gone; restore it with `clouduler volume "
@@ -153,7 +183,6 @@ Task<Result<void>> LocalVolumes::confirm(container::StatePtr view, container::Ru
                                    .seen = view->applied,
                                    .found = volumes_to_confirm(*view, run, instance_volumes),
                                    .run = run};
-  if (command.found.empty()) co_return Result<void>();
   // The stack's source may have changed since the placement, before or after the seeding.
   for (auto& entry : command.found) {
     std::string& recorded = entry.second.seed.digest;
@@ -162,6 +191,10 @@ Task<Result<void>> LocalVolumes::confirm(container::StatePtr view, container::Ru
     CO_TRY(const std::string seeded, co_await ports_.data->upload_digest(entry.second.storage));
     if (seeded != recorded) recorded = std::move(deployed);
   }
+  container::Words targets;
+  for (const auto& entry : instance_volumes) targets.push_back(entry.first);
+  CO_TRY(command.found, co_await add_labelled(view, run, targets, command.found));
+  if (command.found.empty()) co_return Result<void>();
   CO_TRY_VOID(co_await report(std::move(command)));
   const container::StatePtr after = proposer_.view();
   const auto row = after->instances.find(run.instance);

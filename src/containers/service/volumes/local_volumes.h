@@ -48,6 +48,12 @@ class LocalVolumes {
   ports::Task<core::Result<StorageStates>> inspect_here(std::vector<container::Storage> storages);
   ports::Task<core::Result<std::string>> on_request(std::string message);
   ports::Task<core::Result<std::string>> on_project_request(std::string project);
+  ports::Task<core::Result<bool>> has_lost(container::VolumeRow row);
+  ports::Task<core::Result<bool>> has_labels(container::Storage storage);
+  ports::Task<core::Result<container::VolumeRows>> add_labelled(container::StatePtr view,
+                                                                container::Run run,
+                                                                container::Words targets,
+                                                                container::VolumeRows found);
   ports::Task<core::Result<void>> report_unconfirmed();
   ports::Task<core::Result<void>> report(container::ReportVolumes command);
 

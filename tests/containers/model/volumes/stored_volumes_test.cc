@@ -27,7 +27,8 @@ VolumeRow full_row() {
           .is_inferred = true,
           .job = Index{5},
           .staging = "token-0",
-          .seed = kStoredSeed};
+          .seed = kStoredSeed,
+          .is_labelled = true};
 }
 
 VolumeChanges full_changes() {

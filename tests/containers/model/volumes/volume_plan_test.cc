@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/run/one_off.h"
+#include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -285,6 +287,57 @@ TEST_F(VolumePlanTest, DataThatIsGoneStopsADeployUntilTheUserAsksForANewVolume) 
   EXPECT_THAT(refusal(with_volume(kLocal)),
               AllOf(HasSubstr("had data on node b"), HasSubstr("--new-volume shop_db")));
   EXPECT_THAT(deploy(with_volume(kLocal), {.new_volumes = {"shop_db"}}), ElementsAre("new"));
+}
+
+TEST_F(VolumePlanTest, AVolumeThatDockerHasCreatedAgainCountsAsGone) {
+  deploy(with_volume(kLocal));
+  start("shop.db.1", 2);
+  VolumeRows labelled = state().volumes.rows;
+  labelled.begin()->second.is_labelled = true;
+  world_.apply(ReportVolumes{world_.life(2), state().applied, labelled});
+  remove_stack();
+  stored_["b"][kLocal].is_empty = true;
+  ASSERT_TRUE(plan(with_volume(kLocal)));
+  stored_["b"][kLocal].labels.clear();
+  EXPECT_THAT(refusal(with_volume(kLocal)), HasSubstr("had data on node b"));
+  EXPECT_THAT(deploy(with_volume(kLocal), {.new_volumes = {"shop_db"}}), ElementsAre("new"));
+}
+
+TEST_F(VolumePlanTest, DataOnANodeThatWasDownCanBeAdoptedLater) {
+  stored_["c"][kLocal] = left_by_compose();
+  silent_ = "c";
+  deploy(with_volume(kLocal));
+  start("shop.db.1", 2);
+  silent_.clear();
+  EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("kept node b"));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("--adopt-volume shop_db=c")));
+  EXPECT_THAT(deploy(with_volume(kLocal), {.adopted = {"shop_db=c"}}),
+              ElementsAre("adopted node c", "left-behind node b"));
+  EXPECT_THAT(possible_nodes("shop.db.1"), ElementsAre("c"));
+  EXPECT_TRUE(is_being_retired(state().volumes, {"shop_db", "b"}, kLocal));
+}
+
+TEST_F(VolumePlanTest, AOneOffRunMayWriteOnlyWhileItsServiceIsStopped) {
+  deploy(with_volume(kLocal));
+  start("shop.db.1", 2);
+  const SecretBox secrets("key");
+  const OneOffRequest request{.stack = "shop", .service = "db", .key = "1"};
+  EXPECT_FALSE(plan_one_off(state(), secrets, request));
+  world_.apply(SetStopped{.stack = "shop"});
+  confirm_stops();
+  const auto run = plan_one_off(state(), secrets, request);
+  ASSERT_TRUE(run) << run.error().context;
+  world_.apply(*run);
+  EXPECT_FALSE(world_.run(SetStopped{.stack = "shop", .is_stopped = false}).holds());
+}
+
+TEST_F(VolumePlanTest, AnInstanceNamesTheVolumeThatItsLostNodeHas) {
+  deploy(with_volume(kLocal));
+  start("shop.db.1", 2);
+  world_.set_reachable(2, false);
+  world_.withdraw("shop.db.1");
+  EXPECT_THAT(explain(state(), {"shop", "db", 1}),
+              AllOf(HasSubstr("volume shop_db is on node b"), HasSubstr("node rm b")));
 }
 
 TEST_F(VolumePlanTest, ARestoreWithoutDataDeploysTheStackStopped) {

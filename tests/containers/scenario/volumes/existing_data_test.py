@@ -173,6 +173,8 @@ def test_a_volume_that_docker_has_deleted_is_not_created_again(cluster):
     cluster.cli("stack", "rm", "pruned")
     assert "had data on node b" in cluster.redeploy("pruned", fails=True)
     assert "pruned_data" not in b.host.docker("volume", "ls", "-q")
+    b.host.docker("volume", "create", "pruned_data")  # As `docker run -v pruned_data:/data` does.
+    assert "had data on node b" in cluster.redeploy("pruned", fails=True)
     assert volume_lines(cluster.redeploy("pruned", "--new-volume", "pruned_data")) == ["pruned_data: new and empty"]
     assert cluster.marks("pruned.db.1") == []
 

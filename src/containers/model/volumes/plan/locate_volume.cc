@@ -109,8 +109,50 @@ class VolumeLocator {
       if (is_back) changes_.put.try_emplace(key, row).first->second.phase = VolumePhase::present;
       has_data = has_data || is_back || may_have_data(key, row);
     }
-    if (has_data && adoption_ && !adoption_->empty()) choose_rows();
+    if (has_data && adoption_ && !adoption_->empty()) {
+      choose_rows();
+    } else if (has_data) {
+      warn_of_unrecorded();
+    }
     return has_data;
+  }
+
+  /// The copies with data that have no row. A node may have been down when the volume was created.
+  FoundCopies unrecorded_copies() const {
+    FoundCopies found = found_copies();
+    std::erase_if(found, [this](const FoundCopy& copy) {
+      const auto row = state_.volumes.rows.find(copy.key);
+      return copy.state.is_empty ||
+             (row != state_.volumes.rows.end() && row->second.storage == copy.storage);
+    });
+    return found;
+  }
+
+  void warn_of_unrecorded() {
+    if (volume_.is_of_instance() || volume_.kind == VolumeKind::drive_path) return;
+    for (const FoundCopy& copy : unrecorded_copies()) {
+      draft_.plan.warnings.push_back(fmt::format(
+          "warning: {0} has other data of volume {1}, which the stack does not use; to use it "
+          "instead, and keep the present data as a retired copy, pass --adopt-volume {1}={2}",
+          location_text(copy.key, copy.storage), volume_.name, copy.place()));
+    }
+  }
+
+  /// Retires the recorded data in favor of the copies that the user has named.
+  void switch_to_unrecorded() {
+    FoundCopies found = unrecorded_copies();
+    std::erase_if(found, [this](const auto& one) { return !adoption_->contains(one.place()); });
+    if (found.empty()) {
+      return refuse(
+          fmt::format("is on {}, and {} has reported no other data of it; to relocate it, run "
+                      "`clouduler volume move`",
+                      location_text(rows_.front().first, storage_), *adoption_->begin()));
+    }
+    for (const auto& [key, row] : rows_) {
+      changes_.put.erase(key);
+      if (may_have_data(key, row) && may_retire(key, row)) changes_.retired.push_back(key);
+    }
+    adopt(std::move(found));
   }
 
   /// Assigns the stack's instances to the rows that the user has named.
@@ -122,10 +164,7 @@ class VolumeLocator {
     }
     if (chosen.empty()) {
       if (volume_.is_of_instance()) return;  // The place is a service.
-      return refuse(
-          fmt::format("is on {}, so it cannot be adopted from {}; to relocate it, run "
-                      "`clouduler volume move`",
-                      location_text(rows_.front().first, storage_), *adoption_->begin()));
+      return switch_to_unrecorded();
     }
     for (const auto& [key, row] : rows_) {
       std::erase_if(changes_.put.try_emplace(key, row).first->second.users,
@@ -228,6 +267,7 @@ class VolumeLocator {
         rows_.empty() ? VolumeRow{.kind = volume_.kind, .stack = stack_} : rows_.front().second;
     row.phase = VolumePhase::present;
     row.storage = storage_;
+    row.is_labelled = false;
     if (!volume_.is_of_instance()) row.users.clear();
     std::vector<VolumeKey> keys;
     for (const FoundCopy& copy : found) {
@@ -235,7 +275,8 @@ class VolumeLocator {
       changes_.put[copy.key] = row;
     }
     for (const auto& [key, old] : rows_) {
-      if (!changes_.put.contains(key)) changes_.dropped.push_back(key);
+      const bool is_retired = std::ranges::count(changes_.retired, key) > 0;
+      if (!changes_.put.contains(key) && !is_retired) changes_.dropped.push_back(key);
     }
     if (!volume_.is_of_instance()) assign_users(keys);
     draft_.adopted.insert(volume_.name);

@@ -1,5 +1,7 @@
 #include "containers/model/volumes/plan/plan_draft.h"
 
+#include "containers/model/volumes/node_volumes.h"
+
 namespace container {
 
 bool PlanDraft::is_chosen(const Words& choices, const WantedVolume& volume) {
@@ -43,7 +45,7 @@ bool PlanDraft::is_lost(const VolumeKey& key, const VolumeRow& row) const {
   if (row.phase == VolumePhase::missing) return true;
   if (row.phase != VolumePhase::present || row.job != core::Index{}) return false;
   const auto found = reported(key, row.storage);
-  return found && !found->exists;
+  return found && has_lost_data(row, *found);
 }
 
 }  // namespace container

@@ -110,6 +110,10 @@ class VolumeReviewer {
       add(VolumeAction::kept, location,
           fmt::format("kept on {}; service {} takes over {} from service {}", location,
                       *volume_.services.begin(), row.target, from->second));
+    } else if (volume_.kind == VolumeKind::image && row.kind == VolumeKind::anonymous) {
+      add(VolumeAction::left_behind, location,
+          fmt::format("left behind on {}, unless the image declares {} as a VOLUME", location,
+                      row.target));
     } else if (std::ranges::count(volume_.declared, row.storage) == 0) {
       const Storage& declared = volume_.declared.front();
       add(VolumeAction::kept, location,

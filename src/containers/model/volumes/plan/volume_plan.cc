@@ -96,7 +96,7 @@ std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& re
   std::set<Storage> storages;
   for (const WantedVolume& volume :
        wanted_volumes(state, request.stack, request.spec, request.folder)) {
-    if (running.contains(volume.name) && !has_choices) continue;
+    if (running.contains(volume.name) && !has_choices && !request.is_preview) continue;
     storages.insert(volume.declared.front());
     storages.insert(volume.elsewhere.begin(), volume.elsewhere.end());
     for (const auto& [key, row] : copies_of(state.volumes, volume.name)) {

@@ -72,7 +72,7 @@ struct VolumePlan {
 };
 
 /// The storages that the nodes must be asked about. A volume that the stack's running containers
-/// mount needs no request.
+/// mount needs no request, except in a dry run.
 std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& request);
 
 /// Whether the request adds a service, so that the nodes must be asked for `old_containers`.

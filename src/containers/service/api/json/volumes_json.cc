@@ -178,7 +178,8 @@ container::Words lost_volume_warnings(const container::State& state, const NodeV
     if (!found.contains(key.node) || find_docker_volume(found, key, row) != nullptr) continue;
     warnings.push_back(fmt::format(
         "volume {} is recorded on node {}, but Docker there does not have it; restore its data "
-        "with `clouduler volume import`, or drop the record with `clouduler volume rm`",
+        "with `clouduler volume import`, start its stack with --new-volume, or drop an unused "
+        "record with `clouduler volume rm`",
         key.name, key.node));
   }
   return warnings;

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "containers/model/apply/check_stack.h"
 #include "containers/model/release/scale.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -45,6 +46,7 @@ ApiTask start_target(const ApiCall& call, ServiceAddress target) {
   CO_TRY_VOID(check_names(call.body, {"new_volumes", "adopt_volumes", "allow_foreign_writers"}));
   const container::StatePtr view = call.service.view();
   CO_TRY(const container::StackRow* row, find_stoppable(*view, target));
+  CO_TRY_VOID(check_start(*view, target.stack, target.service));
   container::VolumeRequest request{.stack = target.stack, .spec = row->spec};
   CO_TRY(request.choices, read_volume_choices(call.body));
   if (!target.service.empty()) request.stopped = stopped_services(*row, row->spec);

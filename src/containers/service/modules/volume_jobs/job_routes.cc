@@ -292,8 +292,9 @@ std::vector<std::string> drain_volume_warnings(const State& state, core::NodeId 
   warnings.reserve(held.size());
   for (const auto& [instance, names] : held) {
     warnings.push_back(fmt::format(
-        "{0} is held on node {1} by volume {2}; run `clouduler node drain {1} --move-volumes`",
-        text_of(instance), node_name(state, node), fmt::join(names, " and volume ")));
+        "{0} is held on node {1} by volume {2}; run `clouduler node drain {1} --move-volumes`{3}",
+        text_of(instance), node_name(state, node), fmt::join(names, " and volume "),
+        state.nodes.at(node).is_reachable ? "" : " when the node is reachable again"));
   }
   return warnings;
 }

@@ -67,12 +67,13 @@ Task<Result<void>> check_job_destination(JobContext& context, const VolumeJob& j
   if (!state.exists || (state.is_empty && state.users.empty())) co_return Result<void>();
   co_return core::fail(
       Errc::conflict,
-      fmt::format("{} on node {} {}; remove it, or choose another destination for volume {}",
-                  (one.to.drive.empty() ? "the Docker volume " : "") + address_of(one.to),
-                  job.worker,
-                  state.is_empty ? "is used by container " + state.users.front().name
-                                 : std::string("holds other data"),
-                  one.volume.name));
+      fmt::format(
+          "{} on node {} {}; choose another destination for volume {}, or remove it once you "
+          "have checked that nothing needs it",
+          (one.to.drive.empty() ? "the Docker volume " : "") + address_of(one.to), job.worker,
+          state.is_empty ? "is used by container " + state.users.front().name
+                         : std::string("holds other data"),
+          one.volume.name));
 }
 
 }  // namespace
