@@ -28,7 +28,6 @@
 #include "sim/containers/modules/container_stats.h"
 #include "sim/containers/modules/exec_runner.h"
 #include "sim/containers/modules/images.h"
-#include "sim/containers/modules/volume_store.h"
 
 namespace {
 
@@ -75,7 +74,6 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   auto& exit_logs = node.reconciler().exit_logs();
   const auto image_ports = std::make_shared<sim::SimImages>(host.machine());
   image_ports->valid_password = "secret";
-  sim::SimVolumeStore volume_store;
 
   drivers::ExecModule exec(context, std::make_unique<sim::FakeExecRunner>(context.logic),
                            [](const std::string&) { return false; });
@@ -84,7 +82,8 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::StatsModule stats(context, std::make_unique<sim::FakeContainerStats>(timers), exit_logs);
   drivers::RunModule runs(context);
   drivers::DrivesModule drives(context, node.drives());
-  drivers::VolumesModule volumes(context, volume_store, [] {});
+  drivers::VolumesModule volumes(context, {&host.volumes(), &host.volumes(), &host.copies()},
+                                 [] {});
   drivers::ContainerApiOptions options = api_options();
   options.modules = {&exec, &logs, &stats, &images, &volumes, &drives, &runs};
   for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());

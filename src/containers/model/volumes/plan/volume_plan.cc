@@ -141,7 +141,8 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   }
   for (const auto& [name, text] : find_separated_volumes(state, after, request.stack)) {
     const bool is_image = copies_of(after.volumes, name).front().second.kind == VolumeKind::image;
-    draft.refusals.emplace(name, is_image ? text + ", or pass --new-volume " + name : text);
+    draft.refusals.emplace(
+        name, is_image ? fmt::format("{}, or pass --new-volume {}", text, name) : text);
   }
   check_old_project(draft, wanted);
   add_new_anonymous(draft, after);

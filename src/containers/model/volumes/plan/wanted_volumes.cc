@@ -63,7 +63,7 @@ class VolumeCollector {
 
   /// Rows that were derived from placements are named after their drive path.
   std::string identify(const Storage& storage, const std::string& key) const {
-    const std::string direct = volume_at(state_.volumes, address_of(storage));
+    std::string direct = volume_at(state_.volumes, address_of(storage));
     if (key.empty()) return direct;
     const std::string own = volume_at(state_.volumes, stack_ + "_" + key);
     Words candidates{direct};
