@@ -71,8 +71,8 @@ def test_every_kind_is_listed_and_is_removed_only_after_its_stack(cluster):
         ("drive-path", "present", "drive:shared/all/files", "all.app.1"),
         ("named", "present", "node a", "all.app.1")]
     header, *lines = (line.split() for line in cli(cluster, "volume", "ls").splitlines())
-    assert header == ["name", "node", "stack", "kind", "state", "used_by", "type", "phase", "writers", "job", "location"]
-    assert ["all_data", "a", "all", "named", "in-use", "all.app", "named", "present", "all.app.1", "-", "node", "a"] in lines
+    assert header == ["name", "node", "stack", "kind", "state", "used_by", "type", "phase", "writers", "job", "location", "source"]
+    assert ["all_data", "a", "all", "named", "in-use", "all.app", "named", "present", "all.app.1", "-", "node", "a", "-"] in lines
 
     cluster.first.post("/v1/services/all.app/scale", {"replicas": 0})
     wait_stopped(cluster)
