@@ -15,6 +15,16 @@ inline container::Command random_mount_command(core::Random& random,
     return std::next(map.begin(), static_cast<std::ptrdiff_t>(random.below(map.size())));
   };
   const core::Index lead = state.lead.index;
+  // Random commands rarely complete a fence while its run is still leaving.
+  for (const auto& [run, row] : state.leaving) {
+    const container::MountRow held = mount_of(state, row.node, "shared");
+    if (row.claims.empty() || random.chance(50)) continue;
+    if (held.phase == container::MountPhase::fenced)
+      return container::ReleaseFencedClaims{lead, run};
+    if (held.phase == container::MountPhase::fencing) {
+      return container::CompleteFence{lead, row.node, "shared", held.version};
+    }
+  }
   if (!state.leaving.empty() && random.chance(40)) {
     return container::ReleaseFencedClaims{lead, one_of(state.leaving)->first};
   }
