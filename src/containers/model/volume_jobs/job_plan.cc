@@ -66,7 +66,9 @@ core::Result<void> check_job_phase(const State& state, const VolumeKey& key, Job
   if (phase == VolumePhase::retired && kind != JobKind::export_archive) {
     return refuse_job("volume {} is a retired copy; export it, and import the archive", key.name);
   }
-  if (phase == VolumePhase::missing && kind != JobKind::import_archive) {
+  // A restored row is missing until a deploy succeeds, so the job asks its node for the data.
+  const bool has_node = key.node.empty() || member_named(state, key.node) != core::NodeId{};
+  if (phase == VolumePhase::missing && !has_node && kind != JobKind::import_archive) {
     return refuse_job("no node has the data of volume {}; fill it with `clouduler volume import`",
                       key.name);
   }

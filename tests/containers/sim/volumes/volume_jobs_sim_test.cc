@@ -258,6 +258,42 @@ TEST(VolumeJobSimTest, ADestinationWithOtherDataIsRefusedBeforeAnythingStops) {
   EXPECT_EQ(cluster.api.host(cluster.home).machine().spans().size(), 1U);
 }
 
+// Seed 2068 of the volume histories.
+TEST(VolumeJobSimTest, ARestoredVolumeMovesIfItsNodeHasTheData) {
+  JobCluster cluster;
+  const Json saved{
+      {"name", "old"}, {"type", "named"}, {"stack", "blog"}, {"node", "n1"}, {"path", "old"}};
+  ASSERT_TRUE(cluster.api.post("/v1/volumes", {{"volumes", Json::array({saved})}}));
+  const Json body{{"kind", "move"}, {"volume", "old"}, {"to", "n2"}};
+  EXPECT_FALSE(cluster.api.post("/v1/volume-jobs", body));
+
+  cluster.api.host(1).volumes().provide({"", "old"})["file"] = "kept";
+  const auto job = cluster.api.post("/v1/volume-jobs", body);
+  ASSERT_TRUE(job) << job.error().context;
+  EXPECT_EQ(cluster.await_end(fmt::format("/v1/volume-jobs/{}", job->value("id", 0))), "done");
+  const SimData* moved = cluster.api.host(2).volumes().data_of({"", "old"});
+  EXPECT_TRUE(moved != nullptr && moved->contains("file"));
+}
+
+TEST(VolumeJobSimTest, AnEmptyVolumeInPlaceOfTheDataIsNeitherMovedNorMounted) {
+  JobCluster cluster;
+  ASSERT_TRUE(cluster.api.post("/v1/services/shop.db/scale", {{"replicas", 0}}));
+  cluster.api.world().run_for(seconds(5));
+  ContainerHost& home = cluster.api.host(cluster.home);
+  home.volumes().erase({"", "shop_data"});
+  home.volumes().provide({"", "shop_data"});
+  const auto refused = cluster.api.post(
+      "/v1/volume-jobs",
+      {{"kind", "move"}, {"volume", "shop_data"}, {"to", fmt::format("n{}", cluster.away)}});
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().context, HasSubstr("is not on node"));
+
+  ASSERT_TRUE(cluster.api.post("/v1/services/shop.db/scale", {{"replicas", 1}}));
+  cluster.api.world().run_for(seconds(10));
+  EXPECT_EQ(home.machine().spans().size(), 1U);
+  EXPECT_THAT(cluster.api.get("/v1/instances/shop.db.1")->dump(), HasSubstr("but it is gone"));
+}
+
 TEST(VolumeJobSimTest, AnExportHasEveryMarkAndItsChunksMayBeRepeated) {
   JobCluster cluster;
   cluster.add_bulk();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "containers/model/volume_jobs/job_status.h"
+#include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace drivers {
@@ -51,7 +52,9 @@ Task<Result<StorageState>> check_job_source(JobContext& context, const VolumeJob
     }
     if (node == reader) found = std::move(state);
   }
-  if (found.exists || !is_read) co_return found;
+  const bool has_data = row != view->volumes.rows.end() && confirms_row(row->second, found) &&
+                        !has_lost_data(row->second, found);
+  if (has_data || !is_read) co_return found;
   co_return core::fail(Errc::conflict,
                        fmt::format("the data of volume {} is not on {}; restore it there, or fill "
                                    "the volume with `clouduler volume import`",
