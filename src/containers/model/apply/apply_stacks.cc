@@ -162,7 +162,7 @@ void forget_homes(State& state, const std::string& stack) {
   });
 }
 
-/// What a stack starts with in place of an earlier version's stops.
+/// The stopped services and the bind setting of a stack that has no earlier version.
 StackRow first_operator_state(const State& state, const DeployStack& command) {
   StackRow row;
   row.stopped = command.stopped_services;

@@ -8,7 +8,7 @@
 
 namespace container {
 
-// What the state says about a volume job: which nodes act for it, and what it waits for.
+// Derives from the state which nodes carry out a volume job, and why the job is waiting.
 
 /// Why the node cannot read and write the storage at present; empty: it can.
 std::string find_access_problem(const State& state, const std::string& node,

@@ -7,7 +7,7 @@
 
 namespace container {
 
-// What one node checks and reports about volume rows. All results are empty below kVolumeRows. A
+// Selects the volume rows that one node checks and reports. There are none below kVolumeRows. A
 // `run` must be placed in `state`.
 
 /// The run's copies that have had data, so that the node must not create them. Of its anonymous and

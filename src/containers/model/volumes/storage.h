@@ -16,7 +16,7 @@ struct Storage {
   auto operator<=>(const Storage&) const = default;
 };
 
-/// A container that mounts a storage, whoever created it.
+/// A container that mounts a storage. The cluster need not have created it.
 struct StorageUser {
   std::string name;
   std::string cluster = {};  // The value of its cluster label; empty: it has none.

@@ -9,7 +9,7 @@
 
 namespace container {
 
-// What the volume table means for the placement and the start of an instance.
+// Derives from the volume table where an instance may be placed, and when it may start.
 
 /// Whether the service writes to a directory of its node. Those have no rows.
 bool writes_host_path(const ServiceSpec& service);

@@ -28,8 +28,8 @@ struct PlanDraft {
   /// None: the user has not asked to adopt the volume. Otherwise the places that the user named.
   std::optional<std::set<std::string>> adoption_of(const WantedVolume& volume);
 
-  /// What a node has reported about a copy; none: no node has. On a replicated drive, the users are
-  /// those of all nodes.
+  /// The reported state of a copy, or none if no node has reported it. On a replicated drive, the
+  /// users are those of all nodes.
   std::optional<StorageState> reported(const VolumeKey& key, const Storage& storage) const;
 
   /// Whether the row had data, and the data is not where the row has it.

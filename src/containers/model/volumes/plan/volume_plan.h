@@ -46,7 +46,7 @@ enum class VolumeAction : std::uint8_t { kept, adopted, created, left_behind, mi
 /// `kept`, `adopted`, `new`, `left-behind` or `missing`.
 const char* name_of(VolumeAction action);
 
-/// What becomes of a bind's volume whose source has changed.
+/// The effect of a changed source on the volume of a relative bind.
 enum class SourceAction : std::uint8_t { none, follow, keep };
 
 struct VolumeOutcome {
