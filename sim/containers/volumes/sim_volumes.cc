@@ -165,6 +165,7 @@ Task<Result<ports::StoredVolume>> SimVolumes::create(std::string name,
   CO_TRY_VOID(co_await call_docker());
   const ports::VolumeConfig config{.name = name, .labels = std::move(labels)};
   if (machine_.volumes.try_emplace(name, config).second) docker_.erase(name);
+  if (loses_create_response) co_return core::fail(core::Errc::unknown, "timeout");
   co_return stored(name);
 }
 
@@ -190,6 +191,13 @@ Task<Result<std::vector<container::StorageState>>> SimVolumes::inspect(
     if (storage.drive.empty()) state.labels = machine_.volumes.at(storage.path).labels;
   }
   co_return states;
+}
+
+Task<Result<container::StorageState>> SimVolumes::inspect_files(Storage storage) {
+  std::vector<Storage> one(1, storage);
+  CO_TRY(auto states, co_await inspect(std::move(one)));
+  states.front().users.clear();
+  co_return std::move(states.front());
 }
 
 Task<Result<std::string>> SimVolumes::upload_digest(Storage storage) {

@@ -29,6 +29,8 @@ class SimVolumes final : public ports::VolumeStore, public ports::VolumeData {
   /// Without `shared`, the machine's replicated drives have contents of their own.
   SimVolumes(SimWorld& world, SimMachine& machine, SimHostFiles& files, DriveContents* shared);
 
+  bool loses_create_response = false;  // create() takes effect and fails with `unknown`.
+
   /// Null if the storage does not exist, or if its drive is not mounted.
   SimData* data_of(const container::Storage& storage);
   /// Creates the storage if it is missing. Its drive must be mounted.
@@ -50,6 +52,8 @@ class SimVolumes final : public ports::VolumeStore, public ports::VolumeData {
 
   ports::Task<core::Result<std::vector<container::StorageState>>> inspect(
       std::vector<container::Storage> storages) override;
+  ports::Task<core::Result<container::StorageState>> inspect_files(
+      container::Storage storage) override;
   ports::Task<core::Result<std::string>> upload_digest(container::Storage storage) override;
 
  private:

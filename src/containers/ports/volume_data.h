@@ -25,6 +25,9 @@ class VolumeData {
   virtual Task<core::Result<std::vector<container::StorageState>>> inspect(
       std::vector<container::Storage> storages) = 0;
 
+  /// Like inspect(), but without the users, which take a list of all containers to find.
+  virtual Task<core::Result<container::StorageState>> inspect_files(container::Storage storage) = 0;
+
   /// Returns the container::upload_digest() of the storage's files. Empty: no upload produces these
   /// files, for example because they exceed its limits. It reads no more than those limits allow.
   virtual Task<core::Result<std::string>> upload_digest(container::Storage storage) = 0;

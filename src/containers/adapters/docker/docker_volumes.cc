@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/core/path.h"
+#include "containers/adapters/docker/docker_mounts.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/docker_response.h"
 #include "containers/ports/container_engine.h"
@@ -39,26 +39,11 @@ core::Result<StoredVolume> parse_stored_volume(const std::string& body) {
   }
 }
 
-/// Docker does not count a bind of a path inside a volume as a use of that volume.
-void mark_mounted(const nlohmann::json& mount, std::vector<StoredVolume>& volumes) {
-  const std::string name = mount.value("Name", "");
-  const std::string source = mount.value("Source", "");
-  for (StoredVolume& volume : volumes) {
-    const bool is_bound = !volume.path.empty() && core::is_within(source, volume.path);
-    if (is_bound || name == volume.name) volume.is_mounted = true;
-  }
-}
-
-core::Result<std::vector<StoredVolume>> parse_stored_volumes(const std::string& volumes_body,
-                                                             const std::string& containers_body) {
+core::Result<std::vector<StoredVolume>> parse_stored_volumes(const std::string& body) {
   try {
     std::vector<StoredVolume> volumes;
-    TRY(const nlohmann::json listed, read_docker_response(volumes_body));
-    TRY(const nlohmann::json containers, read_docker_response(containers_body));
+    TRY(const nlohmann::json listed, read_docker_response(body));
     for (const auto& one : listed.at("Volumes")) volumes.push_back(stored_volume_of(one));
-    for (const auto& one : containers) {
-      for (const auto& mount : one.value("Mounts", nlohmann::json())) mark_mounted(mount, volumes);
-    }
     return volumes;
   } catch (const nlohmann::json::exception& error) {
     return malformed_volumes(error);
@@ -68,9 +53,12 @@ core::Result<std::vector<StoredVolume>> parse_stored_volumes(const std::string& 
 }  // namespace
 
 ports::Task<core::Result<std::vector<StoredVolume>>> DockerVolumes::list() {
-  CO_TRY(const std::string volumes, co_await api_.get("/volumes"));
-  CO_TRY(const std::string containers, co_await api_.get("/containers/json?all=1"));
-  co_return parse_stored_volumes(volumes, containers);
+  CO_TRY(const std::string body, co_await api_.get("/volumes"));
+  CO_TRY(std::vector<StoredVolume> volumes, parse_stored_volumes(body));
+  CO_TRY(const ContainerMounts mounts, co_await list_container_mounts(api_));
+  for (StoredVolume& volume : volumes)
+    volume.is_mounted = !users_among(mounts, volume.name, volume.path).empty();
+  co_return volumes;
 }
 
 ports::Task<core::Result<std::optional<StoredVolume>>> DockerVolumes::find(std::string name) {

@@ -2,6 +2,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include <array>
 #include <cstring>
 #include <filesystem>
 #include <set>
@@ -23,6 +24,13 @@ tl::unexpected<core::Error> invalid_archive(const std::string& why) {
   return core::fail(core::Errc::invalid, "the archive is invalid: " + why);
 }
 
+void support_compressed_data(archive* reader) {
+  archive_read_support_format_raw(reader);
+  archive_read_support_filter_zstd(reader);
+  archive_read_support_filter_xz(reader);
+  archive_read_support_filter_bzip2(reader);
+}
+
 /// Decompresses the input. gzip is left to zlib, because libarchive does not verify its checksum.
 /// The tar reader is separate, so that drain() can reach the checksum at the end of the input.
 class Decompressor {
@@ -30,10 +38,7 @@ class Decompressor {
   explicit Decompressor(int input) : gzip_(::gzdopen(::dup(input), "rb"), ::gzclose) {}
 
   core::Result<void> open() {
-    archive_read_support_format_raw(raw_.get());
-    archive_read_support_filter_zstd(raw_.get());
-    archive_read_support_filter_xz(raw_.get());
-    archive_read_support_filter_bzip2(raw_.get());
+    support_compressed_data(raw_.get());
     archive_entry* entry = nullptr;
     if (gzip_ && archive_read_open(raw_.get(), this, nullptr, read_input, nullptr) == ARCHIVE_OK &&
         archive_read_next_header(raw_.get(), &entry) == ARCHIVE_OK) {
@@ -120,7 +125,8 @@ class TreeExtractor {
 
  private:
   tl::unexpected<core::Error> read_failure() const {
-    const std::string why = input_.error().empty() ? archive_message(tar_.get()) : input_.error();
+    std::string why = input_.error().empty() ? archive_message(tar_.get()) : input_.error();
+    if (why == kUnknownArchiveError) why = "it is truncated or corrupt";
     return invalid_archive(name_.empty() ? why : fmt::format("{} (at '{:.200}')", why, name_));
   }
 
@@ -208,6 +214,24 @@ class TreeExtractor {
 core::Result<ExtractedTree> extract_tree(int input, const std::string& name,
                                          ports::ArchiveUse use) {
   return TreeExtractor(input, name, use).run();
+}
+
+core::Result<void> check_archive_head(std::string_view head) {
+  const ArchiveHandle raw{archive_read_new(), archive_read_free};
+  support_compressed_data(raw.get());
+  archive_read_support_filter_gzip(raw.get());
+  std::array<char, kTarBlockBytes> block{};
+  archive_entry* entry = nullptr;
+  const bool has_block =
+      archive_read_open_memory(raw.get(), head.data(), head.size()) == ARCHIVE_OK &&
+      archive_read_next_header(raw.get(), &entry) == ARCHIVE_OK &&
+      archive_read_data(raw.get(), block.data(), block.size()) == kTarBlockBytes;
+  const ArchiveHandle tar{archive_read_new(), archive_read_free};
+  archive_read_support_format_tar(tar.get());
+  if (!has_block || archive_read_open_memory(tar.get(), block.data(), block.size()) == ARCHIVE_OK)
+    return {};
+  return invalid_archive(
+      "it does not begin with a tar header; create it with `tar -C DIRECTORY -c .`");
 }
 
 }  // namespace adapters

@@ -17,9 +17,11 @@ using ArchiveHandle = std::unique_ptr<archive, int (*)(archive*)>;
 
 inline constexpr std::size_t kArchiveBufferBytes = std::size_t{256} << 10;
 
+inline constexpr const char* kUnknownArchiveError = "unknown error";
+
 inline std::string archive_message(archive* handle) {
   const char* text = archive_error_string(handle);
-  return text == nullptr ? "unknown error" : text;
+  return text == nullptr ? kUnknownArchiveError : text;
 }
 
 /// In the C locale, libarchive warns about each name that is not ASCII, and keeps its bytes.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "containers/ports/volume_copies.h"
@@ -23,5 +24,9 @@ struct ExtractedTree {
 /// directory, and writes nothing outside it. invalid: the archive is malformed, truncated or
 /// unsafe.
 core::Result<ExtractedTree> extract_tree(int input, const std::string& name, ports::ArchiveUse use);
+
+/// invalid: the input that begins with these bytes is not a tar archive. Succeeds if they are too
+/// few to tell.
+core::Result<void> check_archive_head(std::string_view head);
 
 }  // namespace adapters

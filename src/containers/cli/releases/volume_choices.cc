@@ -20,8 +20,7 @@ struct VolumeChoiceFlag {
 constexpr std::array<VolumeChoiceFlag, 3> kVolumeChoiceFlags{{
     {"new-volume", "new_volumes", "VOLUME",
      "Start with an empty volume, or with the source of a bind such as ./data; the old data is "
-     "kept "
-     "until `volume rm`"},
+     "kept until `volume rm`"},
     {"adopt-volume", "adopt_volumes", "VOLUME[=PLACE]",
      "Use existing data that the command refused to choose; PLACE is a node, drive:DRIVE, or the "
      "service that takes over an anonymous volume"},
@@ -52,9 +51,9 @@ ApiJson volume_choice_fields(const Flags& flags) {
 std::string volume_plan_text(const ApiJson& response) {
   std::string text;
   for (const ApiJson& volume : response.value("volumes", ApiJson::array())) {
-    const std::string source = volume.value("source", "");
+    const std::string path = volume.value("source", volume.value("target", ""));
     text += fmt::format("volume {}{}: {}\n", volume.value("name", ""),
-                        source.empty() ? "" : " (" + source + ")", volume.value("text", ""));
+                        path.empty() ? "" : " (" + path + ")", volume.value("text", ""));
   }
   return text;
 }

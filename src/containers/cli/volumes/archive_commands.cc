@@ -15,6 +15,7 @@
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "base/core/encoding/size_unit.h"
+#include "containers/adapters/volume_copies/tree_archive.h"
 #include "containers/cli/volumes/job_client.h"
 #include "containers/cli/volumes/move_commands.h"
 #include "containers/ports/volume_copies.h"
@@ -312,6 +313,9 @@ ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson reque
   // Nothing is stopped before the input has begun.
   CO_TRY(std::string first, co_await archive->read());
   if (first.empty()) co_return core::fail(core::Errc::conflict, "the archive is empty");
+  if (const auto head = adapters::check_archive_head(first); !head) {
+    co_return core::fail(core::Errc::conflict, head.error().context);
+  }
   catch_archive_interrupts();
   CO_TRY(const ApiJson job, co_await begin_job(call, request));
   auto transfer = upload_archive(call, job, archive, std::move(first));

@@ -1,6 +1,8 @@
 #include "containers/cli/volumes/job_client.h"
 
 #include <fmt/format.h>
+#include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -17,6 +19,30 @@ constexpr auto kCopyReportInterval = std::chrono::seconds(2);
 constexpr auto kJobPollInterval = std::chrono::milliseconds(100);
 constexpr auto kJobApiTimeout = std::chrono::seconds(60);
 constexpr auto kJobRestartTimeout = std::chrono::minutes(10);  // The new node may pull images.
+
+/// While it exists, Ctrl-C prints its text before it ends the process.
+class InterruptNotice {
+ public:
+  explicit InterruptNotice(std::string text) {
+    ::sigaction(SIGINT, nullptr, &before_);
+    if (before_.sa_handler != SIG_DFL) return;
+    notice = std::move(text);
+    struct sigaction action {};
+    action.sa_handler = [](int number) {
+      [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, notice.data(), notice.size());
+      (void)::raise(number);
+    };
+    action.sa_flags = static_cast<int>(SA_RESETHAND);
+    ::sigaction(SIGINT, &action, nullptr);
+  }
+  InterruptNotice(const InterruptNotice&) = delete;
+  InterruptNotice& operator=(const InterruptNotice&) = delete;
+  ~InterruptNotice() { ::sigaction(SIGINT, &before_, nullptr); }
+
+ private:
+  static inline std::string notice;
+  struct sigaction before_ {};
+};
 
 /// The step of a job in words; empty while it only copies.
 std::string job_step_text(const ApiJson& job) {
@@ -64,6 +90,9 @@ ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request) {
 
 ports::Task<core::Result<ApiJson>> follow_job(AdminCall& call, ApiJson job, JobGoal goal) {
   const std::string target = job_target(job);
+  const InterruptNotice notice(
+      fmt::format("\nthe {} continues in the background; `clouduler volume cancel {}` ends it\n",
+                  json_field::text(job, "kind"), json_field::number(job, "id")));
   CopyProgress progress;
   for (auto responded_at = std::chrono::steady_clock::now();;) {
     const std::string state = json_field::text(job, "state");
@@ -107,7 +136,14 @@ ports::Task<core::Result<void>> await_job_instances(AdminCall& call, ApiJson job
   wait.timeout_message = "the instances are not up after 10m";
   const auto up = co_await await_up(call.client, wait);
   if (up) co_return core::Result<void>();
-  co_return core::fail(core::Errc::conflict, job_result_text(job) + "but " + up.error().context);
+  tell("{}", job_result_text(job));
+  const bool is_move = json_field::text(job, "kind") == "move";
+  co_return core::fail(core::Errc::conflict,
+                       fmt::format("the {} is complete, but {}; {}", json_field::text(job, "kind"),
+                                   up.error().context,
+                                   is_move ? "`clouduler volume move` can move the data back"
+                                           : "to go back, pipe `clouduler volume export` of the "
+                                             "old data into `clouduler volume import`"));
 }
 
 std::string job_result_text(const ApiJson& job) {

@@ -8,6 +8,7 @@
 #include "containers/model/state/events.h"
 #include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/binds/follow_source.h"
+#include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
 
@@ -33,6 +34,13 @@ bool is_valid_job(const VolumeJob& job) {
          (!job.is_live || is_export_job(job));
 }
 
+/// Another move or a deploy may have given the volume's users more data since the job was planned.
+bool leaves_data_apart(const State& state, const VolumeJob& job, const VolumeTransfer& one) {
+  return std::ranges::any_of(pins_against(state, one), [&job](const GroupPin& other) {
+    return std::ranges::count(job.transfers, other.pin.volume, &VolumeTransfer::volume) == 0;
+  });
+}
+
 bool may_begin_transfer(const State& state, const BeginVolumeJob& command,
                         const VolumeTransfer& one) {
   const auto copies = copies_of(state.volumes, one.volume.name);
@@ -43,6 +51,8 @@ bool may_begin_transfer(const State& state, const BeginVolumeJob& command,
   if (one.is_new) return copies.empty();
   const auto row = state.volumes.rows.find(one.volume);
   if (row == state.volumes.rows.end()) return false;
+  if (command.job.kind == VolumeJob::Kind::move && leaves_data_apart(state, command.job, one))
+    return false;
   const VolumePhase phase = row->second.phase;
   return phase < VolumePhase::staged ||
          (phase == VolumePhase::retired && is_export_job(command.job));

@@ -1,5 +1,6 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -34,6 +35,16 @@ bool confirm_volume(State& state, const VolumeKey& key, const VolumeRow& found, 
   return true;
 }
 
+/// The volume keeps its address, so that the instance gets it back together with its mount.
+bool release_unmounted(State& state, const Run& run, const VolumeKey& key,
+                       const std::string& image) {
+  const auto row = state.volumes.rows.find(key);
+  if (row == state.volumes.rows.end()) return false;
+  row->second.unused_by_image = image;
+  std::erase(row->second.writers, run);
+  return true;
+}
+
 }  // namespace
 
 Outcome apply_one(State& state, const ChangeVolumes& command) {
@@ -46,7 +57,7 @@ Outcome apply_one(State& state, const ChangeVolumes& command) {
   for (const VolumeKey& key : command.changes.dropped) {
     const VolumeRow& row = state.volumes.rows.at(key);
     note(state, command.at_ms, "volume-removed",
-         key.name + " from " + location_text(key, row.storage) +
+         key.name + " was removed from " + location_text(key, row.storage) +
              (row.phase == VolumePhase::deleting ? "" : ", and no data was deleted"));
   }
   change_volumes(state, command.changes, command.at_ms);
@@ -65,8 +76,14 @@ Outcome apply_one(State& state, const ReportVolumes& command) {
   bool changes = false;
   for (const auto& [key, found] : command.found) {
     if (command.run && state.volumes.rows.contains(key) && awaits_stream(state, key)) continue;
+    if (command.run &&
+        found.unused_by_image == image_of(*find_spec(state, command.run->instance))) {
+      changes = release_unmounted(state, *command.run, key, found.unused_by_image) || changes;
+      continue;
+    }
     changes = confirm_volume(state, key, found, command.seen) || changes;
     if (!command.run || found.target.empty() || !state.volumes.rows.contains(key)) continue;
+    changes = !std::exchange(state.volumes.rows.at(key).unused_by_image, "").empty() || changes;
     std::string& name = state.volumes.aliases[address_of(command.run->instance, found.target)];
     const VolumeKey before{std::exchange(name, key.name), key.node};
     if (before == key) continue;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 
 #include "containers/model/apply/generation.h"
@@ -11,6 +12,7 @@
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/unit.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -104,6 +106,22 @@ std::string explain_absent_volume(const State& state, const InstanceKey& instanc
   return "";
 }
 
+/// The remedy if the instances that must run together have data on several nodes; otherwise empty.
+std::string explain_scattered_volumes(const State& state, const InstanceKey& instance) {
+  std::vector<VolumeKey> volumes;
+  for (const InstanceKey& member : beside(state.stacks.at(instance.stack).spec, instance)) {
+    for (const DataPin& pin : pins_against(state, member, core::NodeId{})) {
+      if (!pin.volume.name.empty()) volumes.push_back(pin.volume);
+    }
+  }
+  const auto apart = std::ranges::adjacent_find(volumes, std::not_equal_to(), &VolumeKey::node);
+  if (apart == volumes.end()) return "";
+  return fmt::format(
+      "; volume {0} is on node {1}, and volume {2} on node {3}: run `clouduler volume move {2} "
+      "--to {1} --node {3}`",
+      apart[0].name, apart[0].node, apart[1].name, apart[1].node);
+}
+
 Explanation explain_full_network(const State& state, const std::string& network) {
   for (const auto& [run, row] : state.leaving) {
     if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
@@ -165,9 +183,11 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
             .is_unschedulable = true};
   }
   const std::string others = member_names(board, unit.waiting, instance);
+  std::string remedy = explain_absent_volume(state, instance);
+  if (remedy.empty()) remedy = explain_scattered_volumes(state, instance);
   return {.text = fmt::format("no node fits{}{}: {}{}",
                               others.empty() ? "" : " this instance together with ", others,
-                              failures.text(), explain_absent_volume(state, instance)),
+                              failures.text(), remedy),
           .is_unschedulable = true};
 }
 

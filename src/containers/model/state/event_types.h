@@ -81,7 +81,7 @@ inline constexpr EventType kEventTypes[] = {
     {"volume-job-failed", "the {operation} of volume {}"},
     {"volume-left-behind", "{instance} starts on node {node} without the data of volume {}"},
     {"volume-moved", "an operator moved volume {}", InBackup::yes},
-    {"volume-removed", "an operator removed volume {}", InBackup::yes},
+    {"volume-removed", "volume {}", InBackup::yes},
     {"volume-replaced", "new data replaced volume {}", InBackup::yes},
 };
 

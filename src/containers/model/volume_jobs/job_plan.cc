@@ -8,12 +8,14 @@
 
 #include "containers/model/apply/apply.h"
 #include "containers/model/placement/runs.h"
+#include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/drain.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volume_jobs/destinations.h"
 #include "containers/model/volume_jobs/job_status.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
+#include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -24,6 +26,16 @@ using JobKind = VolumeJob::Kind;
 template <class... Values>
 tl::unexpected<core::Error> refuse_job(fmt::format_string<Values...> text, Values&&... values) {
   return core::fail(core::Errc::conflict, fmt::format(text, std::forward<Values>(values)...));
+}
+
+/// The remedy for an unknown name, which may be the source of a relative bind.
+std::string volume_name_hint(const State& state, const std::string& word) {
+  std::set<std::string> names;
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (!row.is_retired() && is_bind_source(word, key.name)) names.insert(key.name);
+  }
+  if (names.empty()) return "see `clouduler volume ls`";
+  return fmt::format("use the name of that bind's volume: {}", fmt::join(names, " or "));
 }
 
 core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& request) {
@@ -43,7 +55,7 @@ core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& 
     return core::fail(core::Errc::not_found,
                       fmt::format("volume '{:.250}' does not exist{}", request.volume,
                                   nodes.empty() ? "" : " on node " + request.node.substr(0, 250)),
-                      "see `clouduler volume ls`");
+                      volume_name_hint(state, request.volume));
   }
   if (nodes.size() == 1) return VolumeKey{name, nodes.front()};
   return refuse_job("volume {} has copies on the nodes {}; select one with --node", name,
@@ -135,19 +147,44 @@ core::Result<void> check_user_can_follow(const State& state, const VolumeTransfe
                     one.volume.name, one.to_node, name);
 }
 
-/// Adds the volumes that keep the user, or an instance that runs beside it, away from `node`.
-core::Result<void> add_companions(const State& state, const InstanceKey& user,
-                                  const std::string& node, VolumeJob& job) {
-  for (const InstanceKey& member : beside(state.stacks.at(user.stack).spec, user)) {
-    for (const DataPin& pin : data_pins(state, member)) {
-      if (pin.node == member_named(state, node)) continue;
-      if (pin.volume.name.empty()) {
-        return refuse_job("{} cannot move to node {}: it writes to a host path of its present node",
-                          text_of(member), node);
-      }
-      if (std::ranges::count(job.transfers, pin.volume, &VolumeTransfer::volume) > 0) continue;
-      job.transfers.push_back(transfer_to_node(state, pin.volume, node));
+/// Adds the volumes that keep the transfer's users away from its destination.
+core::Result<void> add_companions(const State& state, const VolumeTransfer& one, VolumeJob& job) {
+  for (const auto& [member, pin] : pins_against(state, one)) {
+    if (pin.volume.name.empty()) {
+      return refuse_job("{} cannot move to node {}: it writes to a host path of its present node",
+                        text_of(member), one.to_node);
     }
+    if (std::ranges::count(job.transfers, pin.volume, &VolumeTransfer::volume) > 0) continue;
+    job.transfers.push_back(transfer_to_node(state, pin.volume, one.to_node));
+  }
+  return {};
+}
+
+/// An import moves no other volume, so it must choose the node that has them.
+core::Result<void> check_import_joins_group(const State& state, const VolumeTransfer& one) {
+  for (const auto& [member, pin] : pins_against(state, one)) {
+    if (pin.may_fail_over || !state.nodes.contains(pin.node)) continue;
+    const auto row = state.volumes.rows.find(pin.volume);
+    const bool is_empty =
+        row != state.volumes.rows.end() && row->second.job == core::Index{} &&
+        (row->second.phase == VolumePhase::missing || row->second.phase == VolumePhase::expected);
+    if (is_empty) continue;
+    return refuse_job(
+        "volume {0} cannot go to node {1}, because {2} has data on node {3}; import it with --node "
+        "{3}",
+        one.volume.name, one.to_node, text_of(member), state.nodes.at(pin.node).name);
+  }
+  return {};
+}
+
+/// A service starts again after the job, but a one-off run would end halfway.
+core::Result<void> check_no_one_off_run(const State& state, const VolumeTransfer& one) {
+  for (const InstanceKey& user : instances_using(state, one.volume)) {
+    if (!find_spec(state, user)->runs_once || has_finished(state.instances.at(user))) continue;
+    return refuse_job(
+        "a one-off run of {} uses volume {}; wait until it ends, or stop it with `clouduler stack "
+        "rm {}`",
+        state.stacks.at(user.stack).cause.service, one.volume.name, user.stack);
   }
   return {};
 }
@@ -210,7 +247,9 @@ core::Result<VolumeJob> finish_job_plan(const State& state, VolumeJob job) {
   if (const std::string problem = find_job_problem(state, job); !problem.empty()) {
     return refuse_job("cannot {} volume {}: {}", name_of(job.kind), first.volume.name, problem);
   }
-  if (!job.is_live) TRY_VOID(check_users_restart(state, job));
+  if (job.is_live) return job;
+  for (const VolumeTransfer& one : job.transfers) TRY_VOID(check_no_one_off_run(state, one));
+  TRY_VOID(check_users_restart(state, job));
   return job;
 }
 
@@ -222,8 +261,8 @@ core::Result<VolumeJob> plan_transfers(const State& state, const VolumeTransfer&
     TRY_VOID(check_transfer(state, one));
     for (const InstanceKey& user : current_users(state, one.volume)) {
       TRY_VOID(check_user_can_follow(state, one, user));
-      if (!one.to_node.empty()) TRY_VOID(add_companions(state, user, one.to_node, job));
     }
+    TRY_VOID(add_companions(state, one, job));
     if (job.transfers.size() > kMaxVolumeTransfers) {
       return refuse_job("more than {} volumes would have to move together with volume {}",
                         kMaxVolumeTransfers, first.volume.name);
@@ -232,7 +271,14 @@ core::Result<VolumeJob> plan_transfers(const State& state, const VolumeTransfer&
   return finish_job_plan(state, std::move(job));
 }
 
-core::Result<VolumeJob> plan_move_job(const State& state, const VolumeJobRequest& request) {
+core::Result<VolumeJob> plan_move_job(const State& state, VolumeJobRequest request) {
+  // The volume may have moved there together with another one.
+  const std::string name = volume_at(state.volumes, request.volume);
+  const auto copies = copies_of(state.volumes, name);
+  if (std::ranges::distance(copies) == 1 && !request.to.empty() &&
+      copies.front().first.node == request.to) {
+    request.node.clear();
+  }
   TRY(const VolumeKey key, select_copy(state, request));
   TRY_VOID(check_job_phase(state, key, request.kind));
   TRY(const std::vector<VolumeTransfer> candidates, candidate_transfers(state, key, request.to));
@@ -287,6 +333,7 @@ core::Result<VolumeTransfer> import_transfer(const State& state, VolumeJobReques
   for (const InstanceKey& user : current_users(state, key)) {
     TRY_VOID(check_user_can_follow(state, one, user));
   }
+  if (one.to_node != key.node) TRY_VOID(check_import_joins_group(state, one));
   return one;
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -60,6 +61,10 @@ VolumeRows volumes_to_confirm(const State& state, const Run& run, const Texts& i
     if (copy == nullptr) continue;
     if (use.is_of_instance()) {
       const auto mounted = unrecorded.find(use.target);
+      if (mounted == unrecorded.end() && copy->second.phase == VolumePhase::present) {
+        rows.insert(*copy).first->second.unused_by_image =
+            image_of(*find_spec(state, run.instance));
+      }
       if (mounted == unrecorded.end() || mounted->second != copy->second.storage.path) continue;
       unrecorded.erase(mounted);
     }

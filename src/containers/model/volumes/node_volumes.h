@@ -23,7 +23,7 @@ bool has_lost_data(const VolumeRow& row, const StorageState& found);
 Texts recorded_instance_volumes(const State& state, const Run& run);
 
 /// The rows that a node must report before it creates the run's container with these anonymous and
-/// image volumes, given by target.
+/// image volumes, given by target. Those that the container lacks have `unused_by_image`.
 VolumeRows volumes_to_confirm(const State& state, const Run& run, const Texts& instance_volumes);
 
 /// The rows in the node's reach that are missing, or were derived from placements and are not

@@ -32,6 +32,7 @@ struct StorageState {
   bool is_file = false;                            // It holds the single file of a relative bind.
   std::map<std::string, std::string> labels = {};  // Of a Docker volume.
   std::vector<StorageUser> users = {};
+  bool has_driver = false;  // A Docker volume whose driver or options keep its files elsewhere.
   bool operator==(const StorageState&) const = default;
 };
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "containers/model/spec/parts.h"
-#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -29,17 +28,26 @@ bool is_lasting_pin(const State& state, const InstanceKey& member, const DataPin
          allows_node(state, *find_spec(state, member), node.name);
 }
 
+/// The running transfers that change the node of one of the instance's volumes.
+std::vector<VolumeTransfer> relocations_of(const State& state, const InstanceKey& instance) {
+  std::vector<VolumeTransfer> transfers;
+  for (const auto& [id, job] : state.volume_jobs) {
+    for (const VolumeTransfer& one : job.transfers) {
+      if (!job.is_running() || one.to_node == one.volume.node) continue;
+      if (std::ranges::count(current_users(state, one.volume), instance) > 0)
+        transfers.push_back(one);
+    }
+  }
+  return transfers;
+}
+
 /// The instance's pins once the running moves have ended.
 std::vector<DataPin> pins_after_moves(const State& state, const InstanceKey& instance) {
   std::vector<DataPin> pins = data_pins(state, instance);
-  for (const auto& [id, job] : state.volume_jobs) {
-    if (!job.is_running() || job.kind != VolumeJob::Kind::move) continue;
-    for (const VolumeTransfer& one : job.transfers) {
-      if (std::ranges::count(current_users(state, one.volume), instance) == 0) continue;
-      std::erase_if(pins, [&one](const DataPin& pin) { return pin.volume == one.volume; });
-      if (!one.to_node.empty())
-        pins.push_back({.volume = {}, .node = member_named(state, one.to_node)});
-    }
+  for (const VolumeTransfer& one : relocations_of(state, instance)) {
+    std::erase_if(pins, [&one](const DataPin& pin) { return pin.volume == one.volume; });
+    if (one.to_node.empty()) continue;
+    pins.push_back({.volume = {}, .node = member_named(state, one.to_node)});
   }
   return pins;
 }
@@ -115,6 +123,25 @@ Texts find_separated_volumes(const State& before, const State& after, const std:
   if (texts.empty() || !before.stacks.contains(stack)) return texts;
   for (const auto& [name, text] : separated_volumes(before, before, stack)) texts.erase(name);
   return texts;
+}
+
+std::vector<GroupPin> pins_against(const State& state, const VolumeTransfer& transfer) {
+  std::vector<GroupPin> against;
+  if (transfer.to_node.empty() || transfer.is_new) return against;
+  for (const InstanceKey& user : current_users(state, transfer.volume)) {
+    for (const InstanceKey& member : beside(state.stacks.at(user.stack).spec, user)) {
+      std::vector<DataPin> pins = data_pins(state, member);
+      for (const VolumeTransfer& one : relocations_of(state, member)) {
+        if (!one.to_node.empty()) pins.push_back({one.volume, member_named(state, one.to_node)});
+      }
+      for (DataPin& pin : pins) {
+        if (pin.node == member_named(state, transfer.to_node) || pin.volume == transfer.volume)
+          continue;
+        against.push_back({member, std::move(pin)});
+      }
+    }
+  }
+  return against;
 }
 
 }  // namespace container

@@ -1,8 +1,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
-#include "containers/model/state/state.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 
@@ -13,5 +14,15 @@ namespace container {
 /// Returns the volumes that are apart from their group in `after`, but not in the running services
 /// of `before`. Each text follows the volume's name, and ends with the command that moves it.
 Texts find_separated_volumes(const State& before, const State& after, const std::string& stack);
+
+struct GroupPin {
+  InstanceKey member;
+  DataPin pin;
+};
+
+/// The data that keeps the users of a transfer's volume, or the instances beside them, on another
+/// node than its destination. A volume with a running job counts at both ends, since the job may
+/// fail.
+std::vector<GroupPin> pins_against(const State& state, const VolumeTransfer& transfer);
 
 }  // namespace container

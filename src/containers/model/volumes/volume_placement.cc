@@ -162,14 +162,6 @@ bool is_stopped(const State& state, const InstanceKey& key, const InstanceRow& r
   return !is_completed(row) && is_stopped(state.stacks.at(key.stack), key.service);
 }
 
-std::set<std::string> stopped_services(const StackRow& stack, const StackSpec& spec) {
-  std::set<std::string> names;
-  for (const auto& [name, service] : spec.services) {
-    if (is_stopped(stack, name)) names.insert(name);
-  }
-  return names;
-}
-
 std::string find_hold(const State& state, const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
   if (stack.is_stopped) {

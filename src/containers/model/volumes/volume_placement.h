@@ -55,9 +55,6 @@ bool is_stopped(const StackRow& stack, const std::string& service);
 /// Whether the instance would run if its service were not stopped.
 bool is_stopped(const State& state, const InstanceKey& key, const InstanceRow& row);
 
-/// Those of the services of `spec` that the row has stopped.
-std::set<std::string> stopped_services(const StackRow& stack, const StackSpec& spec);
-
 /// Why the instance must not be placed on any node at present; empty: it may be placed.
 std::string find_hold(const State& state, const InstanceKey& instance);
 

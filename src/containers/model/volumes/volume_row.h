@@ -71,6 +71,9 @@ struct VolumeRow {
   std::string staging = {};
   VolumeSeed seed = {};
   bool is_labelled = false;  // Its Docker volume had labels when a container was created.
+  /// An image_of() that has no VOLUME at `target`. A service with that image and without a mount
+  /// there does not use the volume.
+  std::string unused_by_image = {};
   bool operator==(const VolumeRow&) const = default;
 
   bool is_retired() const { return phase >= VolumePhase::retiring; }

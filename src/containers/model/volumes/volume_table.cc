@@ -152,7 +152,8 @@ std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& sta
     }
   }
   for (const auto& [target, name] : own) {
-    if (is_mounted_over(service, target)) continue;
+    const std::string& unused_by = copies_of(table, name).front().second.unused_by_image;
+    if (is_mounted_over(service, target) || unused_by == image_of(service)) continue;
     uses.push_back({name, {"", name}, VolumeKind::image, target, true});
   }
   return uses;

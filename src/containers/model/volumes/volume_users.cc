@@ -100,11 +100,13 @@ void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
       row.seed.source = deployed_source(state, row.stack, use.name);
       if (!row.is_inferred) row.seed.digest = deployed_seed(state, row.stack, use.name);
     }
+    if (row.stack.empty()) row.stack = fresh.stack;  // An import has created it.
     InstanceKey user = instance;
     if (use.is_of_instance()) {
       row.kind = use.kind;
       row.target = use.target;
       row.image = service.image;
+      row.unused_by_image.clear();
     } else if (service.is_global) {
       user.slot = 0;
     }

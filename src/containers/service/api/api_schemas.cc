@@ -45,7 +45,8 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}}}"},
   {"VolumeChoices", "{new_volumes?:[str], adopt_volumes?:[str], allow_foreign_writers?:[str]}"},
   {"VolumeOutcome", "{name:str, action:'kept'|'adopted'|'new'|'left-behind'|'missing', "
-    "location:str|null, text:str, source?:str, source_action?:'follow'|'keep', services?:[str]}"},
+    "location:str|null, text:str, source?:str, source_action?:'follow'|'keep', services?:[str], "
+    "target?:str}"},
   {"Bind", "{volume:str, source:str, node:str, location:str, job:uint|null, error:str|null, "
     "placed:bool, state:'current'|'updating'|'awaiting-data'|'modified'|'outdated'}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "

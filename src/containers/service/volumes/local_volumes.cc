@@ -125,18 +125,14 @@ Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> stor
   co_return states;
 }
 
-/// Avoids a full inspection, which lists all containers, for a Docker volume that has its labels.
 Task<Result<bool>> LocalVolumes::has_lost(container::VolumeRow row) {
   if (row.storage.drive.empty()) {
     CO_TRY(const bool exists, co_await ports_.engine.has_volume(row.storage.path));
     if (!exists || !row.is_labelled) co_return !exists;
-    CO_TRY(const bool is_labelled, co_await has_labels(row.storage));
-    if (is_labelled) co_return false;
   }
   if (ports_.data == nullptr) co_return false;
-  std::vector<Storage> one(1, row.storage);
-  CO_TRY(const auto states, co_await ports_.data->inspect(std::move(one)));
-  co_return has_lost_data(row, states.front());
+  CO_TRY(const container::StorageState found, co_await ports_.data->inspect_files(row.storage));
+  co_return has_lost_data(row, found);
 }
 
 Task<Result<bool>> LocalVolumes::has_labels(Storage storage) {

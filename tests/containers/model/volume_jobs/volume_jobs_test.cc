@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/run/one_off.h"
+#include "containers/model/schedule/explain.h"
 #include "containers/model/volume_jobs/destinations.h"
 #include "containers/model/volume_jobs/job_plan.h"
 #include "containers/model/volume_jobs/job_status.h"
@@ -273,6 +275,71 @@ TEST_F(VolumeJobTest, AMoveToANodeTakesAlongTheVolumesOfAllThatShareIt) {
   complete(moving("b", "shop_logs"));
   EXPECT_TRUE(volumes_holding(state(), core::NodeId{1}).empty());
   EXPECT_EQ(volumes_holding(state(), core::NodeId{2}).size(), 3U);
+}
+
+// Seeds 3038 and 4063 of the volume histories.
+TEST_F(VolumeJobTest, TwoMovesDoNotTakeOneInstancesVolumesToDifferentNodes) {
+  db().mounts.push_back(named("logs"));
+  deploy();
+  complete(moving("drive:shared"));
+  complete(moving("drive:shared", "shop_logs"));
+  BeginVolumeJob planned_earlier = beginning(moving("c", "shop_logs"));
+  planned_earlier.job.token = "other";
+  const core::Index id = begin(moving("b"));
+  EXPECT_THAT(refusal(moving("c", "shop_logs")), HasSubstr("shop_data is in use by job"));
+  EXPECT_EQ(refusal(moving("b", "shop_logs")), "");
+  EXPECT_EQ(world.run(planned_earlier).verdict, Verdict::changed_since);
+  world.apply(EndVolumeJob{.job = id, .switches = true});
+  EXPECT_EQ(world.run(planned_earlier).verdict, Verdict::changed_since);
+}
+
+TEST_F(VolumeJobTest, AVolumeThatHasMovedWithAnotherIsAtItsDestination) {
+  db().mounts.push_back(named("logs"));
+  deploy();
+  complete(moving("b"));
+  EXPECT_TRUE(plan({.volume = "shop_logs", .node = "a", .to = "b"}).transfers.empty());
+  EXPECT_THAT(refusal({.volume = "shop_logs", .node = "a", .to = "c"}), HasSubstr("on node b"));
+}
+
+TEST_F(VolumeJobTest, TheLostVolumesOfOneInstanceAreImportedOnOneNode) {
+  db().mounts.push_back(named("logs"));
+  world.deploy("shop", spec);
+  world.place("shop.db.1", 2);
+  world.apply(ReportVolumes{world.life(2), state().applied, state().volumes.rows});
+  world.apply(ConfirmDown{.node = core::NodeId{2}, .flagged = world.set_reachable(2, false)});
+  world.apply(RemoveNode{.node = core::NodeId{2}});
+  const core::Index id = begin({.kind = Kind::import_archive, .volume = "shop_data", .node = "a"});
+  const VolumeJobRequest apart{.kind = Kind::import_archive, .volume = "shop_logs", .node = "c"};
+  EXPECT_THAT(refusal(apart), HasSubstr("import it with --node a"));
+  world.apply(EndVolumeJob{.job = id, .switches = true});
+  EXPECT_THAT(refusal(apart), HasSubstr("import it with --node a"));
+  EXPECT_EQ(refusal({.kind = Kind::import_archive, .volume = "shop_logs", .node = "a"}), "");
+}
+
+TEST_F(VolumeJobTest, AnInstanceWithVolumesOnTwoNodesNamesTheMoveThatJoinsThem) {
+  complete({.kind = Kind::import_archive, .volume = "shop_data", .node = "a"});
+  complete({.kind = Kind::import_archive, .volume = "shop_logs", .node = "b"});
+  db().mounts.push_back(named("logs"));
+  world.deploy("shop", spec);
+  EXPECT_THAT(explain(state(), first),
+              HasSubstr("`clouduler volume move shop_logs --to a --node b`"));
+  complete({.volume = "shop_logs", .node = "b", .to = "a"});
+  world.place("shop.db.1", 1);
+  EXPECT_EQ(row(on_a).stack, "shop");
+}
+
+TEST_F(VolumeJobTest, AJobDoesNotEndAOneOffRun) {
+  deploy();
+  world.apply(SetStopped{.stack = "shop"});
+  confirm_stops();
+  world.apply(
+      plan_one_off(state(), SecretBox("key"), {.stack = "shop", .service = "db", .key = "1"})
+          .value());
+  world.place("shop-run-1.db-run-1.1", 1);
+  for (const VolumeJobRequest& request : {exporting, importing, moving("drive:shared")}) {
+    EXPECT_THAT(refusal(request), HasSubstr("a one-off run of shop.db uses volume shop_data"));
+  }
+  EXPECT_EQ(refusal({.kind = Kind::export_archive, .volume = "shop_data", .is_live = true}), "");
 }
 
 TEST_F(VolumeJobTest, AVolumeGetsItsEarlierAddressWhenItReturns) {

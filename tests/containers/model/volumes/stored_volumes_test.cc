@@ -28,7 +28,8 @@ VolumeRow full_row() {
           .job = Index{5},
           .staging = "token-0",
           .seed = kStoredSeed,
-          .is_labelled = true};
+          .is_labelled = true,
+          .unused_by_image = "nginx"};
 }
 
 VolumeChanges full_changes() {

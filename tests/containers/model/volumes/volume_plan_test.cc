@@ -8,6 +8,7 @@
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_removal.h"
 #include "tests/containers/support/container_world.h"
 
 namespace container {
@@ -429,6 +430,33 @@ TEST_F(VolumePlanTest, AnImageVolumeSurvivesScalingToZeroButNotAFailover) {
   world_.place("shop.db.1", 1);
   EXPECT_THAT(volumes_of(state(), {"shop", "db", 1}), IsEmpty());
   EXPECT_EQ(std::ranges::count(state().events, "volume-left-behind", &EventRow::what), 1);
+}
+
+TEST_F(VolumePlanTest, AnAnonymousVolumeIsUnusedWithoutItsMountAndReturnsWithIt) {
+  deploy(with_volume({}));
+  start("shop.db.1", 3);
+  const VolumeKey key{mounted().path, "c"};
+  deploy(tests::stack({tests::service("db")}));
+  confirm_stops();
+  const container::Run run = world_.place("shop.db.1", 3);
+  EXPECT_FALSE(check_removal(state(), key, Removal::with_data)) << "the image may declare it";
+  world_.apply(
+      ReportVolumes{world_.life(3), state().applied, volumes_to_confirm(state(), run, {}), run});
+  EXPECT_THAT(volumes_to_confirm(state(), run, {}), IsEmpty());
+  EXPECT_TRUE(check_removal(state(), key, Removal::with_data));
+
+  StackSpec other_image = tests::stack({tests::service("db")});
+  other_image.services.at("db").image = "other";
+  EXPECT_THAT(plan(other_image)->outcomes, testing::SizeIs(1));
+  EXPECT_THAT(deploy(with_volume({})), ElementsAre("kept node c"));
+  EXPECT_EQ(mounted().path, key.name);
+  EXPECT_FALSE(check_removal(state(), key, Removal::with_data));
+}
+
+TEST_F(VolumePlanTest, AVolumeWithADriverIsNotReplaced) {
+  (stored_["a"][kLocal] = left_by_compose()).has_driver = true;
+  EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("adopted node a"));
+  EXPECT_THAT(refusal(with_volume(kLocal), {.new_volumes = {"db"}}), HasSubstr("driver options"));
 }
 
 TEST_F(VolumePlanTest, AChangedModeWaitsForTheOldWriter) {

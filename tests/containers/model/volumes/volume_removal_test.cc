@@ -99,7 +99,7 @@ TEST_F(VolumeRemovalTest, NoStackIsDeployedOntoAMarkedVolumeUntilItsRowIsDropped
   EXPECT_EQ(world.state().volumes.rows.at(data).phase, VolumePhase::deleting);
 
   world.apply(ChangeVolumes{{.seen = world.state().applied, .dropped = {data}}});
-  EXPECT_EQ(world.state().events.back().text, "an operator removed volume shop_data from node a");
+  EXPECT_EQ(world.state().events.back().text, "volume shop_data was removed from node a");
   EXPECT_EQ(deploy("shop", spec), Verdict::applied);
 }
 

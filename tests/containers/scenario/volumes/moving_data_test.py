@@ -199,7 +199,8 @@ def test_a_broken_or_unsafe_archive_changes_nothing(lab, tmp_path):
     zipped = gzip.compress(good)
     for archive, message in [
         (b"", "is empty"),
-        (b"not an archive" * 100, "archive is invalid"),
+        (b"short", "archive is invalid"),
+        (good[:1024] + good[512:1024].replace(b"one", b"bad"), "archive is invalid"),
         (good[:1536], "truncated"),
         (good[:2050], "runcated"),
         (zipped[:-8] + bytes([zipped[-8] ^ 1]) + zipped[-7:], "gzip data"),
@@ -211,6 +212,13 @@ def test_a_broken_or_unsafe_archive_changes_nothing(lab, tmp_path):
         (tar_of((".", to_folder[1]), ("victim", {})), "not a directory"),
     ]:
         assert message in lab.cli("volume", "import", "safe", "--yes", stdin=archive, status=1)[1]
+    last_job = lab.job()["id"]
+    for dump in (b"-- SQL dump\n" * 100, gzip.compress(b"-- SQL dump\n" * 100)):
+        assert "does not begin with a tar header" in lab.cli("volume", "import", "safe", "--yes", stdin=dump, status=1)[1]
+    assert lab.job()["id"] == last_job
+    large = tar_of(("x" * 3000, {}))
+    for size in range(100, len(large.rstrip(b"\0")), 1900):
+        assert "unknown error" not in lab.cli("volume", "import", "safe", "--yes", stdin=large[:size], status=1)[1]
     assert (snapshot(directory(a, "safe")), snapshot(tmp_path)) == before
     assert list(lab.volumes("safe")) == ["safe"]
 
@@ -284,6 +292,38 @@ def test_an_export_stops_the_writer_and_a_foreign_writer_is_refused(lab):
     (directory(away, "blog_data") / "theirs").touch()
     assert "holds other data" in lab.cli("volume", "move", "blog_data", "--to", away.name, status=1)[1]
     lab.cluster.remove("blog")
+
+
+def test_an_interrupted_move_says_that_it_continues(lab):
+    _, away = lab.deploy("slow", ["data:/data"], "    stop_signal: SIGCONT\n    stop_grace_period: 2s\n")
+    with subprocess.Popen(lab.command("volume", "move", "slow_data", "--to", away.name), stderr=subprocess.PIPE, text=True,
+                          preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as move:  # noqa: PLW1509
+        next(line for line in move.stderr if line.startswith("waiting for slow.db.1"))
+        move.send_signal(signal.SIGINT)
+        assert f"`clouduler volume cancel {lab.job()['id']}` ends it" in move.stderr.read()
+    assert move.returncode == -signal.SIGINT
+    wait_for("the move to end", lambda: lab.job()["state"] == "done", PATIENCE_SEC)
+    lab.cluster.remove("slow")
+
+
+def test_an_anonymous_volume_can_be_removed_after_its_mount(lab):
+    lab.deploy("cache", ["data:/data", "/anonymous"])
+    lab.inside("cache", "echo kept >/anonymous/x")
+    [name] = lab.volumes("cache.db.1")
+
+    def deploy(*mounts):
+        lab.deploy("cache", ["data:/data", *mounts])
+        wait_for("the volume's state", lambda: lab.volumes(name)[name]["in_use"] == bool(mounts), PATIENCE_SEC)
+        wait_for("the update", lambda: lab.cluster.first.get("/v1/stacks/cache")["up"], PATIENCE_SEC)
+
+    deploy()
+    deploy("/anonymous")
+    assert lab.inside("cache", "cat /anonymous/x").strip() == "kept"
+    deploy()
+    container = lab.cluster.first.instance("cache.db.1")["container"]
+    lab.cli("volume", "rm", name)
+    assert lab.cluster.first.instance("cache.db.1")["container"] == container
+    lab.cluster.remove("cache")
 
 
 def test_a_deploy_uses_an_imported_volume_and_a_full_disk_fails_its_move(lab):

@@ -1,13 +1,10 @@
 #include <gmock/gmock.h>
 
-#include <array>
-
 #include "containers/model/reconcile/labels.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/runtime/named_volumes.h"
-#include "sim/containers/modules/volume_store.h"
 #include "tests/base/support/lone_exchange.h"
 #include "tests/containers/service/api/schema_check.h"
 #include "tests/containers/sim/container_node_world.h"
@@ -38,7 +35,7 @@ class StorageModulesTest : public ContainerNodeWorld {
     for (std::uint32_t i = 1; i <= 3; ++i) {
       volumes_.push_back(std::make_unique<drivers::VolumesModule>(
           host(i).daemon()->module_context(),
-          drivers::VolumePorts{&stores_.at(i), &host(i).volumes(), nullptr},
+          drivers::VolumePorts{&host(i).volumes(), &host(i).volumes(), nullptr},
           [this] { removals_ += 1; }));
     }
     runs_ = std::make_unique<drivers::RunModule>(host(1).daemon()->module_context());
@@ -67,15 +64,15 @@ class StorageModulesTest : public ContainerNodeWorld {
   }
 
   void add_volume(std::uint32_t node, const std::string& name) {
-    stores_.at(node).volumes[name] = {name, container::network_labels(kIdentity, "old")};
+    host(node).machine().volumes[name] = {.name = name,
+                                          .labels = container::network_labels(kIdentity, "old")};
   }
 
   core::Result<std::string> provide(const ports::SharedUpload& upload, const std::string& token) {
     const drivers::NamedVolume volume{"v", {}, upload, token};
-    return world_.run(NodeId{1}, provide_named_volume(stores_[1], host(1).files(), volume));
+    return world_.run(NodeId{1}, provide_named_volume(host(1).volumes(), host(1).files(), volume));
   }
 
-  std::array<SimVolumeStore, 4> stores_;  // By node number.
   std::vector<std::unique_ptr<drivers::VolumesModule>> volumes_;
   std::unique_ptr<drivers::RunModule> runs_;
   int removals_ = 0;
@@ -83,9 +80,9 @@ class StorageModulesTest : public ContainerNodeWorld {
 
 TEST_F(StorageModulesTest, AnInterruptedSeedingIsCompletedAndThenNeverRepeated) {
   using Kind = container::UploadEntry::Kind;
-  stores_[1].loses_create_response = true;
+  host(1).volumes().loses_create_response = true;
   EXPECT_FALSE(provide(upload_of(Kind::file, "first"), "t1"));
-  stores_[1].loses_create_response = false;
+  host(1).volumes().loses_create_response = false;
   EXPECT_THAT(provide({}, "t2").error().context, HasSubstr("interrupted"));
 
   EXPECT_EQ(provide(upload_of(Kind::file, "first"), "t3").value(), "/volumes/v/file");
@@ -106,8 +103,13 @@ TEST_F(StorageModulesTest, OnlyTheSelectedUnusedVolumeOfTheClusterIsRemoved) {
   start_modules();
   add_volume(2, "old_db");
   add_volume(3, "old_db");
-  stores_[2].volumes["old_db"].is_mounted = true;
-  stores_[2].volumes["foreign"] = {"foreign"};
+  ports::ContainerConfig foreign;
+  foreign.name = "foreign";
+  foreign.image = "good";
+  foreign.mounts.emplace_back().source = "old_db";
+  foreign.mounts.back().kind = ports::ContainerConfig::Mount::Kind::volume;
+  host(2).machine().run_foreign(foreign);
+  host(2).volumes().provide({"", "foreign"});
 
   EXPECT_THAT(remove("old_db"), HasSubstr("exists on the nodes n2, n3"));
   EXPECT_THAT(remove("old_db?node=n2"), HasSubstr("is mounted by a container"));
@@ -116,8 +118,8 @@ TEST_F(StorageModulesTest, OnlyTheSelectedUnusedVolumeOfTheClusterIsRemoved) {
   EXPECT_EQ(removals_, 0);
   EXPECT_THAT(remove("old_db?node=n3"), StartsWith("200"));
   EXPECT_EQ(removals_, 1);
-  EXPECT_TRUE(stores_[3].volumes.empty());
-  EXPECT_EQ(stores_[2].volumes.size(), 2u);
+  EXPECT_TRUE(host(3).machine().volumes.empty());
+  EXPECT_EQ(host(2).machine().volumes.size(), 2u);
 }
 
 TEST_F(StorageModulesTest, ANodeThatIsDownIsReportedAndMakesEveryNameAmbiguous) {

@@ -131,6 +131,9 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   after.volumes = state.volumes;
   edit_volumes(after.volumes, plan.changes, next(state.applied));
   resolve_volumes(after.volumes, request.stack, plan.spec);
+  StackSpec redirected = request.spec;
+  resolve_volumes(after.volumes, request.stack, redirected);
+  plan.needs_deploy = redirected.services != plan.spec.services;
   StackRow& planned = after.stacks[request.stack];
   planned.spec = plan.spec;
   planned.follows_sources = planned.follows_sources || !state.stacks.contains(request.stack);
@@ -148,6 +151,10 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   add_new_anonymous(draft, after);
   add_left_behind(draft, wanted);
   for (const WantedVolume& volume : wanted) review_bind(draft, after, volume);
+  for (VolumeOutcome& outcome : plan.outcomes) {
+    const auto copies = copies_of(state.volumes, outcome.name);
+    if (!copies.empty()) outcome.target = copies.front().second.target;
+  }
   TRY_VOID(check_choices(draft, wanted));
   Words lines;
   for (const auto& [name, text] : draft.refusals) {

@@ -57,6 +57,7 @@ struct VolumeOutcome {
   std::string source = {};    // Of a relative bind.
   SourceAction source_action = SourceAction::none;
   std::set<std::string> services = {};  // Those that mount it, if it has a `source_action`.
+  std::string target = {};              // Of an anonymous or image volume that has a row.
   bool operator==(const VolumeOutcome&) const = default;
 };
 
@@ -66,6 +67,9 @@ struct VolumePlan {
   std::vector<VolumeOutcome> outcomes = {};
   bool changes_volumes = false;  // The stack's data is not simply what it was.
   bool stops = false;            // See VolumeChoices::stops_if_missing.
+  /// The edit alone would not lead the request's spec to the planned storage, so `spec` must be
+  /// deployed.
+  bool needs_deploy = false;
   Words warnings = {};
   Words followed = {};       // See DeployStack::followed.
   std::string refusal = {};  // Of a preview. Such a plan must not be carried out.

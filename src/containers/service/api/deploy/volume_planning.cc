@@ -36,37 +36,19 @@ core::Result<container::StatePtr> with_saved_volumes(container::StatePtr view,
   return restored;
 }
 
-ports::Task<container::VolumeSurvey> survey_nodes(const ApiCall& call, container::StatePtr view,
-                                                  std::vector<container::Storage> storages) {
-  TaskGroup<std::string, core::Result<StorageStates>> requests(call.logic);
-  for (const auto& [id, node] : view->nodes) {
-    if (storages.empty() || !node.is_reachable || !node.facts.has_engine) continue;
-    requests.start(node.name, call.service.inspect_volumes(id, storages));
+/// Returns the responses of those `nodes` that respond, by name.
+template <class Response, class Ask>
+ports::Task<std::map<std::string, Response>> survey_nodes(const ApiCall& call,
+                                                          std::map<std::string, core::NodeId> nodes,
+                                                          Ask ask) {
+  TaskGroup<std::string, core::Result<Response>> requests(call.logic);
+  for (const auto& [name, id] : nodes) requests.start(name, ask(id));
+  auto results = co_await requests.results();
+  std::map<std::string, Response> responses;
+  for (auto& [name, result] : results) {
+    if (result) responses[name] = std::move(*result);
   }
-  auto responses = co_await requests.results();
-  container::VolumeSurvey survey;
-  for (auto& [node, states] : responses) {
-    if (states) survey[node] = std::move(*states);
-  }
-  co_return survey;
-}
-
-/// Asks the `nodes`, or all nodes if that set is empty.
-ports::Task<std::map<std::string, container::ProjectContainers>> survey_project(
-    const ApiCall& call, container::StatePtr view, std::string project,
-    std::set<std::string> nodes) {
-  TaskGroup<std::string, core::Result<container::ProjectContainers>> requests(call.logic);
-  for (const auto& [id, node] : view->nodes) {
-    if (!node.is_reachable || !node.facts.has_engine) continue;
-    if (!nodes.empty() && !nodes.contains(node.name)) continue;
-    requests.start(node.name, call.service.project_containers(id, project));
-  }
-  auto responses = co_await requests.results();
-  std::map<std::string, container::ProjectContainers> found;
-  for (auto& [node, containers] : responses) {
-    if (containers) found[node] = std::move(*containers);
-  }
-  co_return found;
+  co_return responses;
 }
 
 }  // namespace
@@ -103,14 +85,25 @@ ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
     co_return container::VolumePlan{.spec = std::move(request.spec)};
   }
   const std::set<container::Storage> wanted = storages_to_survey(*view, request);
-  std::vector<container::Storage> storages(wanted.begin(), wanted.end());
-  const container::VolumeSurvey survey = co_await survey_nodes(call, view, std::move(storages));
-  if (may_replace_containers(*view, request)) {
+  const std::vector<container::Storage> storages(wanted.begin(), wanted.end());
+  std::map<std::string, core::NodeId> nodes;
+  for (const auto& [id, node] : view->nodes) {
+    if (node.is_reachable && node.facts.has_engine) nodes[node.name] = id;
+  }
+  container::VolumeSurvey survey;
+  if (!storages.empty()) {
+    const auto inspect = [&](core::NodeId id) {
+      return call.service.inspect_volumes(id, storages);
+    };
+    survey = co_await survey_nodes<StorageStates>(call, nodes, inspect);
     // A node that has just failed delays the deploy only once.
-    std::set<std::string> responded;
-    for (const auto& entry : survey) responded.insert(entry.first);
-    request.old_containers =
-        co_await survey_project(call, view, request.stack, std::move(responded));
+    std::erase_if(nodes, [&survey](const auto& node) { return !survey.contains(node.first); });
+  }
+  if (may_replace_containers(*view, request)) {
+    const auto list = [&](core::NodeId id) {
+      return call.service.project_containers(id, request.stack);
+    };
+    request.old_containers = co_await survey_nodes<container::ProjectContainers>(call, nodes, list);
   }
   co_return plan_volumes(*view, request, survey);
 }
@@ -124,6 +117,7 @@ ApiJson volume_plan_json(const container::VolumePlan& plan) {
                 {"location", one.location.empty() ? ApiJson() : ApiJson(one.location)},
                 {"text", one.text}});
     if (!one.source.empty()) volumes.back()["source"] = one.source;
+    if (!one.target.empty()) volumes.back()["target"] = one.target;
     if (one.source_action == container::SourceAction::none) continue;
     const bool follows = one.source_action == container::SourceAction::follow;
     volumes.back()["source_action"] = follows ? "follow" : "keep";

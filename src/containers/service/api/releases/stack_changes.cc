@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -121,10 +122,12 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   CO_TRY(command.stops, flag_in(call.body, "stopped", false));
   const container::StatePtr view = call.service.view();
   const auto row = view->stacks.find(command.name);
-  container::StackRow stops;
-  stops.stopped = row != view->stacks.end() ? row->second.stopped : command.stopped_services;
-  stops.is_stopped = command.stops || (row != view->stacks.end() && row->second.is_stopped);
-  request.stopped = stopped_services(stops, command.spec);
+  const bool is_new = row == view->stacks.end();
+  const bool is_stopped = command.stops || (!is_new && row->second.is_stopped);
+  const Words& stopped = is_new ? command.stopped_services : row->second.stopped;
+  for (const auto& [name, service] : command.spec.services) {
+    if (is_stopped || std::ranges::count(stopped, name) > 0) request.stopped.insert(name);
+  }
   CO_TRY(container::VolumePlan plan, co_await plan_stack_volumes(call, std::move(request)));
   command.spec = std::move(plan.spec);
   command.volumes = plan.changes;
@@ -132,7 +135,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   command.stops = command.stops || plan.stops;
   draft.warnings.insert(draft.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   draft.volumes = volume_plan_json(plan);
-  draft.volumes["stopped"] = stops.is_stopped || plan.stops;
+  draft.volumes["stopped"] = is_stopped || plan.stops;
   if (!plan.refusal.empty()) co_return core::fail(core::Errc::conflict, plan.refusal);
   co_return core::Result<void>();
 }

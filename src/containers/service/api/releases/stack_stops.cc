@@ -49,16 +49,12 @@ ApiTask start_target(const ApiCall& call, ServiceAddress target) {
   CO_TRY_VOID(check_start(*view, target.stack, target.service));
   container::VolumeRequest request{.stack = target.stack, .spec = row->spec};
   CO_TRY(request.choices, read_volume_choices(call.body));
-  if (!target.service.empty()) request.stopped = stopped_services(*row, row->spec);
-  request.stopped.erase(target.service);
+  for (const auto& [name, service] : row->spec.services) {
+    const bool starts = target.service.empty() || name == target.service;
+    if (!starts && is_stopped(*row, name)) request.stopped.insert(name);
+  }
   CO_TRY(const container::VolumePlan plan, co_await plan_stack_volumes(call, std::move(request)));
-
-  // Only rows redirect the mounts of a stack that is not deployed again.
-  container::VolumeTable edited = view->volumes;
-  edit_volumes(edited, plan.changes, view->applied);
-  container::StackSpec resolved = row->spec;
-  resolve_volumes(edited, target.stack, resolved);
-  if (resolved.services != plan.spec.services) {
+  if (plan.needs_deploy) {
     co_return core::fail(core::Errc::conflict,
                          fmt::format("a new volume of stack {} needs another name, because a node "
                                      "has data under its name; pass the same options to `clouduler "

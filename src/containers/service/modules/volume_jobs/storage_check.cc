@@ -42,6 +42,14 @@ Task<Result<StorageState>> check_job_source(JobContext& context, const VolumeJob
   for (const std::string& node : nodes) {
     if (job.is_live && node != reader) continue;
     CO_TRY(StorageState state, co_await inspect_for_job(context, node, from, stage));
+    if (state.has_driver) {
+      co_return core::fail(
+          Errc::conflict,
+          fmt::format(
+              "volume {} has a Docker driver or driver options, so its files are stored elsewhere",
+              one.volume.name),
+          "copy them with the tools of that storage");
+    }
     for (const container::StorageUser& user : state.users) {
       const bool will_stop = stage == JobStage::planned && user.cluster == own;
       if (job.is_live || !user.is_running || !user.is_writer || will_stop) continue;

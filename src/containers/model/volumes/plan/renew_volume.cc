@@ -1,0 +1,73 @@
+#include "containers/model/volumes/plan/renew_volume.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/volumes/volume_placement.h"
+
+namespace container {
+namespace {
+
+/// The row makes the instance wait until the old data has left the volume's name.
+void renew_instance_volume(VolumeDraft& volume, const VolumeKey& key, VolumeRow row) {
+  if (!key.node.empty() && member_named(volume.state, key.node) == core::NodeId{}) return;
+  row.phase = VolumePhase::expected;
+  row.is_inferred = false;
+  volume.changes.put[key] = std::move(row);
+  std::erase(volume.changes.dropped, key);
+}
+
+/// Data that has no row is not ours to rename, so the new volume gets another Docker name.
+void choose_free_storage(VolumeDraft& volume) {
+  volume.storage = volume.wanted.declared.front();
+  volume.pass_over_others();
+  const auto is_in_the_way = [&volume](const FoundCopy& copy) {
+    const bool is_retired = std::ranges::count(volume.changes.retired, copy.key) > 0 &&
+                            volume.state.volumes.rows.at(copy.key).storage == copy.storage;
+    return copy.storage == volume.storage && copy.has_data() && !is_retired;
+  };
+  const std::string owner = volume_at(volume.state.volumes, address_of(volume.storage));
+  const bool is_taken =
+      owner != volume.wanted.name && !copies_of(volume.state.volumes, owner).empty();
+  if (!is_taken && std::ranges::none_of(volume.found_copies(), is_in_the_way)) return;
+  if (!volume.storage.drive.empty()) {
+    return volume.refuse(
+        fmt::format("cannot start empty, because {} has other data; move that data "
+                    "away, or name another location",
+                    address_of(volume.storage)));
+  }
+  volume.storage.path =
+      fmt::format("{}-new-{}", volume.storage.path, core::raw(volume.state.applied));
+}
+
+}  // namespace
+
+void renew_volume(VolumeDraft& volume) {
+  if (volume.wanted.is_external) {
+    return volume.refuse(
+        "is external, so a deploy cannot create it; remove `external` from the compose "
+        "file, or name another volume");
+  }
+  const auto is_lost = [&volume](const auto& row) {
+    return volume.whole.is_lost(row.first, row.second);
+  };
+  const bool has_lost = std::ranges::any_of(volume.rows, is_lost);
+  bool keeps_some = false;
+  for (const auto& entry : volume.rows) {
+    const auto& [key, row] = entry;
+    if (!volume.may_have_data(key, row)) {
+      volume.changes.dropped.push_back(key);
+    } else if (has_lost) {
+      keeps_some = true;
+      continue;
+    } else if (volume.may_retire(key, row)) {
+      volume.changes.retired.push_back(key);
+    }
+    if (volume.wanted.is_of_instance()) renew_instance_volume(volume, key, row);
+  }
+  if (!keeps_some && !volume.wanted.is_of_instance()) choose_free_storage(volume);
+}
+
+}  // namespace container
