@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 #include <zlib.h>
@@ -7,6 +8,7 @@
 #include <filesystem>
 #include <set>
 
+#include "base/adapters/files/file.h"
 #include "containers/adapters/volume_copies/libarchive.h"
 #include "containers/adapters/volume_copies/tree_archive.h"
 
@@ -15,6 +17,7 @@ namespace {
 
 constexpr la_int64_t kTarBlockBytes = 512;
 constexpr std::size_t kMaxSkippedDevices = 100'000;  // Their names are kept in memory.
+constexpr std::size_t kWritebackBytes = std::size_t{16} << 20;
 constexpr int kExtractFlags = ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
                               ARCHIVE_EXTRACT_ACL | ARCHIVE_EXTRACT_XATTR |
                               ARCHIVE_EXTRACT_SECURE_SYMLINKS | ARCHIVE_EXTRACT_SECURE_NODOTDOT |
@@ -22,6 +25,12 @@ constexpr int kExtractFlags = ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARC
 
 tl::unexpected<core::Error> invalid_archive(const std::string& why) {
   return core::fail(core::Errc::invalid, "the archive is invalid: " + why);
+}
+
+/// Lets the disk work during the transfer. The sync afterwards reports any error.
+void start_writeback(const std::string& path) {
+  const File file = File::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  if (file) (void)::sync_file_range(file.fd(), 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 void support_compressed_data(archive* reader) {
@@ -185,7 +194,7 @@ class TreeExtractor {
     tree_.has_root = tree_.has_root || path == root_;
     drop_host_attributes(entry);
     if (archive_write_header(disk_.get(), entry) != ARCHIVE_OK) return write_failure();
-    while (archive_entry_size(entry) > 0) {
+    for (std::size_t unflushed = 0; archive_entry_size(entry) > 0;) {
       const void* block = nullptr;
       std::size_t length = 0;
       la_int64_t offset = 0;
@@ -193,6 +202,10 @@ class TreeExtractor {
       if (status == ARCHIVE_EOF) break;
       if (status != ARCHIVE_OK) return read_failure();
       if (archive_write_data_block(disk_.get(), block, length, offset) < 0) return write_failure();
+      unflushed += length;
+      if (unflushed < kWritebackBytes) continue;
+      start_writeback(path);
+      unflushed = 0;
     }
     if (archive_write_finish_entry(disk_.get()) != ARCHIVE_OK) return write_failure();
     return {};
