@@ -281,8 +281,7 @@ Outcome apply_one(State& state, const RemoveStack& command) {
   state.network = *networks_after_deploy(state, command.name, StackSpec());
   if (state.stacks.at(command.name).cause.kind == DeployCause::Kind::run) {
     std::erase_if(state.homes, [&](const auto& home) { return home.first.stack == command.name; });
-    std::erase_if(state.volumes.aliases,
-                  [&](const auto& alias) { return alias.first.starts_with(command.name + "."); });
+    forget_volumes_of_run(state, command.name);
   } else {
     std::erase_if(state.volumes.aliases, [&](const auto& alias) {
       return alias.second.starts_with(command.name + "_") &&

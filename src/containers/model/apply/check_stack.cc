@@ -10,8 +10,8 @@
 #include "containers/model/spec/way_out.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
-#include "containers/model/volumes/volume_table.h"
 
 namespace container {
 namespace {
@@ -90,22 +90,42 @@ core::Result<void> check_instance_volumes(const State& state, const StackSpec& s
   return {};
 }
 
-/// A move to a drive was accepted for the replicas that its users had at the time.
+/// A running job was accepted for the replicas and constraints that the volume's users had at the
+/// time.
+core::Result<void> check_can_follow(const State& state, const InstanceKey& first,
+                                    const ServiceSpec& service, const VolumeUse& use,
+                                    core::Index job, const VolumeTransfer& one) {
+  const bool has_replicas =
+      (service.is_global || service.replicas > 1) && !service.may_share_writers;
+  const bool has_one_writer =
+      one.to_node.empty() || !state.volumes.rows.at(one.volume).target.empty();
+  const bool is_excluded =
+      !service.is_global && one.to_node != one.volume.node &&
+      !allows_node(state, service, one.to_node) &&
+      std::ranges::count(copies_for(state, first, service, use.name), one.volume) > 0;
+  if (is_excluded) {
+    return refuse_stack(
+        "service {} cannot run on node {}, to which its volume {} is being copied; wait for job "
+        "{}, or run `clouduler volume cancel {}`",
+        service.name, one.to_node, use.name, core::raw(job), core::raw(job));
+  }
+  if (!has_replicas || !use.is_written || one.to.drive.empty() || !has_one_writer) return {};
+  return refuse_stack(
+      "service {} cannot have several instances, because its volume {} is being copied to "
+      "{}; to prevent that, run `clouduler volume cancel {}`",
+      service.name, use.name, address_of(one.to), core::raw(job));
+}
+
 core::Result<void> check_moving_volumes(const State& state, const std::string& stack,
                                         const StackSpec& spec) {
-  if (state.volume_jobs.empty()) return {};
-  for (const auto& [name, service] : spec.services) {
-    if ((!service.is_global && service.replicas <= 1) || service.may_share_writers) continue;
-    for (const VolumeUse& use : volumes_of(state.volumes, spec, {stack, name, 1})) {
-      for (const auto& [key, row] : copies_of(state.volumes, use.name)) {
-        if (row.job == core::Index{} || !use.is_written) continue;
-        for (const VolumeTransfer& one : state.volume_jobs.at(row.job).transfers) {
-          const bool has_one_writer = one.to_node.empty() || !row.target.empty();
-          if (one.volume != key || one.to.drive.empty() || !has_one_writer) continue;
-          return refuse_stack(
-              "service {} cannot have several instances, because its volume {} is being copied to "
-              "{}; to prevent that, run `clouduler volume cancel {}`",
-              name, key.name, address_of(one.to), core::raw(row.job));
+  for (const auto& [id, job] : state.volume_jobs) {
+    if (!job.is_running() || job.is_live) continue;
+    for (const auto& [name, service] : spec.services) {
+      const InstanceKey first{stack, name, 1};
+      for (const VolumeUse& use : volumes_of(state.volumes, spec, first)) {
+        for (const VolumeTransfer& one : job.transfers) {
+          if (one.volume.name == use.name)
+            TRY_VOID(check_can_follow(state, first, service, use, id, one));
         }
       }
     }

@@ -37,11 +37,9 @@ bool is_saved_name(const std::string& name) {
   return !name.empty() && name.size() <= kMaxSavedText && name.find('\0') == std::string::npos;
 }
 
+/// Volume plugins accept more characters than Docker's own driver.
 bool is_docker_volume_name(const std::string& name) {
-  return is_saved_name(name) && name.front() != '.' &&
-         name.find_first_not_of(
-             "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") ==
-             std::string::npos;
+  return is_saved_name(name) && name.front() != '.';
 }
 
 BackupJson saved_row_object(const VolumeKey& key, const VolumeRow& row) {

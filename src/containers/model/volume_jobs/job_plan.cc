@@ -8,7 +8,6 @@
 
 #include "containers/model/apply/apply.h"
 #include "containers/model/placement/runs.h"
-#include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/drain.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
@@ -177,18 +176,6 @@ core::Result<void> check_import_joins_group(const State& state, const VolumeTran
   return {};
 }
 
-/// A service starts again after the job, but a one-off run would end halfway.
-core::Result<void> check_no_one_off_run(const State& state, const VolumeTransfer& one) {
-  for (const InstanceKey& user : instances_using(state, one.volume)) {
-    if (!find_spec(state, user)->runs_once || has_finished(state.instances.at(user))) continue;
-    return refuse_job(
-        "a one-off run of {} uses volume {}; wait until it ends, or stop it with `clouduler stack "
-        "rm {}`",
-        state.stacks.at(user.stack).cause.service, one.volume.name, user.stack);
-  }
-  return {};
-}
-
 /// Returns the state after the job, when the scheduler has nothing left to do.
 core::Result<State> forecast_job(State after, VolumeJob job) {
   if (after.lead.index == core::Index{}) after.lead.index = after.applied;
@@ -248,7 +235,14 @@ core::Result<VolumeJob> finish_job_plan(const State& state, VolumeJob job) {
     return refuse_job("cannot {} volume {}: {}", name_of(job.kind), first.volume.name, problem);
   }
   if (job.is_live) return job;
-  for (const VolumeTransfer& one : job.transfers) TRY_VOID(check_no_one_off_run(state, one));
+  for (const VolumeTransfer& one : job.transfers) {
+    const auto run = find_one_off_user(state, one.volume);
+    if (!run) continue;
+    return refuse_job(
+        "a one-off run of {} uses volume {}; wait until it ends, or stop it with `clouduler stack "
+        "rm {}`",
+        state.stacks.at(run->stack).cause.service, one.volume.name, run->stack);
+  }
   TRY_VOID(check_users_restart(state, job));
   return job;
 }

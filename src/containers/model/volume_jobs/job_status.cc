@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/run/one_off_writers.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -115,6 +116,13 @@ std::vector<InstanceKey> instances_using(const State& state, const VolumeKey& ke
     if (is_user && !is_completed(row)) instances.push_back(instance);
   }
   return instances;
+}
+
+std::optional<InstanceKey> find_one_off_user(const State& state, const VolumeKey& key) {
+  for (const InstanceKey& user : instances_using(state, key)) {
+    if (find_spec(state, user)->runs_once && !has_finished(state.instances.at(user))) return user;
+  }
+  return std::nullopt;
 }
 
 std::map<VolumeKey, std::vector<InstanceKey>> volumes_holding(const State& state,

@@ -40,6 +40,10 @@ std::vector<VolumeKey> unsettled_rows(const State& state, const VolumeJob& job);
 /// The existing instances that use a copy, or would at their next start.
 std::vector<InstanceKey> instances_using(const State& state, const VolumeKey& key);
 
+/// An unfinished one-off run that uses a copy. A service starts again after a job, but the run
+/// would end halfway.
+std::optional<InstanceKey> find_one_off_user(const State& state, const VolumeKey& key);
+
 /// The copies on the node that keep instances there, each with those instances.
 std::map<VolumeKey, std::vector<InstanceKey>> volumes_holding(const State& state,
                                                               core::NodeId node);

@@ -37,7 +37,7 @@ std::map<VolumeKey, Storage> volumes_with_data(const State& state, const Run& ru
 }
 
 bool has_lost_data(const VolumeRow& row, const StorageState& found) {
-  return !found.exists || (row.is_labelled && found.is_empty && found.labels.empty());
+  return !confirms_row(row, found) || (row.is_labelled && found.is_empty && found.labels.empty());
 }
 
 Texts recorded_instance_volumes(const State& state, const Run& run) {

@@ -27,11 +27,34 @@ void assign_copy(State& state, const InstanceKey& user, const VolumeKey& key) {
   users.insert(std::ranges::lower_bound(users, user), user);
 }
 
+/// The slot of a global instance is its node's ID, which changes when the node joins again or the
+/// cluster is restored. The instance therefore takes its service's volumes that are on its node.
+void claim_volumes_on_node(State& state, const InstanceKey& instance, const std::string& node) {
+  const auto is_of_service = [&instance](const InstanceKey& user) {
+    return user.stack == instance.stack && user.service == instance.service;
+  };
+  for (auto& [key, row] : state.volumes.rows) {
+    if (key.node != node || row.target.empty() || std::ranges::none_of(row.users, is_of_service))
+      continue;
+    if (row.kind == VolumeKind::image && row.phase == VolumePhase::missing) continue;
+    const std::string address = address_of(instance, row.target);
+    if (state.volumes.rows.contains({volume_at(state.volumes, address), node})) continue;
+    for (const InstanceKey& user : std::exchange(row.users, {instance})) {
+      const std::string earlier = address_of(user, row.target);
+      if (volume_at(state.volumes, earlier) == key.name) state.volumes.aliases.erase(earlier);
+    }
+    state.volumes.aliases[address] = key.name;
+  }
+}
+
 void leave_instance_volumes(State& state, const InstanceKey& instance, const std::string& node) {
   for (const VolumeUse& use : volumes_of(state, instance)) {
     if (!use.is_of_instance() || state.volumes.rows.contains({use.name, node})) continue;
     state.volumes.aliases.erase(address_of(instance, use.target));
-    for (auto& [key, row] : copies_of(state.volumes, use.name)) row.users.clear();
+    for (auto& [key, row] : copies_of(state.volumes, use.name)) {
+      // The instance on that node may still claim it.
+      if (!find_spec(state, instance)->is_global) row.users.clear();
+    }
     // The names of new volumes depend on the arrival. After a move, the instance can fail over to
     // its last node, where it must not get a second volume with the moved one's name.
     const auto placed = state.instances.find(instance);
@@ -81,6 +104,7 @@ void infer_instance_volumes(State& state) {
 void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
                const std::string& node) {
   const ServiceSpec& service = *find_spec(state, instance);
+  if (service.is_global) claim_volumes_on_node(state, instance, node);
   leave_instance_volumes(state, instance, node);
   for (VolumeUse& use : volumes_of(state, instance)) {
     if (use.name.empty()) {
@@ -200,6 +224,20 @@ void infer_volume_rows(State& state) {
   }
 }
 
+void forget_volumes_of_run(State& state, const std::string& stack) {
+  for (const InstanceKey& instance : instances_with_volumes(state.volumes, stack)) {
+    for (const auto& own : instance_volumes_of(state.volumes, instance)) {
+      std::erase_if(state.volumes.rows, [&own](const auto& copy) {
+        return copy.first.name == own.second && copy.second.users.empty() &&
+               copy.second.job == core::Index{} && copy.second.phase <= VolumePhase::missing &&
+               copy.second.storage.drive.empty();
+      });
+    }
+  }
+  std::erase_if(state.volumes.aliases,
+                [&stack](const auto& alias) { return alias.first.starts_with(stack + "."); });
+}
+
 void lose_volumes_of_node(State& state, const std::string& node) {
   std::erase_if(state.volumes.rows, [&node](const auto& entry) {
     const VolumeRow& row = entry.second;
@@ -207,7 +245,8 @@ void lose_volumes_of_node(State& state, const std::string& node) {
     return entry.first.node == node && is_empty && row.job == core::Index{};
   });
   for (auto& [key, row] : state.volumes.rows) {
-    const bool has_data = row.phase == VolumePhase::present || row.phase == VolumePhase::staged;
+    const bool has_data = row.phase == VolumePhase::present || row.phase == VolumePhase::staged ||
+                          (row.phase == VolumePhase::expected && row.is_inferred);
     if (key.node != node || !has_data) continue;
     row.staging.clear();
     row.phase = VolumePhase::missing;

@@ -28,6 +28,10 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
 /// Derives the rows of a cluster that has just reached kVolumeRows. No run changes.
 void infer_volume_rows(State& state);
 
+/// Drops the rows of a one-off run's anonymous and image volumes, which would grow without limit.
+/// The nodes keep and list the data.
+void forget_volumes_of_run(State& state, const std::string& stack);
+
 /// Marks the copies on a removed node as missing.
 void lose_volumes_of_node(State& state, const std::string& node);
 

@@ -99,6 +99,7 @@ TEST(VolumeBackupTest, AMalformedRowIsRefusedWithItsPlace) {
   };
   const std::string row = R"({"name":"v","type":"named","node":"a","path":"v"})";
   EXPECT_EQ(error("[" + row + "]"), "");
+  EXPECT_EQ(error(R"([{"name":"v","type":"named","node":"a","path":"nfs.test/export"}])"), "");
   EXPECT_EQ(error("{}"), "volumes.json: 'volumes' must be a list");
   EXPECT_THAT(error("[" + row + "," + row + "]"), HasSubstr("volume 2: 'v' is listed twice"));
   EXPECT_THAT(error("[" + row + "]", R"({"x":"other"})"), HasSubstr("'aliases' must be"));

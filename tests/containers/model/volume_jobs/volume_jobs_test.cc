@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/apply/check_stack.h"
 #include "containers/model/run/one_off.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/volume_jobs/destinations.h"
@@ -340,6 +341,21 @@ TEST_F(VolumeJobTest, AJobDoesNotEndAOneOffRun) {
     EXPECT_THAT(refusal(request), HasSubstr("a one-off run of shop.db uses volume shop_data"));
   }
   EXPECT_EQ(refusal({.kind = Kind::export_archive, .volume = "shop_data", .is_live = true}), "");
+}
+
+TEST_F(VolumeJobTest, NothingIsTiedToTheNodeThatItsVolumeIsLeaving) {
+  deploy();
+  world.apply(SetStopped{.stack = "shop"});
+  confirm_stops();
+  begin(moving("b"));
+  const auto run =
+      plan_one_off(state(), SecretBox("key"), {.stack = "shop", .service = "db", .key = "1"});
+  ASSERT_FALSE(run);
+  EXPECT_THAT(run.error().context, HasSubstr("cannot run on node b"));
+  db().constraints = {{.key = "node.hostname", .value = "a"}};
+  EXPECT_FALSE(check(state(), "shop", spec));
+  db().constraints.front().value = "b";
+  EXPECT_TRUE(check(state(), "shop", spec));
 }
 
 TEST_F(VolumeJobTest, AVolumeGetsItsEarlierAddressWhenItReturns) {

@@ -9,6 +9,7 @@
 #include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
+#include "containers/model/volumes/volume_users.h"
 #include "tests/containers/support/container_world.h"
 
 namespace container {
@@ -457,6 +458,79 @@ TEST_F(VolumePlanTest, AVolumeWithADriverIsNotReplaced) {
   (stored_["a"][kLocal] = left_by_compose()).has_driver = true;
   EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("adopted node a"));
   EXPECT_THAT(refusal(with_volume(kLocal), {.new_volumes = {"db"}}), HasSubstr("driver options"));
+}
+
+TEST_F(VolumePlanTest, AGlobalInstanceFindsItsVolumeAfterTheNodesIdsHaveChanged) {
+  StackSpec spec = with_volume({});
+  spec.services.at("db").is_global = true;
+  deploy(spec);
+  start("shop.db.1", 1);
+  start("shop.db.2", 2);
+  const Storage of_a = mounted("shop.db.1");
+  const Storage of_b = mounted("shop.db.2");
+  remove_stack();
+  deploy(spec);
+  State restored = state();
+  restored.nodes.at(core::NodeId{1}).name = "d";
+  restored.nodes.at(core::NodeId{2}).name = "a";
+  restored.nodes.at(core::NodeId{3}).name = "b";
+  std::vector<Storage> storages;
+  for (std::uint32_t node = 1; node <= 3; ++node) {
+    assign_volumes(restored, {"shop", "db", node}, core::NodeId{node});
+    storages.push_back(volumes_of(restored, {"shop", "db", node}).at(0).storage);
+  }
+  EXPECT_THAT(storages, ElementsAre(AllOf(testing::Ne(of_a), testing::Ne(of_b)), of_a, of_b));
+}
+
+TEST_F(VolumePlanTest, AServiceThatBecomesGlobalKeepsItsAnonymousVolumeUnlessTheUserDeclines) {
+  StackSpec global = with_volume({});
+  global.services.at("db").is_global = true;
+  deploy(with_volume({}));
+  start("shop.db.1", 3);
+  const Storage storage = mounted();
+  const tests::ContainerWorld replicated = world_;
+  remove_stack();
+  deploy(global);
+  start("shop.db.3", 3);
+  EXPECT_EQ(mounted("shop.db.3"), storage);
+
+  world_ = replicated;
+  deploy(global, {.new_volumes = {storage.path}});
+  start("shop.db.3", 3);
+  EXPECT_NE(mounted("shop.db.3"), storage);
+}
+
+TEST_F(VolumePlanTest, ANodeThatIsRemovedBeforeItConfirmsItsVolumesHasLostThem) {
+  world_ = tests::ContainerWorld();
+  world_.upgrade(feature::kVolumeRows.level - 1);
+  world_.deploy("shop", with_volume(kLocal));
+  world_.place("shop.db.1", 3);
+  world_.upgrade();
+  world_.apply(ConfirmDown{.node = core::NodeId{3}, .flagged = world_.set_reachable(3, false)});
+  world_.apply(RemoveNode{.node = core::NodeId{3}});
+  const VolumeRow& row = state().volumes.rows.at({"shop_db", "c"});
+  EXPECT_EQ(row.phase, VolumePhase::missing);
+  EXPECT_TRUE(has_lost_data(row, {.exists = true, .is_empty = true}));
+  EXPECT_FALSE(has_lost_data(row, {.exists = true}));
+}
+
+TEST_F(VolumePlanTest, ARestoreDoesNotStopAStackForAVolumeThatWasNeverCreated) {
+  StackSpec spec = with_volume(kLocal);
+  spec.services.at("db").replicas = 0;
+  deploy(spec);
+  EXPECT_THAT(deploy(spec, {.stops_if_missing = true}), ElementsAre("new"));
+  EXPECT_FALSE(state().stacks.at("shop").is_stopped);
+}
+
+TEST_F(VolumePlanTest, ARemovedOneOffRunLeavesNoRows) {
+  deploy(tests::stack({tests::service("db")}));
+  world_.apply(
+      plan_one_off(state(), SecretBox("key"), {.stack = "shop", .service = "db", .key = "1"})
+          .value());
+  start("shop-run-1.db-run-1.1", 2, {{"/data", "scratch"}});
+  EXPECT_THAT(state().volumes.rows, testing::SizeIs(1));
+  world_.apply(RemoveStack{.name = "shop-run-1"});
+  EXPECT_EQ(state().volumes, VolumeTable());
 }
 
 TEST_F(VolumePlanTest, AChangedModeWaitsForTheOldWriter) {

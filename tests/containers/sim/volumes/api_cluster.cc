@@ -7,6 +7,7 @@
 
 #include "containers/model/state/format.h"
 #include "containers/service/api/api_handler.h"
+#include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/restore/cluster_restorer.h"
 #include "tests/base/support/lone_exchange.h"
@@ -56,11 +57,13 @@ struct ApiCluster::Daemon {
     };
     made.modules.volumes = &volumes;
     made.modules.volume_jobs = jobs;
+    made.modules.run = &runs;
     return made;
   }
 
   drivers::ModuleContext context;
   drivers::VolumesModule volumes;
+  drivers::RunModule runs{context};
   drivers::TokenBook tokens;
   drivers::ContainerApi api;
 };

@@ -53,8 +53,9 @@ class BindCluster {
   }
 
   ApiCluster::Response put(Json files, Json body = Json::object()) {
-    body["compose"] = fmt::format(
-        "services: {{app: {{pull_policy: never, volumes: ['./data:/data'], {}}}}}", service);
+    body["compose"] =
+        fmt::format("services: {{app: {{pull_policy: never, volumes: ['./data:/data'], {}}}{}}}",
+                    service, others);
     body["files"] = std::move(files);
     return api.change(core::HttpMethod::put, "/v1/stacks/shop", body);
   }
@@ -136,6 +137,7 @@ class BindCluster {
 
   ApiCluster api;
   std::string service = "image: good, restart: always";
+  std::string others;  // Further services, each after a comma.
 };
 
 class BindSourceTest : public testing::Test, public BindCluster {
@@ -269,6 +271,33 @@ TEST_F(BindSourceTest, ACompletedServiceRunsAgainOnTheNewFiles) {
   deploy(uploaded(version(2)));
   EXPECT_GT(epoch(), first);
   EXPECT_THAT(copies(), ElementsAre(version(2)));
+}
+
+TEST_F(BindSourceTest, ReplicasFollowAlthoughTheyDependOnAJobThatUsesOneOfTheCopies) {
+  service +=
+      ", deploy: {replicas: 3}, depends_on: {init: {condition: service_completed_successfully}}";
+  others =
+      ", init: {image: once, pull_policy: never, volumes: ['./data:/data'], deploy: {placement: "
+      "{constraints: [node.name == n3]}}}";
+  deploy(uploaded(version(1)));
+  deploy(uploaded(version(2)));
+  EXPECT_THAT(copies(), ElementsAre(version(2), version(2), version(2)));
+}
+
+TEST_F(BindSourceTest, AnUpdateWaitsForAOneOffRun) {
+  deploy(uploaded(version(1)));
+  service += ", deploy: {replicas: 0}";
+  deploy(uploaded(version(1)));
+  api.world().run_for(seconds(5));
+  ASSERT_TRUE(api.post("/v1/services/shop.app/run", {{"key", "1"}})) << api.trace();
+  api.world().run_for(seconds(5));
+  deploy(uploaded(version(2)));
+  api.world().run_for(seconds(10));
+  EXPECT_EQ(running(), 1U);
+  EXPECT_THAT(copies(), ElementsAre(version(1)));
+  ASSERT_TRUE(api.change(core::HttpMethod::remove, "/v1/stacks/shop-run-1"));
+  api.world().run_for(seconds(10));
+  EXPECT_THAT(copies(VolumePhase::retired), ElementsAre(version(1)));
 }
 
 TEST_F(BindSourceTest, OldCopiesAreBoundedButAModifiedOneIsNeverDeleted) {

@@ -22,8 +22,11 @@ bool is_copy_of_node(const State& state, const VolumeKey& key, const std::string
          find_access_problem(state, node, storage).empty();
 }
 
-bool has_running_user(const State& state, const VolumeKey& key) {
-  return std::ranges::any_of(bind_users(state, key), [&state](const InstanceKey& user) {
+/// A copy with a user that is down or has completed is updated at once, because the instances on
+/// other copies may depend on that user.
+bool may_update_later(const State& state, const VolumeKey& key) {
+  const std::vector<InstanceKey> users = bind_users(state, key);
+  return !users.empty() && std::ranges::all_of(users, [&state](const InstanceKey& user) {
     return state.instances.at(user).seen.state == RunState::running;
   });
 }
@@ -33,7 +36,7 @@ bool waits_for_other_copy(const State& state, const VolumeKey& key) {
   for (const auto& [other, row] : copies_of(state.volumes, key.name)) {
     if (other == key || !find_access_problem(state, other.node, row.storage).empty()) continue;
     if (awaits_follow(state, other)) {
-      if (other < key) return true;
+      if (other < key || !may_update_later(state, other)) return true;
       continue;
     }
     for (const InstanceKey& user : instances_using(state, other)) {
@@ -83,7 +86,8 @@ std::vector<VolumeJob> plan_follow_jobs(const State& state, const std::string& n
         std::ranges::any_of(copies_of(state.volumes, key.name), has_job)) {
       continue;
     }
-    if (has_running_user(state, key) && waits_for_other_copy(state, key)) continue;
+    if (find_one_off_user(state, key)) continue;
+    if (may_update_later(state, key) && waits_for_other_copy(state, key)) continue;
     jobs.push_back({.kind = VolumeJob::Kind::follow_source,
                     .transfers = {{.volume = key, .to_node = key.node, .to = row.storage}},
                     .worker = node});

@@ -120,6 +120,12 @@ void use_new_storage(VolumeDraft& volume, bool exists) {
   check_new_location(volume);
 }
 
+/// Such a volume would have a row if it had ever had data.
+bool is_deployed_volume(const VolumeDraft& volume) {
+  return std::ranges::count(deployed_volumes(volume.state, volume.stack), volume.wanted.name,
+                            &WantedVolume::name) > 0;
+}
+
 void look_for_data(VolumeDraft& volume) {
   FoundCopies found = volume.found_copies();
   const bool exists = !found.empty();
@@ -141,7 +147,7 @@ void look_for_data(VolumeDraft& volume) {
   if (!found.empty()) return adopt_copies(volume, std::move(found));
   if (had_data) return;
   // An instance's volume without data got its name from this cluster, so no backup has it.
-  const bool is_missing = !exists && !volume.wanted.is_of_instance();
+  const bool is_missing = !exists && !volume.wanted.is_of_instance() && !is_deployed_volume(volume);
   if (volume.whole.request.choices.stops_if_missing && is_missing) return record_as_missing(volume);
   use_new_storage(volume, exists);
 }

@@ -189,6 +189,9 @@ class RenameFinder {
       }
       if (draft_.is_chosen(draft_.request.choices.new_volumes, named)) {
         draft_.plan.changes.aliases[address_of(volume.instance, volume.target)] = "";
+        for (const auto& [key, row] : copies_of(draft_.state.volumes, volume.name)) {
+          (draft_.plan.changes.put[key] = row).users.clear();
+        }
         continue;
       }
       draft_.refusals.emplace(

@@ -93,10 +93,10 @@ class VolumeReviewer {
         "{1}`, or {2} {1} to start with an empty volume",
         location, volume_.name,
         volume_.is_external ? "create it and pass --adopt-volume" : "pass --new-volume");
-    if (draft_.request.choices.stops_if_missing) {
-      draft_.plan.stops = true;
-    } else if (is_in_use()) {
+    if (is_in_use()) {
       draft_.plan.warnings.push_back(fmt::format("warning: volume {} {}", volume_.name, text));
+    } else if (draft_.request.choices.stops_if_missing) {
+      draft_.plan.stops = true;
     } else {
       refuse(text);
     }

@@ -60,8 +60,7 @@ Task<Result<StorageState>> check_job_source(JobContext& context, const VolumeJob
     }
     if (node == reader) found = std::move(state);
   }
-  const bool has_data = row != view->volumes.rows.end() && confirms_row(row->second, found) &&
-                        !has_lost_data(row->second, found);
+  const bool has_data = row != view->volumes.rows.end() && !has_lost_data(row->second, found);
   if (has_data || !is_read) co_return found;
   co_return core::fail(Errc::conflict,
                        fmt::format("the data of volume {} is not on {}; restore it there, or fill "
