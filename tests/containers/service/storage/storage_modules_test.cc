@@ -108,6 +108,7 @@ TEST_F(StorageModulesTest, OnlyTheSelectedUnusedVolumeOfTheClusterIsRemoved) {
   foreign.image = "good";
   foreign.mounts.emplace_back().source = "old_db";
   foreign.mounts.back().kind = ports::ContainerConfig::Mount::Kind::volume;
+  host(2).machine().images.insert("good");
   host(2).machine().run_foreign(foreign);
   host(2).volumes().provide({"", "foreign"});
 
