@@ -138,7 +138,11 @@ class History:
     # ---- steps -----------------------------------------------------------------------------------
 
     def read(self, path):
-        return requests.get(self.node.url + path, timeout=20).json()
+        """A node responds from its own view, which may lack a stack that another node has just deployed."""
+        def found():
+            response = requests.get(self.node.url + path, timeout=20)
+            return response.status_code != 404 and [response.json()]
+        return wait_for(f"{self.node.name} to have {path}", found, PATIENCE_SEC)[0]
 
     def pick_service(self):
         return "shop." + self.random.choice([service["name"] for service in self.read(STACK)["services"]])

@@ -54,6 +54,7 @@ def test_an_upgrade_records_all_volumes_and_restarts_nothing(cluster):
         node.binary = BINARY
         node.start()
         cluster.wait_healthy()
+    wait_for("both nodes to report the new release", lambda: [cluster.first.node(name)["epoch"] for name in "ab"] == [2, 2])
     cluster.cli("node", "finalize-upgrade")
     for stack, writers in (("running", 1), ("zero", 0), ("removed", 0)):
         wait_for(f"the records of {stack}", lambda stack=stack: [one[1] for one in records(cluster, stack)] == ["present"] * 4, 15)
