@@ -214,7 +214,7 @@ test_docker() {
   root_with_package "$1" "$work/root"
   CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release \
     $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
-    $folder/network/data_path_test.py
+    $folder/network/data_path_test.py $folder/volumes/{existing,moving}_data_test.py
   rm -rf --one-file-system "$work"
 }
 

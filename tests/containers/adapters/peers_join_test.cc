@@ -369,9 +369,14 @@ TEST_F(PeersAfterEmergencyTest, WhoWasLeftBehindIsRefusedUntilItJoinsAgain) {
 TEST_F(PeersJoinTest, AMemberCannotJoinAgain) {
   const auto joined = join(issue(), "b");
   ASSERT_TRUE(joined);
+  const std::size_t members = roster.nodes.size();
   const auto again = place.run(rejoin_cluster(timers, *joined, issue(), "b", "b:1"));
   ASSERT_FALSE(again);
   EXPECT_EQ(again.error().code, Errc::conflict);
+
+  roster.nodes.erase(joined->node);
+  EXPECT_FALSE(place.run(rejoin_cluster(timers, *joined, issue(), "b", "b:1")));
+  EXPECT_EQ(roster.nodes.size(), members - 1) << "a refused join has added a node";
 
   NodeIdentity foreign = *joined;
   foreign.cluster = {5, 6};

@@ -25,6 +25,7 @@ struct Applying {
   std::string name;
   std::string address;
   core::ClusterIdentity cluster;  // Of which it must be, if that is known.
+  std::uint64_t generation = 0;   // Of its present identity, if it has one.
 };
 
 ports::Task<core::Result<NodeIdentity>> ask_at(ports::Timers& timers, std::string address,
@@ -39,6 +40,7 @@ ports::Task<core::Result<NodeIdentity>> ask_at(ports::Timers& timers, std::strin
   PeerHello hello;
   hello.wish = PeerWish::join;
   hello.cluster = applying.cluster;
+  hello.generation = applying.generation;
   co_return co_await ask_for_identity(connection, hello, std::move(request), applying.key);
 }
 
@@ -98,7 +100,8 @@ ports::Task<core::Result<NodeIdentity>> rejoin_cluster(ports::Timers& timers, No
                     .key = present.key,
                     .name = std::move(name),
                     .address = std::move(address),
-                    .cluster = present.cluster};
+                    .cluster = present.cluster,
+                    .generation = present.generation};
   CO_TRY(NodeIdentity joined, co_await ask_all(timers, std::move(applying)));
   if (joined.generation > present.generation) co_return joined;
   co_return core::fail(Errc::conflict, fmt::format("this machine is already node {} of the cluster",

@@ -200,6 +200,11 @@ ports::Task<core::Result<PeerHello>> TlsPeers::Node::recognize(ConnectionPtr con
   }
   CO_TRY(const PeerHello hello, parse_hello(frame.payload));
   if (hello.wish != PeerWish::join) CO_TRY_VOID(hub->check(hello, proof));
+  if (hello.wish == PeerWish::join && hello.cluster == hub->identity.cluster &&
+      hello.generation >= hub->identity.generation) {
+    co_return core::fail(Errc::conflict, "this machine has already joined the cluster",
+                         "if its node was removed, empty its data_dir and repeat the command");
+  }
   if (hello.wish == PeerWish::talk && hello.lane > static_cast<std::uint8_t>(PeerLane::bulk)) {
     co_return core::fail(Errc::invalid,
                          "the peer requested a connection type that this release does not support");

@@ -271,6 +271,15 @@ Task<Result<bool>> LocalVolumeCopies::retire(Storage storage, std::string suffix
 Task<Result<void>> LocalVolumeCopies::erase(Storage storage, std::string staging) {
   if (storage.drive.empty()) {
     std::string name = staging.empty() ? storage.path : kStagingPrefix + staging;
+    // Docker blocks all requests for volumes while it deletes files.
+    CO_TRY(const auto volume, co_await store_.find(name));
+    const bool is_ours =
+        volume && volume->is_plain &&
+        (volume->labels.contains(kStagedForLabel) || volume->labels.contains(kRetiredFromLabel));
+    if (is_ours) {
+      CopyTask task{.step = CopyTask::Step::erase, .path = volume->path};
+      CO_TRY_VOID(co_await run(std::move(task)));
+    }
     co_return co_await store_.remove(std::move(name));
   }
   CO_TRY(CopyTask task, co_await locate(CopyTask::Step::erase, storage, staging));

@@ -114,6 +114,7 @@ std::vector<CommandSpec> volume_move_commands() {
 ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string node) {
   CO_TRY(const ApiJson held, co_await call.client.get("/v1/nodes/" + escaped(node) + "/volumes"));
   const ApiJson volumes = json_field::list(held, "volumes");
+  std::vector<std::string> staying;
   for (const ApiJson& volume : volumes) {
     const std::string name = json_field::text(volume, "name");
     const ApiJson request{{"kind", "move"}, {"volume", name}, {"node", node}};
@@ -121,6 +122,7 @@ ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string n
     if (!begun && begun.error().code == core::Errc::not_found) continue;  // It moved with another.
     if (!begun && begun.error().code == core::Errc::conflict) {
       tell("warning: volume {} stays on node {}: {}\n", name, node, begun.error().context);
+      staying.push_back(name);
       continue;
     }
     if (!begun) co_return tl::unexpected(begun.error());
@@ -130,7 +132,12 @@ ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string n
     CO_TRY_VOID(co_await await_job_instances(call, *job));
     tell("{}", job_result_text(*job));
   }
-  co_return core::Result<void>();
+  if (staying.empty()) co_return core::Result<void>();
+  co_return core::fail(
+      core::Errc::conflict,
+      fmt::format("the node is not drained, because volume {} cannot be moved",
+                  fmt::join(staying, ", ")),
+      "to drain it anyway and stop the instances that use it, omit --move-volumes");
 }
 
 }  // namespace app

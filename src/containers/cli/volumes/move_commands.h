@@ -20,8 +20,8 @@ std::vector<CommandSpec> volume_archive_commands();
 ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson request,
                                                   std::shared_ptr<ports::ArchiveReader> archive);
 
-/// Moves the volumes that keep instances on the node, one job at a time. Warns about a volume that
-/// no other node can take, and fails if a copy fails.
+/// Moves the volumes that keep instances on the node, one job at a time. Fails if a copy fails, or
+/// after the other moves if no node can take a volume.
 ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string node);
 
 }  // namespace app

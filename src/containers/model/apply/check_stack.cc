@@ -105,9 +105,10 @@ core::Result<void> check_can_follow(const State& state, const InstanceKey& first
       std::ranges::count(copies_for(state, first, service, use.name), one.volume) > 0;
   if (is_excluded) {
     return refuse_stack(
-        "service {} cannot run on node {}, to which its volume {} is being copied; wait for job "
+        "{} cannot run on node {}, to which its volume {} is being copied; wait for job "
         "{}, or run `clouduler volume cancel {}`",
-        service.name, one.to_node, use.name, core::raw(job), core::raw(job));
+        service.runs_once ? "the one-off run" : "service " + service.name, one.to_node, use.name,
+        core::raw(job), core::raw(job));
   }
   if (!has_replicas || !use.is_written || one.to.drive.empty() || !has_one_writer) return {};
   return refuse_stack(

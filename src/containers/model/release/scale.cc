@@ -142,6 +142,17 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
     if (replicas_in_file(row, service) == replicas) command.inputs->replicas.erase(service);
   }
   Words warnings = scale_warnings(command.spec, command.spec.services.at(service));
+  const auto is_removed = [&](const InstanceKey& user) {
+    return user.stack == stack && user.service == service && user.slot > std::max(replicas, 1U) &&
+           user.slot <= current->replicas;
+  };
+  for (const auto& [key, copy] : state.volumes.rows) {
+    if (key.node.empty() || copy.users.empty() || copy.kind == VolumeKind::image ||
+        !std::ranges::all_of(copy.users, is_removed))
+      continue;
+    warnings.push_back(fmt::format("warning: node {} keeps the copy of volume {} that {} used",
+                                   key.node, key.name, text_of(copy.users.front())));
+  }
   return ScalePlan{.command = std::move(command), .warnings = std::move(warnings)};
 }
 

@@ -95,13 +95,14 @@ std::string explain_absent_volume(const State& state, const InstanceKey& instanc
       continue;
     return fmt::format(
         "; volume {0} {1} restore it with `clouduler volume import {0}`, or start the stack with "
-        "--new-volume {0}",
+        "--new-volume {0}{2}",
         pin.volume.name,
         node == state.nodes.end()
             ? std::string("is missing:")
             : fmt::format("is on node {0}: if that node is lost for good, run `clouduler node rm "
                           "{0}`, and then",
-                          pin.volume.node));
+                          pin.volume.node),
+        other_copy_choice(state, pin.volume));
   }
   return "";
 }

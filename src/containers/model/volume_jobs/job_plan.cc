@@ -45,10 +45,14 @@ core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& 
     nodes.push_back(key.node);
   }
   if (!nodes.empty() && !request.node.empty() && !nodes.front().empty()) {
-    return core::fail(core::Errc::not_found,
-                      fmt::format("volume '{:.250}' is recorded on node {}, not on node {:.250}",
-                                  request.volume, fmt::join(nodes, ", "), request.node),
-                      "if that node is lost for good, first run `clouduler node rm`");
+    const bool is_down = !find_access_problem(state, nodes.front(), Storage()).empty();
+    return core::fail(
+        core::Errc::not_found,
+        fmt::format("volume '{:.250}' is recorded on node {}, not on node {:.250}", request.volume,
+                    fmt::join(nodes, ", "), request.node),
+        is_down ? fmt::format("if node {0} is lost for good, first run `clouduler node rm {0}`",
+                              nodes.front())
+                : fmt::format("pass --node {}", nodes.front()));
   }
   if (nodes.empty() || !request.node.empty()) {
     return core::fail(core::Errc::not_found,
@@ -96,8 +100,11 @@ core::Result<void> check_not_nested(const State& state, const VolumeKey& key,
   for (const auto& [other, row] : state.volumes.rows) {
     if (other.name == key.name || other.node != key.node) continue;
     if (!overlaps({row.storage.drive, row.storage.path}, {storage.drive, storage.path})) continue;
-    return refuse_job("{} overlaps volume {} at {}; only `volume export --live` can copy it",
-                      address_of(storage), other.name, address_of(row.storage));
+    return refuse_job(
+        "{} overlaps volume {} at {}; {}", address_of(storage), other.name, address_of(row.storage),
+        state.volumes.rows.contains(key) && state.volumes.rows.at(key).storage == storage
+            ? "only `volume export --live` can copy it"
+            : "choose another path");
   }
   return {};
 }
@@ -129,6 +136,7 @@ core::Result<void> check_transfer(const State& state, const VolumeTransfer& one)
 core::Result<void> check_user_can_follow(const State& state, const VolumeTransfer& one,
                                          const InstanceKey& user) {
   const ServiceSpec& service = *find_spec(state, user);
+  if (service.runs_once) return {};
   const VolumeRow& row = state.volumes.rows.at(one.volume);
   const std::string name = user.stack + "." + user.service;
   const bool has_replicas = service.is_global || service.replicas > 1 || user.slot > 1;
@@ -308,11 +316,15 @@ core::Result<VolumeTransfer> import_transfer(const State& state, VolumeJobReques
   if (const auto storage = parse_storage(request.volume)) request.volume = address_of(*storage);
   const auto copies = copies_of(state.volumes, volume_at(state.volumes, request.volume));
   if (copies.empty()) return new_volume_transfer(state, request);
-  const auto& [only, row] = copies.front();
-  const bool has_no_data = row.phase == VolumePhase::missing || row.phase == VolumePhase::expected;
-  const bool relocates = has_no_data && std::next(copies.begin()) == copies.end() &&
-                         !only.node.empty() && !request.node.empty();
-  const std::string node = relocates ? std::exchange(request.node, "") : "";
+  Words without_data;
+  for (const auto& [copy, row] : copies) {
+    const bool has_no_data =
+        row.phase == VolumePhase::missing || row.phase == VolumePhase::expected;
+    if (has_no_data && !copy.node.empty()) without_data.push_back(copy.node);
+  }
+  const bool relocates = without_data.size() == 1 && !request.node.empty() &&
+                         !state.volumes.rows.contains({copies.front().first.name, request.node});
+  const std::string node = relocates ? std::exchange(request.node, without_data.front()) : "";
   TRY(const VolumeKey key, select_copy(state, request));
   TRY_VOID(check_job_phase(state, key, request.kind));
   VolumeTransfer one{key, relocates ? node : key.node, state.volumes.rows.at(key).storage};
@@ -321,8 +333,9 @@ core::Result<VolumeTransfer> import_transfer(const State& state, VolumeJobReques
     if (is_streamed_seed(digest)) one.seed.digest = digest;
   }
   if (!relocates && !key.node.empty() && member_named(state, key.node) == core::NodeId{}) {
-    return refuse_job("the node of volume {} is not a member any more; select one with --node",
-                      key.name);
+    return refuse_job(
+        "node {} is not a member any more; select the new node of volume {} with --node", key.node,
+        key.name);
   }
   for (const InstanceKey& user : current_users(state, key)) {
     TRY_VOID(check_user_can_follow(state, one, user));

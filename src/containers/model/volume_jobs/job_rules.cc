@@ -13,7 +13,12 @@ std::string find_destination_conflict(const State& state, const VolumeTransfer& 
   }
   for (const auto& [key, row] : copies_of(state.volumes, to.name)) {
     if (key == transfer.volume) continue;
-    if (key == to) return fmt::format("node {} has its own copy of the volume", to.node);
+    if (key == to) {
+      return fmt::format(
+          "node {0} has its own copy of the volume; if that is unused, remove it with `clouduler "
+          "volume rm {1} --node {0}`",
+          to.node, to.name);
+    }
     if (row.storage != transfer.to) {
       return fmt::format("the volume has another copy on {}, and all copies use the same storage",
                          location_text(key, row.storage));

@@ -129,6 +129,7 @@ std::vector<GroupPin> pins_against(const State& state, const VolumeTransfer& tra
   std::vector<GroupPin> against;
   if (transfer.to_node.empty() || transfer.is_new) return against;
   for (const InstanceKey& user : current_users(state, transfer.volume)) {
+    if (find_spec(state, user)->runs_once) continue;
     for (const InstanceKey& member : beside(state.stacks.at(user.stack).spec, user)) {
       std::vector<DataPin> pins = data_pins(state, member);
       for (const VolumeTransfer& one : relocations_of(state, member)) {

@@ -204,6 +204,15 @@ std::string find_volume_obstacle(const State& state, const Run& run) {
                             : fmt::format("waiting for {} to stop", text_of(removed->instance));
 }
 
+std::string other_copy_choice(const State& state, const VolumeKey& lost) {
+  for (const auto& [key, row] : copies_of(state.volumes, lost.name)) {
+    if (key == lost || row.phase != VolumePhase::present) continue;
+    return fmt::format("; to use the copy on node {0} instead, pass --adopt-volume {1}={0}",
+                       key.node, key.name);
+  }
+  return "";
+}
+
 std::vector<InstanceKey> current_users(const State& state, const VolumeKey& key) {
   const VolumeRow& row = state.volumes.rows.at(key);
   std::set<InstanceKey> users;

@@ -61,6 +61,9 @@ std::string find_hold(const State& state, const InstanceKey& instance);
 /// Why the container of a placed run must not be created yet; empty: its volumes are ready.
 std::string find_volume_obstacle(const State& state, const Run& run);
 
+/// Ends a message about a lost copy with the flag that selects another one; empty: there is none.
+std::string other_copy_choice(const State& state, const VolumeKey& lost);
+
 /// The deployed instances that use this copy or would at their next start, including those that are
 /// scaled away. A global service has slot 0.
 std::vector<InstanceKey> current_users(const State& state, const VolumeKey& key);

@@ -12,6 +12,7 @@
 #include "containers/model/state/names.h"
 #include "containers/model/state/voters.h"
 #include "containers/service/api/asked.h"
+#include "containers/service/api/json/volumes_json.h"
 #include "containers/service/api/move_check.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/volume_jobs/job_routes.h"
@@ -209,6 +210,8 @@ ApiTask remove_node(ApiCall& call) {
                     "election needs its vote",
                     call.name));
   }
+  if (std::string lost = removed_node_warning(*call.service.view(), call.name); !lost.empty())
+    warnings.push_back(std::move(lost));
   ApiJson response{{"removed", call.name}, {"warnings", std::move(warnings)}};
   add_forecast(forecast, response);
   co_return response;

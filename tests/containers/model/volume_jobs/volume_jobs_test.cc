@@ -336,11 +336,26 @@ TEST_F(VolumeJobTest, AJobDoesNotEndAOneOffRun) {
   world.apply(
       plan_one_off(state(), SecretBox("key"), {.stack = "shop", .service = "db", .key = "1"})
           .value());
-  world.place("shop-run-1.db-run-1.1", 1);
-  for (const VolumeJobRequest& request : {exporting, importing, moving("drive:shared")}) {
+  const container::Run run = world.place("shop-run-1.db-run-1.1", 1);
+  for (const VolumeJobRequest& request : {exporting, importing, moving("b")}) {
     EXPECT_THAT(refusal(request), HasSubstr("a one-off run of shop.db uses volume shop_data"));
   }
   EXPECT_EQ(refusal({.kind = Kind::export_archive, .volume = "shop_data", .is_live = true}), "");
+  Seen seen;
+  seen.state = RunState::completed;
+  world.apply(ReportInstances{.life = world.life(1), .reports = {{run, seen}}});
+  complete(moving("b"));
+  EXPECT_FALSE(state().volumes.rows.contains(on_a));
+}
+
+TEST_F(VolumeJobTest, AnImportFillsTheOneLostCopyOfReplicas) {
+  db().replicas = 2;
+  deploy();
+  world.apply(ConfirmDown{.node = core::NodeId{2}, .flagged = world.set_reachable(2, false)});
+  world.apply(RemoveNode{.node = core::NodeId{2}});
+  complete({.kind = Kind::import_archive, .volume = "shop_data", .node = "c"});
+  EXPECT_EQ(data_pins(state(), {"shop", "db", 2}).at(0).node, core::NodeId{3});
+  EXPECT_FALSE(state().volumes.rows.contains(on_b));
 }
 
 TEST_F(VolumeJobTest, NothingIsTiedToTheNodeThatItsVolumeIsLeaving) {

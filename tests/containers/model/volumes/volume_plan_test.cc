@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/release/scale.h"
 #include "containers/model/run/one_off.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
@@ -531,6 +532,57 @@ TEST_F(VolumePlanTest, ARemovedOneOffRunLeavesNoRows) {
   EXPECT_THAT(state().volumes.rows, testing::SizeIs(1));
   world_.apply(RemoveStack{.name = "shop-run-1"});
   EXPECT_EQ(state().volumes, VolumeTable());
+}
+
+TEST_F(VolumePlanTest, ALostCopyIsNotReplacedByTheCopyOfAnotherReplica) {
+  StackSpec spec = with_volume(kLocal);
+  spec.services.at("db").replicas = 2;
+  deploy(spec);
+  start("shop.db.1", 3);
+  start("shop.db.2", 1);
+  EXPECT_THAT(plan_scale(state(), "shop", "db", 1)->warnings,
+              ElementsAre(HasSubstr("node a keeps the copy")));
+  remove_stack();
+  stored_["c"].clear();
+  spec.services.at("db").replicas = 1;
+  EXPECT_THAT(refusal(spec), HasSubstr("--adopt-volume shop_db=a"));
+  const tests::ContainerWorld before = world_;
+  EXPECT_THAT(deploy(spec, {.new_volumes = {"db"}}), ElementsAre("new node c", "kept node a"));
+  EXPECT_THAT(possible_nodes("shop.db.1"), ElementsAre("c"));
+
+  world_ = before;
+  world_.apply(ConfirmDown{.node = core::NodeId{3}, .flagged = world_.set_reachable(3, false)});
+  world_.apply(RemoveNode{.node = core::NodeId{3}});
+  StackSpec tied = spec;
+  tied.services.at("db").constraints = {{.key = "node.name", .value = "a"}};
+  EXPECT_THAT(refusal(tied, {.new_volumes = {"db"}}), HasSubstr("has another copy"));
+  EXPECT_THAT(deploy(spec, {.new_volumes = {"db"}}), ElementsAre("new node b", "kept node a"));
+  EXPECT_THAT(possible_nodes("shop.db.1"), ElementsAre("b"));
+}
+
+TEST_F(VolumePlanTest, ADeployWarnsOfAnotherStacksWriter) {
+  StackSpec other = with_volume(kLocal);
+  other.volumes.at("db").name = "shop_db";
+  world_.deploy("other", other);
+  start("other.db.1", 2);
+  deploy(with_volume(kLocal));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("also written by other.db.1")));
+}
+
+TEST_F(VolumePlanTest, AMountOverAnImageVolumeSaysHowToCopyItsData) {
+  deploy(tests::stack({tests::service("db")}));
+  start("shop.db.1", 3, {{"/data", "first"}});
+  EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("new", "left-behind node c"));
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("export first | clouduler volume import shop_db")));
+}
+
+TEST_F(VolumePlanTest, ADeployListsEachReplicasVolumeAndThoseOfARemovedStack) {
+  StackSpec spec = with_volume({});
+  spec.services.at("db").replicas = 2;
+  EXPECT_THAT(deploy(spec), ElementsAre("new", "new"));
+  start("shop.db.1", 3);
+  remove_stack();
+  EXPECT_TRUE(plan(with_volume({}))->changes_volumes);
 }
 
 TEST_F(VolumePlanTest, AChangedModeWaitsForTheOldWriter) {

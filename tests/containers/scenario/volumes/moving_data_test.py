@@ -185,6 +185,7 @@ def test_files_keep_all_their_properties_through_imports_moves_and_exports(lab, 
     assert [one["phase"] for one in old_copies.values()] == ["retired"] * 4
     lab.cli("volume", "rm", "--yes", *old_copies)
     assert not list((lab.cluster.shared / "kept").glob("files*"))
+    assert not [path for node in (a, b) for path in (node.dir / "docker/volumes").glob("files.retired-*")]
     lab.wait_no_staging()
 
 
@@ -291,6 +292,8 @@ def test_an_export_stops_the_writer_and_a_foreign_writer_is_refused(lab):
     away.host.docker("volume", "create", "blog_data")
     (directory(away, "blog_data") / "theirs").touch()
     assert "holds other data" in lab.cli("volume", "move", "blog_data", "--to", away.name, status=1)[1]
+    assert "the node is not drained" in lab.cli("node", "drain", home.name, "--move-volumes", status=1)[1]
+    assert lab.cluster.first.node(home.name)["availability"] == "active"
     lab.cluster.remove("blog")
 
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "containers/model/volumes/volume_placement.h"
@@ -17,6 +18,50 @@ void renew_instance_volume(VolumeDraft& volume, const VolumeKey& key, VolumeRow 
   row.is_inferred = false;
   volume.changes.put[key] = std::move(row);
   std::erase(volume.changes.dropped, key);
+}
+
+/// The lost copy's node, or else one that has no copy and suits the instance.
+std::optional<std::string> node_for_empty_copy(const VolumeDraft& volume, const VolumeKey& lost,
+                                               const InstanceKey& user) {
+  const State& state = volume.state;
+  if (member_named(state, lost.node) != core::NodeId{}) return lost.node;
+  const auto is_on_member = [&state](const DataPin& pin) { return state.nodes.contains(pin.node); };
+  for (const auto& [id, node] : state.nodes) {
+    const bool is_free = node.is_reachable && node.availability == Availability::active &&
+                         !state.volumes.rows.contains({lost.name, node.name});
+    const ServiceSpec& service = volume.whole.request.spec.services.at(user.service);
+    if (is_free && allows_node(state, service, node.name) &&
+        std::ranges::none_of(pins_against(state, user, id), is_on_member))
+      return node.name;
+  }
+  return std::nullopt;
+}
+
+/// Without a row of its own, the first replica would start on the data of another one.
+void reserve_empty_copy(VolumeDraft& volume, const VolumeKey& lost, const VolumeRow& row) {
+  const auto first = std::ranges::find_if(row.users, [&volume](const InstanceKey& user) {
+    return user.stack == volume.stack && user.slot == 1 &&
+           volume.wanted.services.contains(user.service);
+  });
+  if (first == row.users.end()) return;
+  const auto node = node_for_empty_copy(volume, lost, *first);
+  if (!node) {
+    return volume.refuse(
+        fmt::format("cannot start empty, because every node that can run {0} has another copy. "
+                    "Remove an unused one with `clouduler volume rm {1} --node NODE`, or pass "
+                    "--adopt-volume {1}=NODE to use it",
+                    text_of(*first), lost.name));
+  }
+  const VolumeKey key{lost.name, *node};
+  volume.changes.put[key] = {.kind = row.kind,
+                             .storage = row.storage,
+                             .stack = row.stack,
+                             .users = row.users,
+                             .seed = {.source = row.seed.source}};
+  std::erase(volume.changes.dropped, key);
+  const std::string location = location_text(key, row.storage);
+  volume.whole.plan.outcomes.push_back(
+      {key.name, VolumeAction::created, location, "new on " + location});
 }
 
 /// Data that has no row is not ours to rename, so the new volume gets another Docker name.
@@ -67,7 +112,11 @@ void renew_volume(VolumeDraft& volume) {
     }
     if (volume.wanted.is_of_instance()) renew_instance_volume(volume, key, row);
   }
-  if (!keeps_some && !volume.wanted.is_of_instance()) choose_free_storage(volume);
+  if (volume.wanted.is_of_instance()) return;
+  if (!keeps_some) return choose_free_storage(volume);
+  for (const auto& [key, row] : volume.rows) {
+    if (volume.whole.is_lost(key, row)) reserve_empty_copy(volume, key, row);
+  }
 }
 
 }  // namespace container

@@ -84,15 +84,26 @@ class VolumeReviewer {
     });
   }
 
+  /// Tells the copies of replicas apart.
+  std::string users_text(const VolumeRow& row) const {
+    Words names;
+    for (const InstanceKey& user : row.users) {
+      if (user.slot != 0) names.push_back(text_of(user));
+    }
+    const bool is_alone = std::ranges::distance(copies_of(after_.volumes, volume_.name)) == 1;
+    return is_alone || names.empty() ? "" : fmt::format(" for {}", fmt::join(names, ", "));
+  }
+
   void report_lost(const VolumeKey& key, const VolumeRow& row) {
     const std::string location = location_text(key, row.storage);
     add(VolumeAction::missing, location, "missing; its data was on " + location);
     if (!is_needed(volume_.services, key, row)) return;
-    const std::string text = fmt::format(
+    std::string text = fmt::format(
         "had data on {0}, and no node has reported it. Restore it with `clouduler volume import "
         "{1}`, or {2} {1} to start with an empty volume",
         location, volume_.name,
         volume_.is_external ? "create it and pass --adopt-volume" : "pass --new-volume");
+    text += other_copy_choice(after_, key);
     if (is_in_use()) {
       draft_.plan.warnings.push_back(fmt::format("warning: volume {} {}", volume_.name, text));
     } else if (draft_.request.choices.stops_if_missing) {
@@ -120,7 +131,7 @@ class VolumeReviewer {
           fmt::format("kept on {} instead of {}; `clouduler volume move` moves the data", location,
                       declared.drive.empty() ? "a new Docker volume" : address_of(declared)));
     } else {
-      add(VolumeAction::kept, location, "kept on " + location);
+      add(VolumeAction::kept, location, "kept on " + location + users_text(row));
     }
     if (!is_in_use() && is_needed(volume_.writers, key, row)) check_writers(key, row);
   }
@@ -128,6 +139,17 @@ class VolumeReviewer {
   void check_writers(const VolumeKey& key, const VolumeRow& row) {
     const std::string cluster = core::text_of(after_.cluster.identity);
     const std::string location = location_text(key, row.storage);
+    std::set<std::string> others;
+    for (const Run& run : row.writers) {
+      const bool stays = !after_.leaving.contains(run) && run.instance.stack != stack_;
+      if (stays && !key.node.empty()) others.insert(text_of(run.instance));
+    }
+    if (!others.empty()) {
+      draft_.plan.warnings.push_back(
+          fmt::format("warning: volume {} on {} is also written by {} of another stack; stop that "
+                      "service unless both may write",
+                      volume_.name, location, fmt::join(others, ", ")));
+    }
     const StorageState found = draft_.reported(key, row.storage).value_or(StorageState());
     for (const StorageUser& user : found.users) {
       if (user.cluster == cluster || !user.is_writer || allows_foreign_) continue;

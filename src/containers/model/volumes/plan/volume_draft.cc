@@ -81,7 +81,7 @@ bool VolumeDraft::may_retire(const VolumeKey& key, const VolumeRow& row) {
     return false;
   }
   if (row.job != core::Index{} || row.phase >= VolumePhase::staged) {
-    refuse("is being copied or removed; retry when `clouduler volume ls` shows it as present");
+    refuse("is being copied or removed; see `clouduler volume jobs`, and retry later");
     return false;
   }
   for (const InstanceKey& user : current_users(state, key)) {

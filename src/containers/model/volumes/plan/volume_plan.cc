@@ -17,6 +17,8 @@
 namespace container {
 namespace {
 
+constexpr std::uint64_t kMaxListedReplicas = 100;  // Bounds the lines of one service.
+
 std::set<std::string> running_volumes(const State& state, const std::string& stack) {
   std::set<std::string> names;
   for (auto at = state.instances.lower_bound({stack, "", 0});
@@ -31,18 +33,36 @@ std::set<std::string> running_volumes(const State& state, const std::string& sta
 void add_new_anonymous(PlanDraft& draft, const State& after) {
   const std::string& stack = draft.request.stack;
   for (const auto& [name, service] : draft.plan.spec.services) {
-    if (service.is_global || service.replicas == 0) continue;
-    const InstanceKey last{stack, name, service.replicas};
-    for (const VolumeUse& use : volumes_of(after, last)) {
-      if (!use.name.empty() || draft.refusals.contains(address_of(last, use.target))) continue;
-      draft.plan.outcomes.push_back({.name = address_of(last, use.target),
-                                     .action = VolumeAction::created,
-                                     .text = "new and empty"});
+    if (service.is_global) continue;
+    for (std::uint64_t slot = 1;
+         slot <= std::min<std::uint64_t>(service.replicas, kMaxListedReplicas); ++slot) {
+      const InstanceKey instance{stack, name, slot};
+      for (const VolumeUse& use : volumes_of(after, instance)) {
+        std::string address = address_of(instance, use.target);
+        if (!use.name.empty() || draft.refusals.contains(address)) continue;
+        draft.plan.outcomes.push_back(
+            {.name = std::move(address), .action = VolumeAction::created, .text = "new and empty"});
+      }
     }
   }
 }
 
-void add_left_behind(PlanDraft& draft, const std::vector<WantedVolume>& wanted) {
+/// Users add a mount to keep an instance's data, and do not expect it to start empty.
+void warn_of_covered(PlanDraft& draft, const State& after, const VolumeKey& key,
+                     const VolumeRow& row) {
+  if (row.target.empty() || row.users.empty()) return;
+  for (const VolumeUse& use : volumes_of(after, row.users.front())) {
+    if (use.target != row.target || use.name.empty() || !copies_of(after.volumes, use.name).empty())
+      continue;
+    draft.plan.warnings.push_back(fmt::format(
+        "warning: {0} starts without its earlier data at {1}; to copy that into the new volume, "
+        "run `clouduler volume export {2} | clouduler volume import {3} --yes`",
+        text_of(row.users.front()), row.target, key.name, use.name));
+  }
+}
+
+void add_left_behind(PlanDraft& draft, const State& after,
+                     const std::vector<WantedVolume>& wanted) {
   const auto add = [&draft](const VolumeKey& key, const char* fate) {
     const VolumeRow& row = draft.state.volumes.rows.at(key);
     const std::string location = location_text(key, row.storage);
@@ -55,7 +75,9 @@ void add_left_behind(PlanDraft& draft, const std::vector<WantedVolume>& wanted) 
   for (const WantedVolume& old : deployed_volumes(draft.state, draft.request.stack)) {
     if (std::ranges::count(wanted, old.name, &WantedVolume::name) > 0) continue;
     for (const auto& [key, row] : copies_of(draft.state.volumes, old.name)) {
-      if (row.phase != VolumePhase::expected || row.is_inferred) add(key, "");
+      if (row.phase == VolumePhase::expected && !row.is_inferred) continue;
+      add(key, "");
+      warn_of_covered(draft, after, key, row);
     }
   }
 }
@@ -149,7 +171,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   }
   check_old_project(draft, wanted);
   add_new_anonymous(draft, after);
-  add_left_behind(draft, wanted);
+  add_left_behind(draft, after, wanted);
   for (const WantedVolume& volume : wanted) review_bind(draft, after, volume);
   for (VolumeOutcome& outcome : plan.outcomes) {
     const auto copies = copies_of(state.volumes, outcome.name);
@@ -169,7 +191,8 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);
   plan.stops = plan.stops || !lines.empty();
   plan.changes_volumes =
-      !draft.origins.empty() || std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {
+      !draft.origins.empty() || (!state.stacks.contains(request.stack) && !plan.outcomes.empty()) ||
+      std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {
         return one.action != VolumeAction::kept || one.source_action != SourceAction::none;
       });
   plan.changes.seen = state.applied;

@@ -185,6 +185,23 @@ container::Words lost_volume_warnings(const container::State& state, const NodeV
   return warnings;
 }
 
+std::string removed_node_warning(const container::State& state, const std::string& node) {
+  constexpr std::size_t kMaxNamed = 20;
+  container::Words names;
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (key.node == node && row.phase == container::VolumePhase::missing) names.push_back(key.name);
+  }
+  if (names.empty()) return "";
+  if (names.size() > kMaxNamed) {
+    names[kMaxNamed] = fmt::format("and {} more", names.size() - kMaxNamed);
+    names.resize(kMaxNamed + 1);
+  }
+  return fmt::format(
+      "these volumes of node {0} are now missing: {1}. Join the machine again as {0} to get them "
+      "back, or restore them with `clouduler volume import`",
+      node, fmt::join(names, ", "));
+}
+
 ApiJson volumes_json(const container::State& state, const std::string& stack) {
   ApiJson list = ApiJson::array();
   for (const auto& [place, use] : all_instance_volumes(state)) {
@@ -212,8 +229,14 @@ ApiJson volume_warnings_json(const container::State& state, const std::string& s
       warnings.insert(fmt::format(
           "warning: the image of service {0} stores data in {1}, and the compose file mounts "
           "nothing there. After a failover or a move the service starts with an empty {1}. To "
-          "have its data follow it, mount a replicated drive: drive:NAME/{2}/{0}:{1}",
-          volume.instance.service, volume.target, stack));
+          "have its data follow it, mount a replicated drive: drive:NAME/{2}/{0}:{1}{3}",
+          volume.instance.service, volume.target, stack,
+          state.volumes.rows.contains({volume.name, place.first}) &&
+                  find_spec(state, volume.instance)->replicas == 1
+              ? fmt::format(". That mount starts empty; to keep the present data instead, run "
+                            "`clouduler volume move {} --to drive:NAME`",
+                            volume.name)
+              : ""));
     }
   }
   return ApiJson(warnings);

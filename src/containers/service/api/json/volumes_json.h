@@ -31,4 +31,7 @@ ApiJson volume_warnings_json(const container::State& state, const std::string& s
 /// Each copy of the stack's writable relative binds, and how it relates to its source.
 ApiJson binds_json(const container::State& state, const std::string& stack);
 
+/// Names the volumes that a removed node has taken with it; empty: there are none.
+std::string removed_node_warning(const container::State& state, const std::string& node);
+
 }  // namespace drivers

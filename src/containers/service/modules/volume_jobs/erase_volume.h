@@ -6,9 +6,9 @@
 namespace drivers {
 
 /// Deletes the data of a row: a Docker volume, a drive path or a retired copy. Call it on the row's
-/// node, or on any node that has its replicated drive, after checking that the row is unused.
-/// Succeeds if there is no data. conflict: the data is being copied or renamed, or a container uses
-/// the Docker volume. invalid: the row is the root of a drive.
+/// node, or on any node that has its replicated drive, after checking that the row is unused and
+/// unmounted. Succeeds if there is no data. conflict: the data is being copied or renamed. invalid:
+/// the row is the root of a drive.
 inline ports::Task<core::Result<void>> erase_volume_data(ports::VolumeCopies& copies,
                                                          container::VolumeRow row) {
   const bool is_renamed =

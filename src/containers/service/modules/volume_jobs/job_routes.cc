@@ -13,6 +13,7 @@
 #include "base/ports/concurrency.h"
 #include "containers/model/volume_jobs/job_plan.h"
 #include "containers/model/volume_jobs/job_status.h"
+#include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
@@ -110,8 +111,9 @@ ApiJson with_job_instances(const State& state, core::Index id, const VolumeJob& 
 bool replaces_volume_data(const State& state, const VolumeJob& job,
                           const container::StorageState& found) {
   const auto row = state.volumes.rows.find(job.transfers[0].volume);
-  const bool is_present =
-      row != state.volumes.rows.end() && row->second.phase == container::VolumePhase::present;
+  const bool is_present = row != state.volumes.rows.end() &&
+                          row->second.phase == container::VolumePhase::present &&
+                          !has_lost_data(row->second, found);
   return job.kind == VolumeJob::Kind::import_archive &&
          (is_present || (found.exists && !found.is_empty));
 }
@@ -155,7 +157,10 @@ Task<Result<std::pair<core::Index, VolumeJob>>> await_volume_job(JobContext& con
   const auto is_applied = [id](const State& state) { return state.applied >= id; };
   (void)co_await context.until(is_applied, kJobCallWait);
   const container::StatePtr view = context.service.view();
-  if (!view->volume_jobs.contains(id)) co_return no_such("volume job", name);
+  if (!view->volume_jobs.contains(id)) {
+    co_return core::fail(Errc::not_found, fmt::format("volume job '{}' does not exist", name),
+                         "see `clouduler volume jobs`");
+  }
   co_return std::pair(id, view->volume_jobs.at(id));
 }
 

@@ -367,7 +367,7 @@ Task<Result<void>> VolumesModule::delete_row(VolumeKey key) {
 }
 
 Task<Result<void>> VolumesModule::delete_data(container::VolumeRow row) {
-  if (!row.storage.drive.empty()) {
+  if (!row.storage.drive.empty() || container::is_retired_name(row.storage.path)) {
     CO_TRY_VOID(co_await erase_volume_data(*ports_.copies, row));
     context_.log_line(
         fmt::format("removed the volume {} at an operator's request", address_of(row.storage)));
