@@ -551,7 +551,6 @@ TEST_F(VolumePlanTest, ALostCopyIsNotReplacedByTheCopyOfAnotherReplica) {
   EXPECT_THAT(possible_nodes("shop.db.1"), ElementsAre("c"));
 
   world_ = before;
-  world_.apply(ConfirmDown{.node = core::NodeId{3}, .flagged = world_.set_reachable(3, false)});
   world_.apply(RemoveNode{.node = core::NodeId{3}});
   StackSpec tied = spec;
   tied.services.at("db").constraints = {{.key = "node.name", .value = "a"}};
