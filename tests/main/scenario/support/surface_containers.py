@@ -84,6 +84,7 @@ def use_backup(probe, node):
 
 def use_stacks(probe, node):
     probe.call("POST", "/v1/stacks", shop("one") | {"name": "shop"})
+    wait_for("the record of the anonymous volume", lambda: any(one.get("target") for one in probe.peek("/v1/volumes")["volumes"]))
     probe.call("PUT", "/v1/stacks/{shop}", shop("two") | {"dry_run": True})
     probe.call("PUT", "/v1/stacks/{shop}", shop("two"))
     probe.call("POST", "/v1/stacks/{shop}", shop("two"))
