@@ -174,6 +174,21 @@ TEST_F(VolumeScriptTest, AServiceThatMissedItsGroupsMoveReturnsOnlyAfterAnotherM
   EXPECT_THAT(cluster.trace(), HasSubstr("shop.api.1 must run on node n1, where shop.worker.1"));
 }
 
+// Seed 529.
+TEST_F(VolumeScriptTest, AServiceWithoutDataFollowsOneThatReturnsToItsImageVolume) {
+  Json project = marking_project(
+      {{"api", marking_service("shop", "api", {})}, {"db", marking_service("shop", "db", {})}});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/db/image", "n2");
+  Json fewer = project;
+  fewer["services"].erase("db");
+  deploy_up(fewer);
+  EXPECT_EQ(post("/v1/instances/shop.api.1/move", {{"to", "n1"}}), "");
+  deploy_up(project);
+  EXPECT_EQ(cluster.get("/v1/instances/shop.api.1").value().at("node"), "n2");
+}
+
 // Seed 214.
 TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
   Json project = marking_project(
