@@ -6,7 +6,6 @@
 
 #include "base/core/path.h"
 #include "containers/adapters/docker/docker_response.h"
-#include "containers/model/reconcile/labels.h"
 
 namespace adapters {
 namespace {

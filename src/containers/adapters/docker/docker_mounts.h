@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "containers/adapters/docker/docker_api.h"
-#include "containers/model/volumes/storage.h"
+#include "containers/ports/volume_data.h"
 
 namespace adapters {
 

@@ -17,7 +17,7 @@ namespace {
 
 constexpr la_int64_t kTarBlockBytes = 512;
 constexpr std::size_t kMaxSkippedDevices = 100'000;  // Their names are kept in memory.
-constexpr std::size_t kWritebackBytes = std::size_t{16} << 20;
+constexpr std::size_t kExtractWritebackBytes = std::size_t{16} << 20;
 constexpr int kExtractFlags = ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME |
                               ARCHIVE_EXTRACT_ACL | ARCHIVE_EXTRACT_XATTR |
                               ARCHIVE_EXTRACT_SECURE_SYMLINKS | ARCHIVE_EXTRACT_SECURE_NODOTDOT |
@@ -203,7 +203,7 @@ class TreeExtractor {
       if (status != ARCHIVE_OK) return read_failure();
       if (archive_write_data_block(disk_.get(), block, length, offset) < 0) return write_failure();
       unflushed += length;
-      if (unflushed < kWritebackBytes) continue;
+      if (unflushed < kExtractWritebackBytes) continue;
       start_writeback(path);
       unflushed = 0;
     }
