@@ -27,10 +27,12 @@ tl::unexpected<core::Error> invalid_archive(const std::string& why) {
   return core::fail(core::Errc::invalid, "the archive is invalid: " + why);
 }
 
-/// Lets the disk work during the transfer. The sync afterwards reports any error.
+/// Lets the disk work during the transfer, and bounds the dirty pages that would delay the syncs of
+/// the command log. The sync at the end reports any error.
 void start_writeback(const std::string& path) {
   const File file = File::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  if (file) (void)::sync_file_range(file.fd(), 0, 0, SYNC_FILE_RANGE_WRITE);
+  if (file)
+    (void)::sync_file_range(file.fd(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
 }
 
 void support_compressed_data(archive* reader) {
