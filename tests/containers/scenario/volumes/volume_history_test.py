@@ -52,7 +52,9 @@ class History:
         done = subprocess.run([BINARY, *words, "--api", self.node.url], cwd=self.folder, stdin=subprocess.DEVNULL, capture_output=True,
                               text=True, timeout=3 * PATIENCE_SEC, start_new_session=True)
         print(f"$ clouduler {' '.join(map(str, words))}  # on {self.node.name}, status {done.returncode}\n{done.stdout}{done.stderr}")
-        assert done.returncode in (0, 1), "the command line is invalid, or the program has crashed"
+        # A service whose volume has moved to the drive cannot be scaled up, and the API calls that request invalid.
+        is_refused_scale = done.returncode == 2 and "several instances" in done.stderr
+        assert done.returncode in (0, 1) or is_refused_scale, "the command line is invalid, or the program has crashed"
         return done.returncode == 0
 
     # ---- rounds ----------------------------------------------------------------------------------
