@@ -21,6 +21,7 @@ NO_FENCING = {"node_timeout_sec": 600}
 ASYNCHRONOUS = "has only asynchronous replicas"
 CHECKED = "no stored data is newer than the log"
 HEARTBEAT, CREATE_STREAM, COMMIT_OBJECT = 1, 5, 10  # docs/internals/formats/command-log.md
+CHAIN_FIRST = slice(64, 72)  # docs/internals/formats/object-chain.md
 
 
 @pytest.fixture
@@ -239,7 +240,14 @@ def test_a_single_node_and_fsck_name_an_object_whose_commit_the_log_lacks(new_no
     assert create(node, "s") == 201
     assert append(node, "s", "x" * (1 << 17)) == 204
     wait_for("an upload", lambda: node.metric("clouduler_uploads_total") == 1)
-    assert append(node, "s", "records the trim of the write-ahead log") == 204
+
+    def records_the_trim():
+        """The trim begins some time after the upload, and only an append after that makes it durable."""
+        assert append(node, "s", "y") == 204
+        records = sorted((tmp_path / "wal").rglob("0" * 8 + "?" * 8))
+        needed = records[-1].read_bytes()[CHAIN_FIRST]
+        return all(path.stat().st_size < 1 << 17 for path in records if int(path.name, 16) >= int.from_bytes(needed, "little"))
+    wait_for("the trim of the write-ahead log", records_the_trim)
     node.kill9()
     lose_log_from(tmp_path, COMMIT_OBJECT)
     remove_archive(tmp_path)
