@@ -123,6 +123,15 @@ std::string explain_scattered_volumes(const State& state, const InstanceKey& ins
       apart[0].name, apart[0].node, apart[1].name, apart[1].node);
 }
 
+/// The remedy if an image volume keeps the unit's placed members away from the others' data.
+std::string explain_data_apart(const Board& board, const Unit& unit) {
+  const std::optional<DataApart> apart = find_data_apart(board, unit);
+  if (!apart) return "";
+  return fmt::format(
+      "; to bring their data together, run `clouduler volume move {} --to {} --node {}`",
+      apart->volume.name, board.state().nodes.at(apart->needed_on).name, apart->volume.node);
+}
+
 Explanation explain_full_network(const State& state, const std::string& network) {
   for (const auto& [run, row] : state.leaving) {
     if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
@@ -178,9 +187,10 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
     return {writer.empty() ? "waiting for the leader to assign a node" : writer};
   }
   if (unit.seat != kNowhere) {
-    return {.text = fmt::format("must run with {} on node {}, which is not eligible: {}",
+    return {.text = fmt::format("must run with {} on node {}, which is not eligible: {}{}",
                                 member_names(board, unit.placed, instance),
-                                board.seats()[unit.seat].row->name, failures.first()),
+                                board.seats()[unit.seat].row->name, failures.first(),
+                                explain_data_apart(board, unit)),
             .is_unschedulable = true};
   }
   const std::string others = member_names(board, unit.waiting, instance);

@@ -103,39 +103,43 @@ class Scheduler {
     for (const Member& member : unit.apart) add_to(need, member);
     const bool fits_there = !unit.is_misplaced && fits(lasting_filters(), need, seat) &&
                             fits(present_filters(), need, seat) && spread_->has_room(unit.seat);
-    if (fits_there && !should_join_data(unit, need)) {
-      bring(unit.apart, unit.seat, service);
-      place_all(unit.waiting, unit.seat, service);
-      return;
+    const std::uint32_t with_data = fits_there ? seat_to_follow(unit) : kNowhere;
+    if (!fits_there || with_data != kNowhere) {
+      if (find_data_apart(board_, unit)) return;
+      // They cannot be together where some of them are, or not with their data: all go elsewhere.
+      for (const Member& member : unit.placed) add_to(need, member);
+      const std::uint32_t other = find_seat(need, unit, unit.seat);
+      if (!fits_there || other == with_data) return move_all(unit, other, service);
     }
-    // They cannot be together where some of them are, or not with their data: all go elsewhere.
-    for (const Member& member : unit.placed) add_to(need, member);
-    const std::uint32_t other = find_seat(need, unit, unit.seat);
-    if (other == kNowhere) return;
-    bring(unit.placed, other, service);
-    bring(unit.apart, other, service);
-    place_all(unit.waiting, other, service);
+    bring(unit.apart, unit.seat, service);
+    place_all(unit.waiting, unit.seat, service);
   }
 
-  /// Whether a waiting member has an image volume on a node to which the placed ones can follow it.
-  /// `need` lacks the placed members.
-  bool should_join_data(const Unit& unit, Need need) {
+  /// Where a waiting member has an image volume, if the placed ones have no data and could follow
+  /// it there; otherwise kNowhere.
+  std::uint32_t seat_to_follow(const Unit& unit) const {
     std::uint32_t with_data = kNowhere;
     for (const Member& member : unit.waiting) {
       const Slot& slot = board_.slots()[member.slot];
-      if (slot.row->wanted != core::NodeId{}) return false;
+      if (slot.row->wanted != core::NodeId{}) return kNowhere;
       for (const DataPin& pin : data_pins(state_, *slot.key)) {
         const auto row = state_.volumes.rows.find(pin.volume);
         if (row == state_.volumes.rows.end() || row->second.kind != VolumeKind::image) continue;
         if (find_hold(state_, *slot.key).empty()) with_data = board_.seat_of(pin.node);
       }
     }
-    if (with_data == kNowhere || with_data == unit.seat || !unit.apart.empty()) return false;
+    if (with_data == kNowhere || with_data == unit.seat || !unit.apart.empty()) return kNowhere;
     for (const Member& member : unit.placed) {
-      if (!data_pins(state_, *board_.slots()[member.slot].key).empty()) return false;
-      add_to(need, member);
+      if (!data_pins(state_, *board_.slots()[member.slot].key).empty()) return kNowhere;
     }
-    return find_seat(need, unit, unit.seat) == with_data;
+    return with_data;
+  }
+
+  void move_all(const Unit& unit, std::uint32_t seat, std::uint32_t service) {
+    if (seat == kNowhere) return;
+    bring(unit.placed, seat, service);
+    bring(unit.apart, seat, service);
+    place_all(unit.waiting, seat, service);
   }
 
   /// Moves those that are elsewhere.

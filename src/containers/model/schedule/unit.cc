@@ -2,6 +2,7 @@
 
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -49,6 +50,25 @@ Unit unit_of(const Board& board, Member member) {
     }
   }
   return unit;
+}
+
+std::optional<DataApart> find_data_apart(const Board& board, const Unit& unit) {
+  if (unit.seat == kNowhere || unit.is_misplaced) return std::nullopt;
+  const State& state = board.state();
+  const core::NodeId here = board.seats()[unit.seat].id;
+  core::NodeId needed_on{};
+  for (const Member& member : unit.waiting) {
+    for (const DataPin& pin : pins_against(state, *board.slots()[member.slot].key, here)) {
+      needed_on = pin.node;
+    }
+  }
+  if (!state.nodes.contains(needed_on)) return std::nullopt;
+  for (const Member& member : unit.placed) {
+    for (const DataPin& pin : data_pins(state, *board.slots()[member.slot].key)) {
+      if (pin.node == here && has_image_data(state, pin)) return DataApart{pin.volume, needed_on};
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace container

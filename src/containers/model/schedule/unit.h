@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "containers/model/schedule/board.h"
@@ -25,5 +26,15 @@ bool is_misplaced(const NodeRow& node, const ServiceSpec& spec);
 
 /// The unit of that instance. What has completed is left out.
 Unit unit_of(const Board& board, Member member);
+
+/// An image volume that a placed member would leave behind by going to a waiting member's data.
+struct DataApart {
+  VolumeKey volume;
+  core::NodeId needed_on{};
+};
+
+/// A deploy refuses to separate such data, but cannot foresee a volume that a failover or drain is
+/// about to create. The waiting member then waits until an operator moves one of the volumes.
+std::optional<DataApart> find_data_apart(const Board& board, const Unit& unit);
 
 }  // namespace container

@@ -12,9 +12,7 @@
 namespace container {
 namespace {
 
-struct MemberPin {
-  InstanceKey member;
-  DataPin pin;
+struct RankedPin : GroupPin {
   bool can_move = false;  // `volume move` accepts it before the change.
   bool is_placed = false;
 };
@@ -22,8 +20,7 @@ struct MemberPin {
 /// Whether the scheduler would keep to an image volume's pin, and the volume has data.
 bool is_lasting_pin(const State& state, const InstanceKey& member, const DataPin& pin) {
   const NodeRow& node = state.nodes.at(pin.node);
-  const VolumeRow& row = state.volumes.rows.at(pin.volume);
-  return row.kind == VolumeKind::image && row.phase != VolumePhase::expected && node.is_reachable &&
+  return has_image_data(state, pin) && node.is_reachable &&
          node.availability != Availability::drained &&
          allows_node(state, *find_spec(state, member), node.name);
 }
@@ -53,10 +50,10 @@ std::vector<DataPin> pins_after_moves(const State& state, const InstanceKey& ins
 }
 
 /// The pins of the instance and of those beside it. The first one's node is the best for all.
-std::vector<MemberPin> pins_of_group(const State& before, const State& state,
+std::vector<RankedPin> pins_of_group(const State& before, const State& state,
                                      const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
-  std::vector<MemberPin> pins;
+  std::vector<RankedPin> pins;
   for (const InstanceKey& member : beside(stack.spec, instance)) {
     const bool is_held = is_stopped(stack, member.service);
     if (is_held && &state == &before) continue;
@@ -69,10 +66,10 @@ std::vector<MemberPin> pins_of_group(const State& before, const State& state,
       const bool can_move =
           volume != before.volumes.rows.end() && (volume->second.phase == VolumePhase::present ||
                                                   volume->second.phase == VolumePhase::staged);
-      pins.push_back({member, pin, can_move, is_placed});
+      pins.push_back({{member, pin}, can_move, is_placed});
     }
   }
-  std::ranges::stable_sort(pins, {}, [](const MemberPin& one) {
+  std::ranges::stable_sort(pins, {}, [](const RankedPin& one) {
     return std::tuple(one.can_move, one.pin.may_fail_over, !one.is_placed);
   });
   return pins;
@@ -98,9 +95,9 @@ Texts separated_volumes(const State& before, const State& state, const std::stri
   Texts texts;
   for (const InstanceKey& instance : instances_with_data(state, stack)) {
     if (data_pins(state, instance).empty()) continue;
-    const std::vector<MemberPin> pins = pins_of_group(before, state, instance);
-    for (const MemberPin& one : pins) {
-      const MemberPin& anchor = pins.front();
+    const std::vector<RankedPin> pins = pins_of_group(before, state, instance);
+    for (const RankedPin& one : pins) {
+      const RankedPin& anchor = pins.front();
       if (one.member != instance || one.pin.node == anchor.pin.node) continue;
       // Such a volume can move only after the change, and its instance waits until then.
       if (!one.can_move && !one.pin.may_fail_over) continue;

@@ -141,6 +141,12 @@ std::vector<DataPin> data_pins(const State& state, const InstanceKey& instance) 
   return pins;
 }
 
+bool has_image_data(const State& state, const DataPin& pin) {
+  const auto row = state.volumes.rows.find(pin.volume);
+  return row != state.volumes.rows.end() && row->second.kind == VolumeKind::image &&
+         row->second.phase != VolumePhase::expected;
+}
+
 std::vector<DataPin> pins_against(const State& state, const InstanceKey& instance,
                                   core::NodeId node) {
   std::vector<DataPin> pins = data_pins(state, instance);

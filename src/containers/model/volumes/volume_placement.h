@@ -42,6 +42,9 @@ struct DataPin {
 
 std::vector<DataPin> data_pins(const State& state, const InstanceKey& instance);
 
+/// Whether the pin is that of an image volume that a container has mounted.
+bool has_image_data(const State& state, const DataPin& pin);
+
 /// The pins that keep the instance from running on `node`.
 std::vector<DataPin> pins_against(const State& state, const InstanceKey& instance,
                                   core::NodeId node);

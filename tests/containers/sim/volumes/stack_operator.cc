@@ -17,16 +17,20 @@ constexpr core::Time kSettleTimeout = std::chrono::seconds(120);
 constexpr core::Time kSettlePause = std::chrono::milliseconds(500);
 
 /// The five words after each occurrence of `phrase`.
-std::vector<std::array<std::string, 5>> find_advice(const core::Error& refusal,
+std::vector<std::array<std::string, 5>> find_advice(const std::string& text,
                                                     std::string_view phrase) {
   std::vector<std::array<std::string, 5>> found;
-  const std::string& text = refusal.context;
   for (std::size_t at = text.find(phrase); at != std::string::npos; at = text.find(phrase, at)) {
     at += phrase.size();
     std::istringstream rest(text.substr(at));
     for (std::string& word : found.emplace_back()) rest >> word;
   }
   return found;
+}
+
+/// `words` are `VOLUME --to NODE --node NODE` and the quote that ends the command.
+ApiCluster::Json advised_move(const std::array<std::string, 5>& words) {
+  return {{"volume", words[0]}, {"to", words[2]}, {"node", words[4].substr(0, words[4].find('`'))}};
 }
 
 }  // namespace
@@ -75,15 +79,13 @@ ApiCluster::Response StackOperator::change_with_advice(core::HttpMethod method,
                                                        const std::string& target, Json body) {
   Response response = cluster.change(method, target, body);
   for (int tries = 0; !response && tries < 3; ++tries) {
-    const auto successors = find_advice(response.error(), "its successor. Pass --adopt-volume ");
-    const auto moves = find_advice(response.error(), "has data. Run `clouduler volume move ");
+    const auto successors =
+        find_advice(response.error().context, "its successor. Pass --adopt-volume ");
+    const auto moves =
+        find_advice(response.error().context, "has data. Run `clouduler volume move ");
     if (successors.empty() && moves.empty()) break;
     for (const auto& words : successors) body["adopt_volumes"].push_back(words[0]);
-    for (const auto& words : moves) {
-      (void)move_and_wait({{"volume", words[0]},
-                           {"to", words[2]},
-                           {"node", words[4].substr(0, words[4].find('`'))}});
-    }
+    for (const auto& words : moves) (void)move_and_wait(advised_move(words));
     response = cluster.change(method, target, body);
   }
   return response;
@@ -149,6 +151,9 @@ std::string StackOperator::settle() {
   do {
     cluster.world().run_for(kSettlePause);
     problem = find_unsettled();
+    for (const auto& words : find_advice(problem, "data together, run `clouduler volume move ")) {
+      (void)move_and_wait(advised_move(words));
+    }
   } while (!problem.empty() && find_failure().empty() && cluster.world().now() < deadline);
   const Json events = cluster.get("/v1/events?after=0&limit=1000").value_or(Json::object());
   for (const Json& event : drivers::json_field::list(events, "events")) {

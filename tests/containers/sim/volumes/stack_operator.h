@@ -36,7 +36,8 @@ class StackOperator {
   Response deploy(const std::string& stack, const Json& project, const std::string& content = "a");
 
   /// Waits until exactly the containers of the deployed services run, and checks all marks. Returns
-  /// the first problem of the history; empty: there is none.
+  /// the first problem of the history; empty: there is none. Carries out the move that a waiting
+  /// instance proposes.
   std::string settle();
 
   /// Waits for the backup, and restores it into a new cluster that has only the old one's volumes.

@@ -189,6 +189,30 @@ TEST_F(VolumeScriptTest, AServiceWithoutDataFollowsOneThatReturnsToItsImageVolum
   EXPECT_EQ(cluster.get("/v1/instances/shop.api.1").value().at("node"), "n2");
 }
 
+// Seed 1451.
+TEST_F(VolumeScriptTest, AServiceThatJoinsDuringADrainDoesNotPullTheOtherOneBack) {
+  Json project = marking_project({{"cache", marking_service("shop", "cache", {})},
+                                  {"db", marking_service("shop", "db", {"anonymous"})}});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/db/anonymous", "n2");
+  Json fewer = project;
+  fewer["services"].erase("db");
+  deploy_up(fewer);
+  checker.allow_failover(2);
+  ASSERT_TRUE(cluster.post("/v1/nodes/n2", {{"availability", "drained"}}));
+  ASSERT_TRUE(deploy("shop", project));
+  cluster.world().run_for(std::chrono::seconds(10));
+  const Json drained_to = cluster.get("/v1/instances/shop.cache.1").value().at("node");
+  ASSERT_NE(drained_to, "n2");
+
+  ASSERT_TRUE(cluster.post("/v1/nodes/n2", {{"availability", "active"}}));
+  cluster.world().run_for(std::chrono::seconds(10));
+  EXPECT_EQ(cluster.get("/v1/instances/shop.cache.1").value().at("node"), drained_to);
+  EXPECT_THAT(cluster.get("/v1/instances/shop.db.1").value().dump(),
+              HasSubstr("volume move " + volume_at("/cache/image") + " --to n2"));
+}
+
 // Seed 214.
 TEST_F(VolumeScriptTest, AStoppedServiceDoesNotPullItsGroupBackAfterAFailover) {
   Json project = marking_project(
