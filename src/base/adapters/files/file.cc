@@ -83,6 +83,10 @@ int write_all_at(int fd, std::string_view bytes, std::uint64_t position) {
   return 0;
 }
 
+void start_writeback(const File& file) {
+  (void)::sync_file_range(file.fd(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+}
+
 int read_at(int fd, char* to, std::size_t length, std::uint64_t position, std::size_t& got) {
   got = 0;
   while (got < length) {

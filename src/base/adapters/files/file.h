@@ -47,6 +47,10 @@ int write_all_at(int fd, std::string_view bytes, std::uint64_t position);
 /// Reads until `length` or the end of the file; sets `got`.
 int read_at(int fd, char* to, std::size_t length, std::uint64_t position, std::size_t& got);
 
+/// Waits for the file's previous writeback and starts the next. The disk then works during a long
+/// write, and few dirty pages delay other syncs. Only a later sync reports errors.
+void start_writeback(const File& file);
+
 /// A directory whose entries can be made durable. Open it before changing anything in it: then a
 /// want of descriptors is an error while nothing has happened.
 class Directory {

@@ -27,14 +27,6 @@ tl::unexpected<core::Error> invalid_archive(const std::string& why) {
   return core::fail(core::Errc::invalid, "the archive is invalid: " + why);
 }
 
-/// Lets the disk work during the transfer, and bounds the dirty pages that would delay the syncs of
-/// the command log. The sync at the end reports any error.
-void start_writeback(const std::string& path) {
-  const File file = File::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  if (file)
-    (void)::sync_file_range(file.fd(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
-}
-
 void support_compressed_data(archive* reader) {
   archive_read_support_format_raw(reader);
   archive_read_support_filter_zstd(reader);
@@ -206,7 +198,7 @@ class TreeExtractor {
       if (archive_write_data_block(disk_.get(), block, length, offset) < 0) return write_failure();
       unflushed += length;
       if (unflushed < kExtractWritebackBytes) continue;
-      start_writeback(path);
+      start_writeback(File::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK));
       unflushed = 0;
     }
     if (archive_write_finish_entry(disk_.get()) != ARCHIVE_OK) return write_failure();

@@ -80,6 +80,22 @@ Words scale_warnings(const StackSpec& stack, const ServiceSpec& service) {
   return warnings;
 }
 
+/// Names the copies of volumes that only the removed replicas use.
+void add_kept_copy_warnings(const State& state, const std::string& stack,
+                            const ServiceSpec& service, std::uint32_t replicas, Words& warnings) {
+  const auto is_removed = [&](const InstanceKey& user) {
+    return user.stack == stack && user.service == service.name &&
+           user.slot > std::max(replicas, 1U) && user.slot <= service.replicas;
+  };
+  for (const auto& [key, copy] : state.volumes.rows) {
+    if (key.node.empty() || copy.users.empty() || copy.kind == VolumeKind::image ||
+        !std::ranges::all_of(copy.users, is_removed))
+      continue;
+    warnings.push_back(fmt::format("warning: node {} keeps the copy of volume {} that {} used",
+                                   key.node, key.name, text_of(copy.users.front())));
+  }
+}
+
 /// The number of replicas in the stack's compose file; none if the history no longer shows it.
 std::optional<std::uint32_t> replicas_in_file(const StackRow& row, const std::string& service) {
   if (!row.inputs->replicas.contains(service)) return row.spec.services.at(service).replicas;
@@ -142,17 +158,7 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
     if (replicas_in_file(row, service) == replicas) command.inputs->replicas.erase(service);
   }
   Words warnings = scale_warnings(command.spec, command.spec.services.at(service));
-  const auto is_removed = [&](const InstanceKey& user) {
-    return user.stack == stack && user.service == service && user.slot > std::max(replicas, 1U) &&
-           user.slot <= current->replicas;
-  };
-  for (const auto& [key, copy] : state.volumes.rows) {
-    if (key.node.empty() || copy.users.empty() || copy.kind == VolumeKind::image ||
-        !std::ranges::all_of(copy.users, is_removed))
-      continue;
-    warnings.push_back(fmt::format("warning: node {} keeps the copy of volume {} that {} used",
-                                   key.node, key.name, text_of(copy.users.front())));
-  }
+  add_kept_copy_warnings(state, stack, *current, replicas, warnings);
   return ScalePlan{.command = std::move(command), .warnings = std::move(warnings)};
 }
 

@@ -128,8 +128,13 @@ Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> stor
 Task<Result<bool>> LocalVolumes::has_lost(container::VolumeRow row) {
   if (row.storage.drive.empty()) {
     CO_TRY(const bool exists, co_await ports_.engine.has_volume(row.storage.path));
-    const bool needs_look = row.is_labelled || row.phase == container::VolumePhase::missing;
-    if (!exists || !needs_look) co_return !exists;
+    if (!exists) co_return true;
+    if (row.phase != container::VolumePhase::missing) {
+      if (!row.is_labelled) co_return false;
+      // A volume that Docker has created again has no labels.
+      CO_TRY(const bool is_original, co_await has_labels(row.storage));
+      if (is_original) co_return false;
+    }
   }
   if (ports_.data == nullptr) co_return false;
   CO_TRY(const container::StorageState found, co_await ports_.data->inspect_files(row.storage));

@@ -61,7 +61,7 @@ Result<void> write_spool(const SpoolFile& spool, std::uint64_t offset, std::stri
     return disk_failure("cannot write an image archive in", spool.directory, error);
   }
   if (offset / kWritebackBytes != (offset + bytes.size()) / kWritebackBytes) {
-    ::sync_file_range(spool.file.fd(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+    start_writeback(spool.file);
   }
   return {};
 }
