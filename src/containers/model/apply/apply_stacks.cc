@@ -260,7 +260,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
   }
   // The proposer may have taken the spec from the history, or from a view before a volume moved.
   VolumeTable volumes = state.volumes;
-  edit_volumes(volumes, command.volumes, next(state.applied));
+  edit_volumes(volumes, command.volumes, state.cluster.identity, next(state.applied));
   DeployStack resolved = command;
   resolve_volumes(volumes, resolved.name, resolved.spec);
   Outcome outcome = deploy_resolved(state, resolved);

@@ -190,9 +190,7 @@ core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const st
     const std::string row_place = fmt::format("{}, volume {}", place, saved.rows.size() + 1);
     TRY(const auto row, read_saved_row(one, row_place));
     const auto others = copies_of(saved, row.first.name);
-    // A restored cluster repeats log indexes, so unrelated retired copies can have one name.
-    const bool fits = others.empty() || row.second.is_retired() ||
-                      others.front().second.storage == row.second.storage;
+    const bool fits = others.empty() || others.front().second.storage == row.second.storage;
     if (fits && saved.rows.insert(row).second) continue;
     return core::fail(core::Errc::corrupt,
                       fmt::format("{}: '{}' is listed twice for one node, or with two paths",

@@ -24,7 +24,7 @@ std::string find_destination_conflict(const State& state, const VolumeTransfer& 
 /// Whether a `staged` or `retiring` row may be renamed now.
 bool is_ready_to_settle(const State& state, const VolumeKey& key);
 
-/// `.retired-INDEX`, which ends both the name of a retired row and the path of its storage.
+/// `.retired-INDEX-CLUSTER`, which ends both the name of a retired row and the path of its storage.
 std::string retired_suffix(const VolumeKey& key);
 
 const char* name_of(VolumeJob::Kind kind);

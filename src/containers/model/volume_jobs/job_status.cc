@@ -90,7 +90,8 @@ std::string settler_of(const State& state, const VolumeKey& key) {
 std::vector<VolumeKey> unsettled_rows(const State& state, const VolumeJob& job) {
   std::vector<VolumeKey> keys;
   for (const VolumeTransfer& one : job.transfers) {
-    for (const VolumeKey& key : {retired_key(one.volume, job.ended), destination_of(one)}) {
+    for (const VolumeKey& key :
+         {retired_key(one.volume, state.cluster.identity, job.ended), destination_of(one)}) {
       const auto row = state.volumes.rows.find(key);
       if (row == state.volumes.rows.end() || row->second.changed != job.ended) continue;
       const VolumePhase phase = row->second.phase;

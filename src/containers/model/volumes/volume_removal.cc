@@ -67,7 +67,7 @@ core::Result<void> check_unused(const State& state, const VolumeKey& key) {
 core::Result<void> check_no_overlapping_mounts(const State& state, const VolumeKey& key) {
   const VolumeRow& row = state.volumes.rows.at(key);
   // A service that mounts the parent directory has no use for an old copy.
-  const bool is_old_copy = key.name.find(".retired-") != std::string::npos;
+  const bool is_old_copy = is_retired_name(key.name);
   for (const auto& [stack, deployed] : state.stacks) {
     for (const auto& [name, service] : deployed.spec.services) {
       for (const Mount& mount : service.mounts) {

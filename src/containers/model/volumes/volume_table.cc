@@ -172,8 +172,9 @@ void resolve_volumes(const VolumeTable& table, const std::string& stack_name, St
   }
 }
 
-VolumeKey retired_key(const VolumeKey& key, core::Index index) {
-  return {fmt::format("{}{}{}", key.name, kRetiredInfix, core::raw(index)), key.node};
+VolumeKey retired_key(const VolumeKey& key, core::ClusterIdentity cluster, core::Index index) {
+  return {fmt::format("{}{}{}-{:.6}", key.name, kRetiredInfix, core::raw(index), text_of(cluster)),
+          key.node};
 }
 
 bool is_retired_name(const std::string& name) {
@@ -208,11 +209,12 @@ bool is_current(const VolumeTable& table, const VolumeChanges& changes) {
                              [&](const auto& row) { return is_unchanged(row.first.name); });
 }
 
-void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::Index index) {
+void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::ClusterIdentity cluster,
+                  core::Index index) {
   for (const VolumeKey& key : changes.retired) {
     auto old = table.rows.extract(key);
     if (!old) continue;
-    old.key() = retired_key(key, index);
+    old.key() = retired_key(key, cluster, index);
     old.mapped().phase = VolumePhase::retiring;
     old.mapped().changed = index;
     old.mapped().users.clear();

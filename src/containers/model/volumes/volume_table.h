@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/core/identity.h"
 #include "containers/model/volumes/volume_row.h"
 
 namespace container {
@@ -67,8 +68,9 @@ void point_mount_at(const Storage& storage, const std::string& stack_name, Stack
 /// Changes each mount to the storage that its volume has now. Idempotent.
 void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack);
 
-/// `NAME.retired-INDEX` on the same node.
-VolumeKey retired_key(const VolumeKey& key, core::Index index);
+/// `NAME.retired-INDEX-CLUSTER` on the same node. The start of the cluster's identity is needed
+/// because a restored cluster has the old one's volumes and repeats its log indexes.
+VolumeKey retired_key(const VolumeKey& key, core::ClusterIdentity cluster, core::Index index);
 
 /// Whether retired_key() has generated the name.
 bool is_retired_name(const std::string& name);
@@ -80,7 +82,8 @@ bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Stor
 bool is_current(const VolumeTable& table, const VolumeChanges& changes);
 
 /// Carries out the edit as the log entry `index`. The retired rows must exist.
-void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::Index index);
+void edit_volumes(VolumeTable& table, const VolumeChanges& changes, core::ClusterIdentity cluster,
+                  core::Index index);
 
 /// `node a`, `drive:shared/db`, or `drive:ssd/db on node a`.
 std::string location_text(const VolumeKey& key, const Storage& storage);

@@ -183,7 +183,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
   if (changes.empty()) return;
   for (const VolumeKey& key : changes.retired) withdraw_volume_users(state, key);
   for (const VolumeKey& key : changes.dropped) withdraw_volume_users(state, key);
-  edit_volumes(state.volumes, changes, next(state.applied));
+  edit_volumes(state.volumes, changes, state.cluster.identity, next(state.applied));
   for (auto& [name, stack] : state.stacks) {
     StackSpec resolved = stack.spec;
     resolve_volumes(state.volumes, name, resolved);

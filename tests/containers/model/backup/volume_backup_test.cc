@@ -100,10 +100,6 @@ TEST(VolumeBackupTest, AMalformedRowIsRefusedWithItsPlace) {
   const std::string row = R"({"name":"v","type":"named","node":"a","path":"v"})";
   EXPECT_EQ(error("[" + row + "]"), "");
   EXPECT_EQ(error(R"([{"name":"v","type":"named","node":"a","path":"nfs.test/export"}])"), "");
-  const std::string retired = R"({"name":"v.retired-5","type":"named","retired":true,)";
-  EXPECT_EQ(
-      error("[" + retired + R"("node":"a","path":"x"},)" + retired + R"("node":"b","path":"y"}])"),
-      "");
   EXPECT_EQ(error("{}"), "volumes.json: 'volumes' must be a list");
   EXPECT_THAT(error("[" + row + "," + row + "]"), HasSubstr("volume 2: 'v' is listed twice"));
   EXPECT_THAT(error("[" + row + "]", R"({"x":"other"})"), HasSubstr("'aliases' must be"));

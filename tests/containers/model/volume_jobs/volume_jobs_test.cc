@@ -115,7 +115,7 @@ TEST_F(VolumeJobTest, AMoveSwitchesOnlyAfterItsWriterHasStopped) {
 
   confirm_stops();
   world.apply(EndVolumeJob{.job = id, .switches = true});
-  const VolumeKey old = retired_key(on_a, state().applied);
+  const VolumeKey old = retired_key(on_a, state().cluster.identity, state().applied);
   EXPECT_EQ(world.run(world.placing("shop.db.1", 1)).verdict, Verdict::changed_since);
   const container::Run run = world.place("shop.db.1", 2);
   EXPECT_THAT(find_volume_obstacle(state(), run), HasSubstr("to be replaced"));
@@ -194,7 +194,7 @@ TEST_F(VolumeJobTest, MalformedAndOutdatedCommandsAreRejected) {
 
 TEST_F(VolumeJobTest, AnImportIsPublishedOnlyAfterTheOldDataIsRetired) {
   deploy();
-  const VolumeKey old = retired_key(on_a, switch_over(importing));
+  const VolumeKey old = retired_key(on_a, state().cluster.identity, switch_over(importing));
   EXPECT_EQ(settle(on_a, Step::check), Verdict::changed_since);
   const SettleVolume outdated{old, row(old).changed, Step::check};
   EXPECT_EQ(world.run(outdated).verdict, Verdict::redundant);
@@ -219,7 +219,9 @@ TEST_F(VolumeJobTest, AnImportCreatesARowThatOnlyASwitchKeeps) {
   world.apply(EndVolumeJob{.job = begin(request), .why = "broken"});
   EXPECT_TRUE(state().volumes.rows.empty());
 
-  EXPECT_EQ(settle(retired_key(on_b, switch_over(request)), Step::no_data), Verdict::applied);
+  EXPECT_EQ(
+      settle(retired_key(on_b, state().cluster.identity, switch_over(request)), Step::no_data),
+      Verdict::applied);
   EXPECT_EQ(settle(on_b), Verdict::applied);
   EXPECT_EQ(state().volumes.rows.size(), 1U);
   world.deploy("shop", spec);

@@ -1,20 +1,13 @@
-#include "containers/model/volumes/plan/volume_plan.h"
-
 #include <gmock/gmock.h>
-#include <gtest/gtest.h>
 
 #include "containers/model/release/scale.h"
-#include "containers/model/run/one_off.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
-#include "containers/model/volumes/node_volumes.h"
-#include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
 #include "containers/model/volumes/volume_users.h"
-#include "tests/containers/support/container_world.h"
+#include "tests/containers/model/volumes/volume_deploys.h"
 
-namespace container {
-namespace volume_plan_test {
+namespace container::volume_deploys {
 namespace {
 
 using testing::AllOf;
@@ -22,117 +15,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-const Storage kLocal{"", "shop_db"};
-const Storage kOnDrive{"shared", "shop/db"};
-
-StorageState left_by(const std::string& label, const std::string& project = "shop") {
-  return {.exists = true, .labels = {{label, project}}};
-}
-
-StorageState left_by_compose() {
-  return left_by("com.docker.compose.project");
-}
-
-/// A stack whose service mounts `storage`; an empty path is an anonymous volume.
-StackSpec with_volume(const Storage& storage, const std::string& name = "db") {
-  StackSpec spec = tests::stack({tests::service(name)});
-  Mount& mount = spec.services.at(name).mounts.emplace_back();
-  mount.target = "/data";
-  if (!storage.path.empty()) point_mount_at(storage, "shop", spec, mount);
-  return spec;
-}
-
-class VolumePlanTest : public testing::Test {
- protected:
-  VolumePlanTest() { world_.upgrade(); }
-
-  const State& state() const { return world_.state(); }
-
-  /// Every node except `silent_` responds with what `stored_` has for it.
-  core::Result<VolumePlan> plan(StackSpec spec, VolumeChoices choices = {}) {
-    const VolumeRequest request{"shop", std::move(spec), folder_, std::move(choices), {}, old_};
-    VolumeSurvey survey;
-    for (const char* node : {"a", "b", "c"}) {
-      if (node == silent_) continue;
-      for (const Storage& storage : storages_to_survey(state(), request)) {
-        survey[node][storage] = stored_[storage.drive.empty() ? node : ""][storage];
-      }
-    }
-    return plan_volumes(state(), request, survey);
-  }
-
-  std::string refusal(StackSpec spec, VolumeChoices choices = {}) {
-    const auto planned = plan(std::move(spec), std::move(choices));
-    return planned ? "(accepted)" : planned.error().context;
-  }
-
-  /// Returns the plan's outcomes as `ACTION LOCATION`.
-  Words deploy(StackSpec spec, VolumeChoices choices = {}) {
-    const auto planned = plan(std::move(spec), std::move(choices));
-    if (!planned) return {planned.error().context};
-    warnings_ = planned->warnings;
-    EXPECT_TRUE(world_
-                    .run(DeployStack{.name = "shop",
-                                     .spec = planned->spec,
-                                     .source = "",
-                                     .variables = {},
-                                     .volumes = planned->changes,
-                                     .stops = planned->stops})
-                    .holds());
-    Words lines;
-    for (const VolumeOutcome& one : planned->outcomes) {
-      lines.push_back(name_of(one.action) + (one.location.empty() ? "" : " " + one.location));
-    }
-    return lines;
-  }
-
-  /// Places the instance, and lets its node create and report its volumes.
-  void start(const std::string& instance, std::uint32_t node, Texts image_volumes = {}) {
-    const container::Run run = world_.place(instance, node);
-    image_volumes.merge(recorded_instance_volumes(state(), run));
-    const VolumeRows found = volumes_to_confirm(state(), run, image_volumes);
-    world_.run(ReportVolumes{
-        .life = world_.life(node), .seen = state().applied, .found = found, .run = run});
-    for (const auto& [key, row] : found) {
-      stored_[key.node][row.storage] = left_by("io.clouduler.stack");
-    }
-  }
-
-  void confirm_stops() {
-    for (const auto& [run, row] : std::map(state().leaving)) {
-      const auto node = static_cast<std::uint32_t>(core::raw(row.node));
-      world_.apply(
-          ConfirmStopped{.life = world_.life(node), .run = run, .withdrawn = row.withdrawn});
-    }
-  }
-
-  void remove_stack() {
-    world_.apply(RemoveStack{.name = "shop"});
-    confirm_stops();
-  }
-
-  /// The names of the nodes on which apply would place the instance.
-  Words possible_nodes(const std::string& instance) const {
-    Words names;
-    for (const auto& [id, node] : state().nodes) {
-      tests::ContainerWorld trial = world_;
-      const auto placing = trial.placing(instance, static_cast<std::uint32_t>(core::raw(id)));
-      if (trial.run(placing).holds()) names.push_back(node.name);
-    }
-    return names;
-  }
-
-  Storage mounted(const std::string& instance = "shop.db.1") const {
-    return volumes_of(state(), *parse_instance_key(instance)).at(0).storage;
-  }
-
-  tests::ContainerWorld world_;
-  std::map<std::string, std::map<Storage, StorageState>> stored_;  // By node; "": the drive.
-  std::map<std::string, ProjectContainers> old_;
-  std::string silent_;
-  std::string folder_;
-  Words warnings_;
-};
+using VolumePlanTest = VolumeDeploys;
 
 TEST_F(VolumePlanTest, ANewVolumeIsKeptThroughTheRemovalOfItsStack) {
   EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("new"));
@@ -320,29 +203,6 @@ TEST_F(VolumePlanTest, DataOnANodeThatWasDownCanBeAdoptedLater) {
   EXPECT_TRUE(is_being_retired(state().volumes, {"shop_db", "b"}, kLocal));
 }
 
-TEST_F(VolumePlanTest, AOneOffRunMayWriteOnlyWhileItsServiceIsStopped) {
-  deploy(with_volume(kLocal));
-  start("shop.db.1", 2);
-  const SecretBox secrets("key");
-  const OneOffRequest request{.stack = "shop", .service = "db", .key = "1"};
-  EXPECT_FALSE(plan_one_off(state(), secrets, request));
-  world_.apply(SetStopped{.stack = "shop"});
-  confirm_stops();
-  const auto run = plan_one_off(state(), secrets, request);
-  ASSERT_TRUE(run) << run.error().context;
-  world_.apply(*run);
-  EXPECT_FALSE(world_.run(SetStopped{.stack = "shop", .is_stopped = false}).holds());
-}
-
-TEST_F(VolumePlanTest, AnInstanceNamesTheVolumeThatItsLostNodeHas) {
-  deploy(with_volume(kLocal));
-  start("shop.db.1", 2);
-  world_.set_reachable(2, false);
-  world_.withdraw("shop.db.1");
-  EXPECT_THAT(explain(state(), {"shop", "db", 1}),
-              AllOf(HasSubstr("volume shop_db is on node b"), HasSubstr("node rm b")));
-}
-
 TEST_F(VolumePlanTest, ARestoreWithoutDataDeploysTheStackStopped) {
   EXPECT_THAT(deploy(with_volume(kLocal), {.stops_if_missing = true}),
               ElementsAre(testing::StartsWith("missing")));
@@ -415,72 +275,10 @@ TEST_F(VolumePlanTest, TheSuccessorOfARemovedServiceMustBeCertain) {
   EXPECT_EQ(mounted("shop.right.1").path, name);
 }
 
-TEST_F(VolumePlanTest, AnImageVolumeSurvivesScalingToZeroButNotAFailover) {
-  StackSpec spec = tests::stack({tests::service("db")});
-  deploy(spec);
-  start("shop.db.1", 3, {{"/data", "first"}});
-  spec.services.at("db").replicas = 0;
-  deploy(spec);
-  confirm_stops();
-  spec.services.at("db").replicas = 1;
-  EXPECT_THAT(deploy(spec), ElementsAre("kept node c"));
-  const auto placements = plan_schedule(state(), 7);
-  ASSERT_EQ(placements.size(), 1U);
-  EXPECT_EQ(std::get<PlaceInstance>(placements.front()).node, core::NodeId{3});
-
-  world_.set_reachable(3, false);
-  world_.place("shop.db.1", 1);
-  EXPECT_THAT(volumes_of(state(), {"shop", "db", 1}), IsEmpty());
-  EXPECT_EQ(std::ranges::count(state().events, "volume-left-behind", &EventRow::what), 1);
-}
-
-TEST_F(VolumePlanTest, AnAnonymousVolumeIsUnusedWithoutItsMountAndReturnsWithIt) {
-  deploy(with_volume({}));
-  start("shop.db.1", 3);
-  const VolumeKey key{mounted().path, "c"};
-  deploy(tests::stack({tests::service("db")}));
-  confirm_stops();
-  const container::Run run = world_.place("shop.db.1", 3);
-  EXPECT_FALSE(check_removal(state(), key, Removal::with_data)) << "the image may declare it";
-  world_.apply(
-      ReportVolumes{world_.life(3), state().applied, volumes_to_confirm(state(), run, {}), run});
-  EXPECT_THAT(volumes_to_confirm(state(), run, {}), IsEmpty());
-  EXPECT_TRUE(check_removal(state(), key, Removal::with_data));
-
-  StackSpec other_image = tests::stack({tests::service("db")});
-  other_image.services.at("db").image = "other";
-  EXPECT_THAT(plan(other_image)->outcomes, testing::SizeIs(1));
-  EXPECT_THAT(deploy(with_volume({})), ElementsAre("kept node c"));
-  EXPECT_EQ(mounted().path, key.name);
-  EXPECT_FALSE(check_removal(state(), key, Removal::with_data));
-}
-
 TEST_F(VolumePlanTest, AVolumeWithADriverIsNotReplaced) {
   (stored_["a"][kLocal] = left_by_compose()).has_driver = true;
   EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("adopted node a"));
   EXPECT_THAT(refusal(with_volume(kLocal), {.new_volumes = {"db"}}), HasSubstr("driver options"));
-}
-
-TEST_F(VolumePlanTest, AGlobalInstanceFindsItsVolumeAfterTheNodesIdsHaveChanged) {
-  StackSpec spec = with_volume({});
-  spec.services.at("db").is_global = true;
-  deploy(spec);
-  start("shop.db.1", 1);
-  start("shop.db.2", 2);
-  const Storage of_a = mounted("shop.db.1");
-  const Storage of_b = mounted("shop.db.2");
-  remove_stack();
-  deploy(spec);
-  State restored = state();
-  restored.nodes.at(core::NodeId{1}).name = "d";
-  restored.nodes.at(core::NodeId{2}).name = "a";
-  restored.nodes.at(core::NodeId{3}).name = "b";
-  std::vector<Storage> storages;
-  for (std::uint32_t node = 1; node <= 3; ++node) {
-    assign_volumes(restored, {"shop", "db", node}, core::NodeId{node});
-    storages.push_back(volumes_of(restored, {"shop", "db", node}).at(0).storage);
-  }
-  EXPECT_THAT(storages, ElementsAre(AllOf(testing::Ne(of_a), testing::Ne(of_b)), of_a, of_b));
 }
 
 TEST_F(VolumePlanTest, AServiceThatBecomesGlobalKeepsItsAnonymousVolumeUnlessTheUserDeclines) {
@@ -501,37 +299,12 @@ TEST_F(VolumePlanTest, AServiceThatBecomesGlobalKeepsItsAnonymousVolumeUnlessThe
   EXPECT_NE(mounted("shop.db.3"), storage);
 }
 
-TEST_F(VolumePlanTest, ANodeThatIsRemovedBeforeItConfirmsItsVolumesHasLostThem) {
-  world_ = tests::ContainerWorld();
-  world_.upgrade(feature::kVolumeRows.level - 1);
-  world_.deploy("shop", with_volume(kLocal));
-  world_.place("shop.db.1", 3);
-  world_.upgrade();
-  world_.apply(ConfirmDown{.node = core::NodeId{3}, .flagged = world_.set_reachable(3, false)});
-  world_.apply(RemoveNode{.node = core::NodeId{3}});
-  const VolumeRow& row = state().volumes.rows.at({"shop_db", "c"});
-  EXPECT_EQ(row.phase, VolumePhase::missing);
-  EXPECT_TRUE(has_lost_data(row, {.exists = true, .is_empty = true}));
-  EXPECT_FALSE(has_lost_data(row, {.exists = true}));
-}
-
 TEST_F(VolumePlanTest, ARestoreDoesNotStopAStackForAVolumeThatWasNeverCreated) {
   StackSpec spec = with_volume(kLocal);
   spec.services.at("db").replicas = 0;
   deploy(spec);
   EXPECT_THAT(deploy(spec, {.stops_if_missing = true}), ElementsAre("new"));
   EXPECT_FALSE(state().stacks.at("shop").is_stopped);
-}
-
-TEST_F(VolumePlanTest, ARemovedOneOffRunLeavesNoRows) {
-  deploy(tests::stack({tests::service("db")}));
-  world_.apply(
-      plan_one_off(state(), SecretBox("key"), {.stack = "shop", .service = "db", .key = "1"})
-          .value());
-  start("shop-run-1.db-run-1.1", 2, {{"/data", "scratch"}});
-  EXPECT_THAT(state().volumes.rows, testing::SizeIs(1));
-  world_.apply(RemoveStack{.name = "shop-run-1"});
-  EXPECT_EQ(state().volumes, VolumeTable());
 }
 
 TEST_F(VolumePlanTest, ALostCopyIsNotReplacedByTheCopyOfAnotherReplica) {
@@ -584,24 +357,6 @@ TEST_F(VolumePlanTest, ADeployListsEachReplicasVolumeAndThoseOfARemovedStack) {
   EXPECT_TRUE(plan(with_volume({}))->changes_volumes);
 }
 
-TEST_F(VolumePlanTest, AChangedModeWaitsForTheOldWriter) {
-  StackSpec spec = with_volume(kLocal);
-  deploy(spec);
-  start("shop.db.1", 2);
-  spec.services.at("db").is_global = true;
-  deploy(spec);
-  EXPECT_THAT(find_volume_obstacle(state(), world_.place("shop.db.2", 2)),
-              HasSubstr("waiting for shop.db.1"));
-}
-
-TEST_F(VolumePlanTest, ServicesThatShareAVolumeDoNotWaitForEachOther) {
-  StackSpec spec = with_volume(kLocal);
-  spec.services.merge(with_volume(kLocal, "backup").services);
-  deploy(spec);
-  start("shop.db.1", 2);
-  EXPECT_EQ(find_volume_obstacle(state(), world_.place("shop.backup.1", 2)), "");
-}
-
 TEST_F(VolumePlanTest, AConstraintAgainstTheVolumesNodeGivesNoEmptyCopy) {
   stored_["a"][kLocal] = left_by_compose();
   StackSpec spec = with_volume(kLocal);
@@ -611,39 +366,5 @@ TEST_F(VolumePlanTest, AConstraintAgainstTheVolumesNodeGivesNoEmptyCopy) {
   EXPECT_THAT(plan_schedule(state(), 7), IsEmpty());
 }
 
-TEST_F(VolumePlanTest, AStoppedStackKeepsItsInstancesThroughADeploy) {
-  deploy(with_volume(kLocal));
-  start("shop.db.1", 2);
-  world_.apply(SetStopped{.stack = "shop"});
-  confirm_stops();
-  StackSpec changed = with_volume(kLocal);
-  changed.services.at("db").image = "newer";
-  deploy(changed);
-  EXPECT_THAT(possible_nodes("shop.db.1"), IsEmpty());
-  world_.apply(SetStopped{.stack = "shop", .service = "db", .is_stopped = false});
-  EXPECT_THAT(possible_nodes("shop.db.1"), ElementsAre("b"));
-}
-
-TEST_F(VolumePlanTest, AnUpgradeAddsRowsAndChangesNoRun) {
-  world_ = tests::ContainerWorld();
-  world_.upgrade(feature::kVolumeRows.level - 1);
-  StackSpec spec = with_volume(kOnDrive);
-  spec.services.merge(with_volume({"", "shop_cache"}, "cache").services);
-  spec.volumes["cache"];
-  world_.deploy("shop", spec);
-  world_.place("shop.db.1", 1);
-  world_.place("shop.cache.1", 3);
-  const auto instances = state().instances;
-  world_.upgrade();
-  EXPECT_EQ(state().instances, instances);
-  EXPECT_EQ(unconfirmed_volumes(state(), core::NodeId{3}).size(), 2U);
-
-  stored_[""][kOnDrive].exists = stored_["c"][{"", "shop_cache"}].exists = true;
-  remove_stack();
-  EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("kept drive:shared/shop/db"));
-  EXPECT_EQ(mounted(), kOnDrive);
-}
-
 }  // namespace
-}  // namespace volume_plan_test
-}  // namespace container
+}  // namespace container::volume_deploys

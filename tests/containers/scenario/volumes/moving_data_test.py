@@ -164,7 +164,7 @@ def test_files_keep_all_their_properties_through_imports_moves_and_exports(lab, 
     assert snapshot(lab.cluster.shared / "kept/files") == expected
     out, _ = lab.cli("volume", "move", "files", "--to", "a")
     assert snapshot(directory(a, "files")) == expected
-    retired = re.search(r"kept as volume files(\.retired-\d+)", out.decode())[1]
+    retired = re.search(r"kept as volume files(\.retired-\d+-[0-9a-f]{6})", out.decode())[1]
     assert [path.name for path in (lab.cluster.shared / "kept").glob("files*")] == ["files" + retired]
     assert not directory(b, "files").exists()
 

@@ -146,12 +146,12 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   VolumePlan& plan = draft.plan;
   follow_renamed_services(draft);
   State after = state;
-  edit_volumes(after.volumes, plan.changes, next(state.applied));
+  edit_volumes(after.volumes, plan.changes, state.cluster.identity, next(state.applied));
   const auto wanted = wanted_volumes(after, request.stack, request.spec, request.folder);
   for (const WantedVolume& volume : wanted) locate_volume(draft, volume);
 
   after.volumes = state.volumes;
-  edit_volumes(after.volumes, plan.changes, next(state.applied));
+  edit_volumes(after.volumes, plan.changes, state.cluster.identity, next(state.applied));
   resolve_volumes(after.volumes, request.stack, plan.spec);
   StackSpec redirected = request.spec;
   resolve_volumes(after.volumes, request.stack, redirected);

@@ -32,7 +32,8 @@ core::Result<container::StatePtr> with_saved_volumes(container::StatePtr view,
   const auto saved = container::read_volumes_object(asked.at("saved_volumes"), "'saved_volumes'");
   if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
   auto restored = std::make_shared<container::State>(*view);
-  edit_volumes(restored->volumes, plan_volume_restore(*view, *saved), view->applied);
+  edit_volumes(restored->volumes, plan_volume_restore(*view, *saved), view->cluster.identity,
+               view->applied);
   return restored;
 }
 

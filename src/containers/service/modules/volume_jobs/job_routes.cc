@@ -76,7 +76,7 @@ const char* job_state_text(const State& state, const VolumeJob& job) {
 ApiJson volume_job_json(const State& state, core::Index id, const VolumeJob& job) {
   ApiJson volumes = ApiJson::array();
   for (const container::VolumeTransfer& one : job.transfers) {
-    const VolumeKey old = retired_key(one.volume, job.ended);
+    const VolumeKey old = retired_key(one.volume, state.cluster.identity, job.ended);
     const bool has_old_copy = !job.is_running() && state.volumes.rows.contains(old);
     volumes.push_back({{"name", one.volume.name},
                        {"location", location_text(destination_of(one), one.to)},
