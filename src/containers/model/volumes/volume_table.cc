@@ -173,8 +173,8 @@ void resolve_volumes(const VolumeTable& table, const std::string& stack_name, St
 }
 
 VolumeKey retired_key(const VolumeKey& key, core::ClusterIdentity cluster, core::Index index) {
-  return {fmt::format("{}{}{}-{:.6}", key.name, kRetiredInfix, core::raw(index), text_of(cluster)),
-          key.node};
+  const std::uint64_t tag = cluster.low & 0xffffffU;
+  return {fmt::format("{}{}{}-{:06x}", key.name, kRetiredInfix, core::raw(index), tag), key.node};
 }
 
 bool is_retired_name(const std::string& name) {

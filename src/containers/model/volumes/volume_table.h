@@ -68,7 +68,7 @@ void point_mount_at(const Storage& storage, const std::string& stack_name, Stack
 /// Changes each mount to the storage that its volume has now. Idempotent.
 void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack);
 
-/// `NAME.retired-INDEX-CLUSTER` on the same node. The start of the cluster's identity is needed
+/// `NAME.retired-INDEX-CLUSTER` on the same node. The end of the cluster's identity is needed
 /// because a restored cluster has the old one's volumes and repeats its log indexes.
 VolumeKey retired_key(const VolumeKey& key, core::ClusterIdentity cluster, core::Index index);
 

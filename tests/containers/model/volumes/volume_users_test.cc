@@ -185,12 +185,12 @@ TEST_F(VolumeUsersTest, ACopyThatAnEarlierClusterRetiredAtTheSameIndexKeepsItsRo
   const VolumeKey key{"shop_db", "a"};
   const VolumeChanges renewal{.retired = {key}, .put = {{key, {.storage = kLocal}}}};
   table.rows[key] = {.storage = kLocal};
-  edit_volumes(table, renewal, {.high = 1ULL << 60U}, core::Index{7});
-  edit_volumes(table, renewal, {.high = 2ULL << 60U}, core::Index{7});
+  edit_volumes(table, renewal, {.low = 1}, core::Index{7});
+  edit_volumes(table, renewal, {.low = 2}, core::Index{7});
   Words names;
   for (const auto& [one, row] : table.rows) names.push_back(one.name);
   EXPECT_THAT(names,
-              ElementsAre("shop_db", "shop_db.retired-7-100000", "shop_db.retired-7-200000"));
+              ElementsAre("shop_db", "shop_db.retired-7-000001", "shop_db.retired-7-000002"));
 }
 
 }  // namespace

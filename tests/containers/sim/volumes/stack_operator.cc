@@ -145,15 +145,23 @@ std::string StackOperator::find_unsettled() {
   return fmt::format("[{}] run instead of [{}]", fmt::join(running, " "), fmt::join(wanted, " "));
 }
 
+void StackOperator::follow_waiting_advice(const std::string& instance) {
+  for (const auto& words : find_advice(instance, "data together, run `clouduler volume move ")) {
+    (void)move_and_wait(advised_move(words));
+  }
+  // Any other way to scatter the volumes of a group is a fault.
+  for (const auto& words : find_advice(instance, ": run `clouduler volume move ")) {
+    if (unconfirmed_.contains(words[0])) (void)move_and_wait(advised_move(words));
+  }
+}
+
 std::string StackOperator::settle() {
   const core::Time deadline = cluster.world().now() + kSettleTimeout;
   std::string problem;
   do {
     cluster.world().run_for(kSettlePause);
     problem = find_unsettled();
-    for (const auto& words : find_advice(problem, "data together, run `clouduler volume move ")) {
-      (void)move_and_wait(advised_move(words));
-    }
+    follow_waiting_advice(problem);
   } while (!problem.empty() && find_failure().empty() && cluster.world().now() < deadline);
   const Json events = cluster.get("/v1/events?after=0&limit=1000").value_or(Json::object());
   for (const Json& event : drivers::json_field::list(events, "events")) {
@@ -161,11 +169,15 @@ std::string StackOperator::settle() {
     checker.add_left_behind_event(event.at("text").get<std::string>());
   }
   if (problem.empty()) checker.check_at_rest();
+  const Json volumes = cluster.get("/v1/volumes").value_or(Json::object());
   if (problem.empty() && find_failure().empty()) {
+    unconfirmed_.clear();
+    for (const Json& row : drivers::json_field::list(volumes, "volumes")) {
+      if (row.value("phase", "") == "missing") unconfirmed_.insert(row.value("name", ""));
+    }
     cluster.note("the cluster is healthy");
     return "";
   }
-  const Json volumes = cluster.get("/v1/volumes").value_or(Json::object());
   for (const Json& row : drivers::json_field::list(volumes, "volumes")) cluster.note(row.dump());
   return find_failure().empty() ? "the cluster does not become healthy: " + problem
                                 : find_failure();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,8 +37,7 @@ class StackOperator {
   Response deploy(const std::string& stack, const Json& project, const std::string& content = "a");
 
   /// Waits until exactly the containers of the deployed services run, and checks all marks. Returns
-  /// the first problem of the history; empty: there is none. Carries out the move that a waiting
-  /// instance proposes.
+  /// the first problem of the history; empty: there is none.
   std::string settle();
 
   /// Waits for the backup, and restores it into a new cluster that has only the old one's volumes.
@@ -50,6 +50,11 @@ class StackOperator {
   std::string find_failure() const;
   std::string find_unsettled();
   Json stack_states();
+
+  /// Carries out the move that a waiting instance proposes, where no refusal could propose it.
+  void follow_waiting_advice(const std::string& instance);
+
+  std::set<std::string> unconfirmed_;  // Volumes known only from a backup when last settled.
 };
 
 }  // namespace sim
