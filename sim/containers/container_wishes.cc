@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "containers/model/uploads/upload_refs.h"
 #include "sim/base/draw.h"
 #include "sim/containers/container_run.h"
@@ -125,6 +127,15 @@ void ContainerRun::wish_removal(ContainerHost& host) {
 void ContainerRun::vouch_for_removed(const container::State& view) {
   for (const auto& [id, row] : view.removed) {
     if (row.facts.has_guard && !row.facts.has_stuck_run) continue;
+    // As `node rm` warns, the others may need its vote until they have dropped it from the group.
+    const auto counts_its_vote = [&view, id = id](const auto& host) {
+      if (!view.nodes.contains(host->id())) return false;
+      if (host->daemon() == nullptr) return true;
+      return std::ranges::any_of(host->consensus().standing().members, [id](const auto& member) {
+        return member.node == id && member.is_voter;
+      });
+    };
+    if (unwanted_.contains(id) && std::ranges::any_of(hosts_, counts_its_vote)) continue;
     hosts_.at(core::raw(id) - 1)->cut_power();
     propose(
         container::ConfirmDown{.node = id, .flagged = row.flagged, .at_ms = timers_.wall_now()});
