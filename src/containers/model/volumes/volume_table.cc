@@ -44,13 +44,12 @@ std::string declare_volume(StackSpec& stack, const std::string& stack_name,
 /// Makes a volume that has returned from a drive the first instance's own again. Other replicas
 /// would otherwise mount it too.
 void restore_instance_mount(const VolumeRow& row, const InstanceKey& first, StackSpec& stack) {
-  std::vector<Mount>& mounts = stack.services.at(first.service).mounts;
+  const std::vector<Mount>& mounts = stack.services.at(first.service).mounts;
   const auto mount = std::ranges::find(mounts, row.target, &Mount::target);
   if (mount == mounts.end() || storage_of(stack, first.stack, *mount) != row.storage) return;
   const auto declared = stack.volumes.find(mount->source);
   if (declared != stack.volumes.end() && declared->second.is_external) return;
-  mount->source.clear();
-  if (row.kind == VolumeKind::image) mounts.erase(mount);
+  make_instance_mount(row, stack.services.at(first.service));
 }
 
 /// An anonymous or image volume that was moved to a drive becomes a mount of that drive.
@@ -131,6 +130,14 @@ void point_mount_at(const Storage& storage, const std::string& stack_name, Stack
   mount.kind = is_docker ? MountKind::volume : MountKind::drive;
   mount.source = is_docker ? declare_volume(stack, stack_name, storage.path) : storage.drive;
   mount.path = is_docker ? "" : storage.path;
+}
+
+void make_instance_mount(const VolumeRow& row, ServiceSpec& service) {
+  const auto mount = std::ranges::find(service.mounts, row.target, &Mount::target);
+  mount->kind = MountKind::volume;
+  mount->source.clear();
+  mount->path.clear();
+  if (row.kind == VolumeKind::image) service.mounts.erase(mount);
 }
 
 std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& stack,

@@ -65,6 +65,10 @@ std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& sta
 void point_mount_at(const Storage& storage, const std::string& stack_name, StackSpec& stack,
                     Mount& mount);
 
+/// Gives each instance its own volume at the target of an anonymous or image volume. The service
+/// must have a mount there.
+void make_instance_mount(const VolumeRow& row, ServiceSpec& service);
+
 /// Changes each mount to the storage that its volume has now. Idempotent.
 void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack);
 

@@ -138,6 +138,31 @@ void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
   }
 }
 
+/// An earlier version mounts the drive on which an instance's own volume was at the time. That
+/// mount must end when the volume returns to a node: the instance can then leave the volume behind,
+/// and a rollback would bring back the outdated data.
+void forget_drive_mounts(State& state, const VolumeKey& key, const VolumeRow& row) {
+  if (row.target.empty() || !row.storage.drive.empty() || row.users.empty()) return;
+  const InstanceKey& owner = row.users.front();
+  const auto stack = state.stacks.find(owner.stack);
+  if (stack == state.stacks.end()) return;
+  const auto is_of_volume = [&](const Mount& mount) {
+    return mount.kind == MountKind::drive && mount.target == row.target &&
+           volume_at(state.volumes, address_of(Storage{mount.source, mount.path})) == key.name;
+  };
+  for (core::Shared<StackVersion>& version : stack->second.history) {
+    const core::Shared<StackVersion> before = version;
+    for (const auto& [name, service] : before->spec.services) {
+      // The owner may have had another name.
+      if (name != owner.service && before->spec.services.contains(owner.service)) continue;
+      if (std::ranges::none_of(service.mounts, is_of_volume)) continue;
+      StackVersion edited = *version;
+      make_instance_mount(row, edited.spec.services.at(name));
+      version = std::move(edited);
+    }
+  }
+}
+
 }  // namespace
 
 void assign_volumes(State& state, const InstanceKey& instance, core::NodeId node) {
@@ -184,6 +209,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
   for (const VolumeKey& key : changes.retired) withdraw_volume_users(state, key);
   for (const VolumeKey& key : changes.dropped) withdraw_volume_users(state, key);
   edit_volumes(state.volumes, changes, state.cluster.identity, next(state.applied));
+  for (const auto& [key, row] : changes.put) forget_drive_mounts(state, key, row);
   for (auto& [name, stack] : state.stacks) {
     StackSpec resolved = stack.spec;
     resolve_volumes(state.volumes, name, resolved);

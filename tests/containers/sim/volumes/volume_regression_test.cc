@@ -120,6 +120,25 @@ TEST_F(VolumeScriptTest, ARollbackToAnEarlierNameTakesOverAnInstanceVolumeOnADri
   deploy_up(project_with({"api"}));
 }
 
+// Seed 104.
+TEST_F(VolumeScriptTest, ARollbackDoesNotReturnToAnImageVolumeThatWasOnADriveAndIsLeftBehind) {
+  deploy_up(marking_project({{"db", marking_service("shop", "db", {})}}));
+  move("/db/image", "drive:shared");
+  const Json version = cluster.get("/v1/stacks/shop").value().at("version");
+  for (const char* name : {"db", "db-a"}) {
+    Json project = marking_project({{name, marking_service("shop", "db", {})}});
+    project["services"][name]["environment"]["RELEASE"] = "2";
+    deploy_up(project);
+  }
+  move("/db/image", "n2");
+  checker.allow_failover(2);
+  EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "drained"}}), "");
+  EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "active"}}), "");
+  const std::string current = volume_at("/db/image");
+  EXPECT_EQ(post("/v1/stacks/shop/rollback", {{"version", version}}), "");
+  EXPECT_EQ(volume_at("/db/image"), current);
+}
+
 TEST_F(VolumeScriptTest, ARedeployOfARemovedStackReportsThatABindMayFollowItsSource) {
   const Json project = marking_project({{"api", marking_service("shop", "api", {"bind"})}});
   deploy_up(project);
