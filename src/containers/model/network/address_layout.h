@@ -45,6 +45,8 @@ inline constexpr const char* kTunnelInterface = "cld-tunnel";
 
 // The interfaces of a network. Each name is a prefix followed by the subnet's address.
 inline constexpr const char* kBridgePrefix = "cldb-";  // Docker's bridge.
+/// Docker's bridge for a network that has its compose name. Firewalls match Docker's by `br-*`.
+inline constexpr const char* kNamedBridgePrefix = "br-cld";
 inline constexpr const char* kPortPrefix = "cldp-";    // The router's port on that bridge.
 inline constexpr const char* kRouterPrefix = "net-";   // The other end of the port.
 

@@ -243,6 +243,11 @@ struct StackSpec {
   std::map<std::string, VolumeSpec> volumes;  // Those of nodes; drives are in the mounts.
   std::map<std::string, ConfigSpec> configs;
   std::map<std::string, SecretSpec> secrets;
+  /// The stack behaves as under docker compose where earlier releases differed. True for a stack
+  /// that was created at feature::kComposeParity, or has opted in.
+  bool has_compose_defaults = false;
+  bool is_swarm = false;  // Set only with `has_compose_defaults`: Swarm's defaults take precedence.
+  static constexpr std::size_t kFieldsAtFirst = 5;
   bool operator==(const StackSpec&) const = default;
 };
 

@@ -39,5 +39,7 @@ inline constexpr auto kStorageFencing = since(8, "storage fencing of a reachable
 inline constexpr auto kVolumeRows = since(9, "this volume operation");
 /// Stacks refer to their uploads by content hash.
 inline constexpr auto kUploadStore = since(9, "storing uploads outside the command log");
+/// StackSpec::has_compose_defaults, and the compose keys that earlier releases rejected.
+inline constexpr auto kComposeParity = since(10, "this compose feature");
 
 }  // namespace container::feature

@@ -49,6 +49,7 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
   for (const auto& [key, network] : deploy.spec.networks) {
     if (network.is_cluster) need(feature::kClusterNetwork.level);
   }
+  if (deploy.spec.has_compose_defaults) need(feature::kComposeParity.level);
   if (deploy.inputs) need(feature::kImagePins.level);
   if (!uploads_of(deploy.spec, deploy.inputs).empty()) need(feature::kUploadStore.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
@@ -89,7 +90,8 @@ std::uint32_t format_of(const Command& command) {
     return feature::kStorageFencing.level;
   }
   // Commands are only ever appended. These are the numbers of commands at levels 1, 2 and so on.
-  constexpr std::array<std::size_t, kNewestFormat> kCommands{25, 32, 34, 35, 35, 42, 47, 52, 59};
+  constexpr std::array<std::size_t, kNewestFormat> kCommands{25, 32, 34, 35, 35,
+                                                             42, 47, 52, 59, 59};
   static_assert(kCommands.back() == std::variant_size_v<Command>, "a new command needs a level");
   const auto earlier = std::ranges::upper_bound(kCommands, command.index()) - kCommands.begin();
   return kOldestFormat + static_cast<std::uint32_t>(earlier);

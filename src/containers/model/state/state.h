@@ -138,6 +138,8 @@ struct LeavingRow {
   /// then for this long.
   std::uint64_t stop_delay_ms = 0;
   Words fenced_drives = {};  // The node makes no new mount of these while the run may exist.
+  /// The run's DNS names by network, for other containers that are stopping. They outlive the spec.
+  std::map<std::string, Words> names = {};
   bool operator==(const LeavingRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 4;
 };

@@ -325,6 +325,9 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
+  parsed.spec.has_compose_defaults =
+      before != nullptr ? before->spec.has_compose_defaults
+                        : state.cluster.supports(container::feature::kComposeParity);
   DeployRequest request;
   request.volume_folder = inputs.settings.volumes.value_or("");
   container::StackInputs scaled;
