@@ -11,6 +11,7 @@
 #include "base/adapters/files/file_start.h"
 #include "containers/cli/compose_search.h"
 #include "containers/model/compose/limits.h"
+#include "containers/model/compose/project/project_paths.h"
 #include "containers/model/compose/syntax/env_file.h"
 
 namespace app {
@@ -116,6 +117,10 @@ core::Result<ComposeProject> load_named_files(ComposeOptions options,
   }
   const auto read = [&project](const std::string& name) { return project.files.read(name); };
   project.parsed = container::compose::parse_compose(project.text, variables, read, stack_name);
+  // Only the node knows whether it needs these modes for apply_compose_defaults().
+  for (const auto& [key, source] : project.parsed.deferred.source_files) {
+    (void)read(container::compose::config_mode_upload_name(source.path));
+  }
   if (project.parsed.is_project_default) {
     project.parsed.variables.erase(container::compose::kProjectVariable);
     project.parsed.secret_variables.erase(container::compose::kProjectVariable);

@@ -54,6 +54,8 @@ struct ContainerConfig {
   std::string hostname;
   std::string working_dir;
   std::string stop_signal;
+  /// The time to stop when the engine itself shuts down. None: the engine's default.
+  std::optional<core::Time> stop_timeout;
   std::vector<Mount> mounts;
   std::vector<Port> ports;
   std::string network_mode;  // host, bridge, none, container:ID, or empty.

@@ -29,6 +29,20 @@ TEST(DockerJsonTest, WhatTheListSaysInWordsIsRead) {
   EXPECT_EQ(exit_code_in("Up 2 hours"), 0);
 }
 
+TEST(DockerJsonTest, AnUnsetVariableIsSentWithoutAValue) {
+  ContainerConfig config;
+  config.environment = {{"GIVEN", "1"}};
+  config.options.unset_variables = {"GIVEN", "UNSET"};
+  EXPECT_EQ(Json::parse(create_body(config))["Env"], Json::array({"GIVEN=1", "UNSET"}));
+}
+
+TEST(DockerJsonTest, TheStopTimeoutIsRoundedUpToSeconds) {
+  ContainerConfig config;
+  EXPECT_FALSE(Json::parse(create_body(config)).contains("StopTimeout"));
+  config.stop_timeout = 1500ms;
+  EXPECT_EQ(Json::parse(create_body(config))["StopTimeout"], 2);
+}
+
 TEST(DockerJsonTest, AListIsReadAndAnythingElseIsAnError) {
   const auto all = containers_of(
       R"([{"Id":"1f","Names":["/web"],"Labels":{"a":"b"},"State":"exited","Status":"Exited (3) now"},

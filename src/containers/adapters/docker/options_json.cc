@@ -1,5 +1,6 @@
 #include "containers/adapters/docker/options_json.h"
 
+#include <chrono>
 #include <nlohmann/json.hpp>
 
 namespace adapters {
@@ -38,6 +39,12 @@ void add_options(const ports::ContainerConfig& config, Json& body) {
   add_option(body, "Domainname", options.domain_name);
   // Newer versions of the API have it at a network, too, and still take it here.
   add_option(body, "MacAddress", options.mac_address);
+  for (const std::string& name : options.unset_variables) {
+    if (!config.environment.contains(name)) body["Env"].push_back(name);
+  }
+  if (config.stop_timeout) {
+    body["StopTimeout"] = std::chrono::ceil<std::chrono::seconds>(*config.stop_timeout).count();
+  }
   Json& host = body["HostConfig"];
   for (const auto& [name, limit] : options.ulimits) {
     host["Ulimits"].push_back({{"Name", name}, {"Soft", limit.soft}, {"Hard", limit.hard}});

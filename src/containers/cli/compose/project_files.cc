@@ -162,8 +162,9 @@ core::Result<NearbyFile> ProjectFiles::read_mode(const std::string& path) {
 core::Result<NearbyFile> ProjectFiles::read(const std::string& name) {
   if (const auto known = uploads_.find(name); known != uploads_.end()) return known->second;
   const auto source = container::compose::read_upload_name(name);
-  if (source.is_mode || source.is_streamed) {
-    TRY(NearbyFile note, source.is_mode ? read_mode(source.path) : read_fingerprint(source.path));
+  if (source.is_mode || source.is_config_mode || source.is_streamed) {
+    TRY(NearbyFile note,
+        source.is_streamed ? read_fingerprint(source.path) : read_mode(source.path));
     return uploads_[name] = std::move(note);
   }
   TRY(NearbyFile file, source.is_tree ? read_tree(source.path) : read_single(source.path));

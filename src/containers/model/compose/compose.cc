@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "containers/model/compose/keys/configs.h"
+#include "containers/model/compose/keys/exceptions.h"
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/keys/networks.h"
 #include "containers/model/compose/keys/no_effect.h"
@@ -98,6 +99,7 @@ void read_services(const Place& root, const Place& place) {
   check_services(services, left_out);
   warn_of_keys_without_effect(root, services);
   warn_of_swarm_differences(root, services);
+  warn_of_exceptions(services);
   for (auto& [name, service] : services) {
     if (service.draft.build) reading.builds.emplace(name, std::move(*service.draft.build));
     reading.stack.services.emplace(name, std::move(service.draft.spec));
@@ -169,6 +171,7 @@ ParsedStack conclude(Reading reading) {
   for (const std::string& name : reading.secret_variables) {
     parsed.secret_variables[name] = reading.variables.at(name);
   }
+  parsed.deferred = std::move(reading.deferred);
   parsed.builds = std::move(reading.builds);
   parsed.secrets = std::move(reading.secret_texts);
   parsed.shown_files = std::move(reading.shown_files);

@@ -25,6 +25,7 @@ struct ParsedStack {
   bool is_project_default = false;        // kProjectVariable was taken from the stack's name.
   std::map<std::string, BuildSpec> builds = {};  // By service.
   Node resolved = {};                            // All files merged, with variables substituted.
+  DeferredDefaults deferred = {};
 
   bool has_errors() const;
 };

@@ -68,7 +68,9 @@ void settle_defaults(const Place& place, ServiceDraft& draft) {
                                                 std::ranges::any_of(spec.environment, uses_one));
 }
 
-void settle_environment(ServiceDraft& draft) {
+void settle_environment(const Place& place, ServiceDraft& draft) {
+  place.reading().deferred.unset_variables[draft.spec.name].assign(draft.unset.begin(),
+                                                                   draft.unset.end());
   for (const std::string& name : draft.unset) draft.file_environment.erase(name);
   draft.spec.environment.merge(draft.file_environment);
 }
@@ -129,7 +131,7 @@ ServiceDraft read_service(const Place& place) {
   if (place.kind() != Kind::map) return draft;
   if (const auto ours = place.find("x-clouduler")) read_map(*ours, kOurKeys, draft);
   settle_image(place, draft);
-  settle_environment(draft);
+  settle_environment(place, draft);
   settle_links(draft);
   settle_restart(place, draft);
   settle_defaults(place, draft);

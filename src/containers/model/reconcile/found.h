@@ -41,6 +41,8 @@ struct Found {
   /// Its cgroup had a process and now has none. Docker lists an exited container as running until
   /// it has cleaned up, which takes seconds on a busy machine.
   bool has_no_process = false;
+  bool has_compose_grace = false;  // RunLabels::has_compose_grace.
+  std::uint32_t reruns = 0;        // How often this process has started it again after it exited.
   bool operator==(const Found&) const = default;
 
   bool may_run() const { return state == State::running && !is_dead; }

@@ -18,6 +18,7 @@ constexpr const char* kNetworks = "io.clouduler.networks";
 constexpr const char* kClusterNetwork = "io.clouduler.network";
 constexpr const char* kRestarts = "io.clouduler.restarts";
 constexpr const char* kNetworkOwner = "io.clouduler.network-owner";
+constexpr const char* kComposeGrace = "io.clouduler.compose-grace";
 
 constexpr std::size_t kUniqueDigits = 16;
 
@@ -57,7 +58,15 @@ Texts to_labels(const RunLabels& labels) {
   texts[kNetworks] = fmt::format("{}", fmt::join(labels.networks, " "));
   texts[kRestarts] = std::to_string(labels.restarts);
   if (!labels.network_owner.empty()) texts[kNetworkOwner] = labels.network_owner;
+  if (labels.has_compose_grace) texts[kComposeGrace] = "true";
   return texts;
+}
+
+Texts compose_labels(const InstanceKey& instance) {
+  return {{kComposeProjectLabel, instance.stack},
+          {"com.docker.compose.service", instance.service},
+          {"com.docker.compose.container-number", std::to_string(instance.slot)},
+          {"com.docker.compose.oneoff", "False"}};
 }
 
 RunLabels from_labels(const Texts& labels) {
@@ -70,7 +79,8 @@ RunLabels from_labels(const Texts& labels) {
           .start = find(labels, kRun),
           .networks = label_words(find(labels, kNetworks)),
           .restarts = core::parse_number<std::uint32_t>(find(labels, kRestarts)).value_or(0),
-          .network_owner = find(labels, kNetworkOwner)};
+          .network_owner = find(labels, kNetworkOwner),
+          .has_compose_grace = labels.contains(kComposeGrace)};
 }
 
 std::string start_name(const Run& run, std::uint64_t unique) {

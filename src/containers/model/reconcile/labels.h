@@ -26,6 +26,7 @@ struct RunLabels {
   Words networks;     // That were made for its stack, by their names.
   std::uint32_t restarts = 0;      // In a row, of which this is the last: Tries::Row.
   std::string network_owner = {};  // The container whose network namespace it joins.
+  bool has_compose_grace = false;  // See stop_time_of().
   bool operator==(const RunLabels&) const = default;
 };
 
@@ -33,6 +34,10 @@ struct RunLabels {
 Texts owner_labels(const core::ClusterIdentity& cluster, const Run& run);
 
 Texts to_labels(const RunLabels& labels);
+
+/// The labels by which programs such as Traefik recognize a service of docker compose. Compose
+/// itself ignores the container, because it lacks the label with the configuration's hash.
+Texts compose_labels(const InstanceKey& instance);
 
 /// What is missing or makes no sense stays empty: such a container is of nobody.
 RunLabels from_labels(const Texts& labels);

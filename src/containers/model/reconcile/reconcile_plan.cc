@@ -26,6 +26,8 @@ constexpr std::uint32_t kOneOffAttempts = 3;
 constexpr std::uint32_t kTransientOneOffAttempts = 9;
 // Docker's default interval plus its default timeout of a health check.
 constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
+// The default of stop_grace_period under docker compose and Swarm.
+constexpr core::Time kComposeStopGrace = std::chrono::seconds(10);
 
 bool has_attempts_left(const Tries::Row& tried) {
   return tried.failures < (tried.is_transient ? kTransientOneOffAttempts : kOneOffAttempts);
@@ -277,7 +279,24 @@ class Planner {
     if (!goes_on && row.is_outdated) seen.state = RunState::stopped;
     report(run, row, std::move(seen));
     if (!goes_on) return;
-    facts_.now < tried.not_before ? look_again(tried.not_before) : end(found);
+    if (facts_.now < tried.not_before) return look_again(tried.not_before);
+    if (!may_rerun(run, found)) return end(found);
+    plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id, .rerun = found.start});
+  }
+
+  /// Whether the container starts again with its files and its host name, as under compose.
+  bool may_rerun(const Run& run, const Found& found) const {
+    const StackSpec& stack = facts_.state.stacks.at(run.instance.stack).spec;
+    if (!stack.has_compose_defaults || stack.is_swarm || has_lost_network(found)) return false;
+    // Fencing relies on an exited container to stay exited.
+    const auto is_drive = [](const Mount& mount) { return mount.kind == MountKind::drive; };
+    // The others would stay in the old network namespace. A new container replaces them too.
+    const auto joins_it = [&run](const auto& other) {
+      return network_owner(other.second) == run.instance.service;
+    };
+    return std::ranges::none_of(find_spec(facts_.state, run.instance)->mounts, is_drive) &&
+           std::ranges::none_of(stack.services, joins_it) &&
+           find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, false).empty();
   }
 
   void begin(const Run& run, const InstanceRow& row) {
@@ -390,7 +409,7 @@ class Planner {
     plan_.steps.emplace_back(StopContainer{.run = found.run,
                                            .id = found.id,
                                            .start = found.start,
-                                           .grace = grace_of(facts_.state, found.run),
+                                           .grace = stop_time_of(facts_.state, found),
                                            .networks = networks_left_by(found)});
   }
 
@@ -414,6 +433,12 @@ core::Time grace_of(const State& state, const Run& run) {
   const ServiceSpec* spec = find_spec(state, run.instance);
   const std::uint64_t otherwise = state.settings.stop_grace_ms;
   return milliseconds(spec == nullptr ? otherwise : spec->stop_grace_ms.value_or(otherwise));
+}
+
+core::Time stop_time_of(const State& state, const Found& found) {
+  const core::Time grace = grace_of(state, found.run);
+  const bool is_default = state.settings.stop_grace_ms == FailoverSettings().stop_grace_ms;
+  return found.has_compose_grace && is_default ? std::min(grace, kComposeStopGrace) : grace;
 }
 
 ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries) {

@@ -37,6 +37,7 @@ struct MakeContainer {
 struct StartContainer {
   Run run;
   std::string id;
+  std::string rerun = {};  // The name of its start, if the container has run before.
   bool operator==(const StartContainer&) const = default;
 };
 
@@ -106,5 +107,9 @@ ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries);
 
 /// The time that a run of the instance has to stop (C15).
 core::Time grace_of(const State& state, const Run& run);
+
+/// The time between the stop signal and the kill. It is at most grace_of(), on which the guard and
+/// the leader rely. Compose's shorter default applies unless an operator has set the cluster's.
+core::Time stop_time_of(const State& state, const Found& found);
 
 }  // namespace container

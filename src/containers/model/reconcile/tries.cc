@@ -55,9 +55,11 @@ void Tries::observe(const State& state, core::NodeId self, const std::vector<Fou
 
 void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time now) {
   Row& row = rows_[found.run];
-  if (row.start != found.start) {
+  if (row.start != found.start || row.reruns != found.reruns) {
     row.start = found.start;
-    row.up_since.reset();
+    row.reruns = found.reruns;
+    // Found::ran_for of an exited container includes all its earlier starts.
+    row.up_since = found.reruns > 0 ? std::optional(now) : std::nullopt;
     row.ended.reset();
     row.is_stable = false;
     // An earlier process of this node may have counted before.
@@ -82,6 +84,7 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     if (found.was_stopped) return;
     // It may have been up for the window since it was last looked at.
     const core::Time up = row.up_since ? now - *row.up_since : found.ran_for;
+    row.up_since.reset();  // A list may show the next start before its `reruns` does.
     if (up >= restart_window(policy)) row.restarts = 0;
     row.not_before = now + (policy.delay_ms > 0 ? core::Time(milliseconds(policy.delay_ms))
                                                 : back_off(row.restarts));

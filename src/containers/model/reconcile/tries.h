@@ -23,6 +23,7 @@ class Tries {
     bool has_image = false;
     bool has_started = false;  // Once, by this process or one before.
     std::string start;         // Of the newest container that was seen.
+    std::uint32_t reruns = 0;  // Found::reruns of that container.
     std::string broken;        // A start whose container lacks what it was made with.
     std::optional<core::Time> up_since;
     std::optional<core::Time> ended;     // When that was first seen.

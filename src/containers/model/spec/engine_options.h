@@ -49,6 +49,8 @@ struct EngineOptions {
   std::int32_t oom_score = 0;
   std::optional<std::uint32_t> swappiness;
   std::vector<std::string> exposed;  // `80/tcp`: told to whoever asks the engine, not published.
+  std::vector<std::string>
+      unset_variables;  // The container lacks these, even if the image has them.
   static constexpr std::size_t kFieldsAtFirst = 22;
   bool operator==(const EngineOptions&) const = default;
 };

@@ -60,6 +60,8 @@ constexpr void describe_engine_options(Row row) {
   row(&E::swappiness, {kSetting, "swappiness"});
   row(&E::exposed,
       {kSetting, "exposed", OnChange::replace, feature::kExposedPorts.level, BelowLevel::ignore});
+  row(&E::unset_variables,
+      {kSetting, "unset variables", OnChange::replace, feature::kComposeParity.level});
 }
 
 /// Calls `row(member pointer, ServiceField)` for each field of ServiceSpec and its EngineOptions.

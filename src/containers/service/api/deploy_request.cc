@@ -10,6 +10,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/compose/compose_defaults.h"
 #include "containers/model/compose/keys/no_effect.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/drives/mounts.h"
@@ -189,8 +190,12 @@ std::string report_message(const container::compose::Message& message, ApiJson* 
 
 /// The parser's warning as it applies to the chosen networks and ports; none: it does not apply.
 std::optional<container::compose::Message> applicable_warning(container::compose::Message message,
-                                                              const container::StackSpec& spec) {
+                                                              const container::StackSpec& spec,
+                                                              std::size_t nodes) {
   if (message.applies_to == AppliesTo::any_network) return message;
+  if (message.applies_to == AppliesTo::several_nodes) {
+    return nodes > 1 ? std::optional(std::move(message)) : std::nullopt;
+  }
   if (message.applies_to != AppliesTo::host_ports) {
     const bool is_for_cluster = message.applies_to == AppliesTo::cluster_network;
     if (is_for_cluster != has_cluster_service(spec)) return std::nullopt;
@@ -237,10 +242,11 @@ core::Result<std::vector<std::string>> settle_stack_networks(
   std::vector<std::string> warnings;
   bool needs_hint = overrides.is_enabled == true;
   for (const auto& message : parsed.messages) {
-    auto warning = applicable_warning(message, parsed.spec);
+    auto warning = applicable_warning(message, parsed.spec, state.nodes.size());
     if (!warning) continue;
     warnings.push_back(report_message(*warning, diagnostics));
-    needs_hint = needs_hint || message.applies_to != AppliesTo::any_network;
+    needs_hint = needs_hint || (message.applies_to != AppliesTo::any_network &&
+                                message.applies_to != AppliesTo::several_nodes);
   }
   warnings.insert(warnings.end(), choice.warnings.begin(), choice.warnings.end());
   if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
@@ -328,6 +334,9 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   parsed.spec.has_compose_defaults =
       before != nullptr ? before->spec.has_compose_defaults
                         : state.cluster.supports(container::feature::kComposeParity);
+  if (parsed.spec.has_compose_defaults && !parsed.spec.is_swarm) {
+    apply_compose_defaults(read_file, parsed);
+  }
   DeployRequest request;
   request.volume_folder = inputs.settings.volumes.value_or("");
   container::StackInputs scaled;

@@ -117,6 +117,10 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   Config config;
   config.name = container_name_of(instance, service);
   config.labels = service.labels;
+  if (stack.has_compose_defaults && !stack.is_swarm && !service.runs_once) {
+    for (const auto& [name, value] : container::compose_labels(instance))
+      config.labels[name] = value;
+  }
   for (const auto& [name, value] : to_labels(place.labels)) config.labels[name] = value;
   config.image = image_of(service);
   config.command = service.command;
@@ -126,6 +130,7 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   config.hostname = service.hostname;
   config.working_dir = service.working_dir;
   config.stop_signal = service.stop_signal;
+  if (service.stop_grace_ms) config.stop_timeout = milliseconds(*service.stop_grace_ms);
   for (std::size_t i = 0; i < service.mounts.size(); ++i) {
     const std::string source = i < place.sources.size() ? place.sources[i] : std::string();
     config.mounts.push_back(mount_of(stack, instance.stack, service.mounts[i], source));

@@ -142,6 +142,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.start = container::start_name(step.run, ports_.random.next());
   place.labels.restarts = step.restarts;
   place.labels.network_owner = step.network_owner;
+  place.labels.has_compose_grace = stack.has_compose_defaults && !service->stop_grace_ms;
   CO_TRY(place.labels.networks, co_await ensure_networks(ports_.engine, view, instance, log_));
   CO_TRY_VOID(co_await network_.attach(row->second.addresses));
   for (const auto& [name, address] : row->second.addresses) {
@@ -245,7 +246,11 @@ Task<void> EngineSteps::renew_graces() {
 }
 
 Task<Result<void>> EngineSteps::act(container::StartContainer step) {
-  return ports_.engine.start(std::move(step.id));
+  const auto started = co_await ports_.engine.start(std::move(step.id));
+  if (step.rerun.empty()) co_return started;
+  reruns_[step.rerun] += 1;
+  if (!started) failed_reruns_.insert(step.rerun);
+  co_return started;
 }
 
 // ---- and away from it ------------------------------------------------------------------------
@@ -295,7 +300,10 @@ Task<Result<void>> EngineSteps::act(container::RemoveContainer step) {
 Task<void> EngineSteps::forget(std::string start) {
   if (ports_.guard != nullptr) (void)co_await ports_.guard->release(start);
   (void)co_await ports_.memory.remove(start);
-  for (std::set<std::string>* names : {&made_, &stopped_, &killed_, &stuck_}) names->erase(start);
+  for (std::set<std::string>* names : {&made_, &stopped_, &killed_, &stuck_, &failed_reruns_}) {
+    names->erase(start);
+  }
+  reruns_.erase(start);
   guarded_.erase(start);
 }
 
@@ -420,6 +428,8 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
   found.has_instance_volume = std::ranges::any_of(seen.volumes, [](const auto& volume) {
     return container::is_instance_volume(volume.second);
   });
+  found.has_compose_grace = labels.has_compose_grace;
+  if (listed_reruns_.contains(found.start)) found.reruns = listed_reruns_.at(found.start);
   found.is_dead = killed_.contains(found.start);
   if (const auto known = guarded_.find(found.start); known != guarded_.end()) {
     found.has_no_process = known->second.was_populated && !known->second.is_populated;
@@ -441,6 +451,11 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
                           endings_.is_by_engine(seen.id);
       found.is_uncertain = !endings_.is_certain(seen.id);
       break;
+  }
+  // The engine may still carry out that request, so the container is removed like an unstarted one.
+  if (found.state == Found::State::ended && failed_reruns_.contains(found.start)) {
+    found.state = Found::State::created;
+    found.was_stopped = true;
   }
   switch (seen.health) {
     case Health::none: found.health = Found::Health::none; break;

@@ -64,6 +64,8 @@ class EngineSteps {
   VolumeRegistry& volumes() { return volumes_; }
   const VolumeRegistry& volumes() const { return volumes_; }
 
+  /// Call it before asking the engine for the containers that are passed to found().
+  void begin_list() { listed_reruns_ = reruns_; }
   container::Found found(const ports::ContainerSeen& seen) const;
 
   /// What the guard and the engine's last list show of each start.
@@ -145,6 +147,9 @@ class EngineSteps {
   std::set<std::string> stopped_;  // By it.
   std::set<std::string> killed_;   // By the guard; nothing of them is left.
   std::set<std::string> stuck_;    // Not confirmed to have stopped.
+  std::set<std::string> failed_reruns_;
+  std::map<std::string, std::uint32_t> reruns_;         // By start.
+  std::map<std::string, std::uint32_t> listed_reruns_;  // Those that ended before the list began.
   std::map<std::string, Guarded> guarded_;
   Endings endings_;
   bool has_asked_guard_ = false;

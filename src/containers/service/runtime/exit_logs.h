@@ -52,7 +52,10 @@ class ExitLogs {
   /// Oldest first.
   const std::list<SavedLog>& saved() const { return logs_; }
 
-  /// The number of containers of a current run that were saved, not counting `except_id`.
+  /// Counts a restart that kept the container, and therefore its log.
+  void count_rerun(const container::Run& run) { replaced_[run].count += 1; }
+
+  /// The number of reruns and saved containers of a current run, not counting `except_id`.
   std::uint64_t replaced_containers(const container::Run& run, const std::string& except_id) const;
 
   /// Drops the logs of services that no longer exist, and the counts of runs that left `node`.

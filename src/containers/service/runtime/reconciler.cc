@@ -166,9 +166,11 @@ Task<void> Reconciler::carry_out(container::Step step) {
   const bool is_stop = std::holds_alternative<container::StopContainer>(step);
   const auto* start = std::get_if<container::StartContainer>(&step);
   const std::string started = start == nullptr ? "" : start->id;
+  const bool is_rerun = start != nullptr && !start->rerun.empty();
   if (!started.empty()) tries_.on_start(run, started);
   const auto done = co_await steps_.carry_out(std::move(step));
   if (done && is_pull) tries_.on_image(run);
+  if (done && is_rerun) exit_logs_.count_rerun(run);
   if (!done) {
     log_warning(text_of(run.instance) + ": " + done.error().context);
     tries_.on_failure(run, done.error(), ports_.timers.now());

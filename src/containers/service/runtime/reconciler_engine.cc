@@ -54,6 +54,7 @@ Task<bool> Reconciler::list_containers() {
   const std::uint64_t number = ++lists_begun_;
   is_list_wanted_ = false;
   list_begun_ = ports_.timers.now();
+  steps_.begin_list();
   auto seen = co_await ports_.engine.list(container::kClusterLabel, cluster_);
   if (seen) {
     const auto known = co_await steps_.endings().look(*seen);

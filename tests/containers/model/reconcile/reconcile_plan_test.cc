@@ -122,6 +122,84 @@ TEST_F(ReconcilePlanTest, WhatTheViewGivesToNobodyHereIsStoppedAndRemoved) {
   EXPECT_EQ(plan({last}).steps, remove);
 }
 
+/// The same instance with `restart: always`, in a stack that has the compose defaults.
+class ComposeRestartTest : public ReconcilePlanTest {
+ protected:
+  ComposeRestartTest() {
+    stack().has_compose_defaults = true;
+    web().restart.when = RestartWhen::always;
+  }
+
+  StackSpec& stack() { return state_.stacks.at("shop").spec; }
+
+  /// The steps once the back-off after an exit has passed.
+  std::vector<Step> steps_after_exit() {
+    const std::vector<Found> ended{container(Found::State::ended)};
+    plan(ended, seconds(100));
+    return plan(ended, seconds(101)).steps;
+  }
+
+  const std::vector<Step> replace_{
+      RemoveContainer{.run = kRun, .id = "c5", .start = "s5", .networks = {}}};
+};
+
+TEST_F(ComposeRestartTest, TheContainerThatExitedStartsAgain) {
+  const std::vector<Step> rerun{StartContainer{.run = kRun, .id = "c5", .rerun = "s5"}};
+  EXPECT_EQ(steps_after_exit(), rerun);
+}
+
+TEST_F(ComposeRestartTest, OlderStacksAndSwarmStacksGetANewContainer) {
+  stack().is_swarm = true;
+  EXPECT_EQ(steps_after_exit(), replace_);
+  stack().is_swarm = stack().has_compose_defaults = false;
+  EXPECT_EQ(steps_after_exit(), replace_);
+}
+
+TEST_F(ComposeRestartTest, TheUserOfADriveGetsANewContainer) {
+  web().mounts.resize(1);
+  web().mounts[0].kind = MountKind::drive;
+  web().mounts[0].source = "shared";
+  drives_["shared"] = {};
+  EXPECT_EQ(steps_after_exit(), replace_);
+}
+
+TEST_F(ComposeRestartTest, TheOwnerOfASharedNetworkNamespaceGetsANewContainer) {
+  stack().services["sidecar"].network_mode = "service:web";
+  EXPECT_EQ(steps_after_exit(), replace_);
+}
+
+TEST_F(ComposeRestartTest, EachExitOfOneContainerCountsOnceTowardTheLimit) {
+  web().restart = {.when = RestartWhen::failed, .most_attempts = 3};
+  Found found = container(Found::State::ended);
+  found.exit_code = 1;
+  for (core::Time now = seconds(100); found.reruns < 10; now += seconds(60)) {
+    plan({found}, now);
+    if (plan({found}, now + seconds(59)).steps.empty()) break;
+    // Lists that began before the start had ended show the old count.
+    found.state = Found::State::running;
+    found.ran_for = {};
+    plan({found}, now + seconds(59));
+    found.state = Found::State::ended;
+    found.ran_for = now;  // The engine counts from the creation.
+    plan({found}, now + seconds(59));
+    found.reruns += 1;
+  }
+  EXPECT_EQ(found.reruns, 3U);
+}
+
+TEST_F(ReconcilePlanTest, TheGracePeriodOfComposeAppliesUnlessTheClusterHasItsOwn) {
+  web().stop_grace_ms.reset();
+  Found found = container(Found::State::running);
+  EXPECT_EQ(stop_time_of(state_, found), seconds(30));
+  found.has_compose_grace = true;
+  EXPECT_EQ(stop_time_of(state_, found), seconds(10));
+  EXPECT_EQ(grace_of(state_, kRun), seconds(30));
+  for (const std::uint64_t grace_ms : {1'000U, 20'000U, 60'000U}) {
+    state_.settings.stop_grace_ms = grace_ms;
+    EXPECT_EQ(stop_time_of(state_, found), core::from_ms(grace_ms));
+  }
+}
+
 // Q40: the view has withdrawn it, and nothing of it is left.
 TEST_F(ReconcilePlanTest, AStopIsConfirmedOnceNothingOfTheRunIsLeft) {
   row().node = {};

@@ -82,8 +82,9 @@ TEST(ServiceFieldsTest, EachAppendedFieldNeedsTheLevelThatAddedIt) {
   ServiceSpec service;
   boost::pfr::for_each_field(service.engine, [&](auto& value, std::size_t position) {
     change(value);
+    const std::uint32_t appended = position == EngineOptions::kFieldsAtFirst ? 4U : 10U;
     EXPECT_EQ(level_with(std::exchange(service, {})),
-              position < EngineOptions::kFieldsAtFirst ? 1U : 4U);
+              position < EngineOptions::kFieldsAtFirst ? 1U : appended);
   });
 }
 

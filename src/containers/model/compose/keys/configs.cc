@@ -63,7 +63,7 @@ constexpr Key<Origins> kSecretKeys[] = {
     {"template_driver", nullptr, Severity::error, "templates are not expanded"},
 };
 
-std::optional<std::string> read_nearby(const Place& place, bool is_secret) {
+std::optional<std::string> read_nearby(const Place& place, const std::string& key, bool is_secret) {
   const std::string source = read_text(place);
   if (place.kind() != Kind::text) return std::nullopt;
   const std::string path = project_path("", source);
@@ -74,7 +74,9 @@ std::optional<std::string> read_nearby(const Place& place, bool is_secret) {
   const std::string name = file_upload_name(path);
   auto file = take_along(place, source, name);
   if (!is_secret) place.reading().shown_files.insert(name);
-  return file ? std::optional(std::move(file->content)) : std::nullopt;
+  if (!file) return std::nullopt;
+  place.reading().deferred.source_files[{is_secret, key}] = {path, file->is_executable};
+  return std::move(file->content);
 }
 
 /// That of a secret is not among the variables that the stack is kept with.
@@ -136,7 +138,7 @@ std::optional<std::string> text_from(const Place& place, const Origins& origins,
             ? "a secret needs exactly one of `file`, `environment` and `external`"
             : "a config needs exactly one of `file`, `content`, `environment` and `external`");
   } else if (origins.file) {
-    return read_nearby(*origins.file, is_secret);
+    return read_nearby(*origins.file, place.key(), is_secret);
   } else if (origins.environment) {
     return read_variable(*origins.environment, is_secret);
   } else {
@@ -251,6 +253,9 @@ void add_use(const Place& place, FileUse use, ServiceDraft& service) {
     return;
   }
   use.target = "/" + *target;
+  if (place.find("uid") || place.find("gid") || place.find("mode")) {
+    place.reading().deferred.uses_with_permissions.emplace(service.spec.name, use.target);
+  }
   take_target(place, use.target, service);
   service.spec.files.push_back(std::move(use));
 }

@@ -44,20 +44,6 @@ core::Result<Upload> decode_upload(const std::string& bytes) {
   return upload;
 }
 
-std::optional<UploadEntry> parse_file_mode(std::string_view text) {
-  UploadEntry entry;
-  for (std::uint32_t* number : {&entry.mode, &entry.uid, &entry.gid}) {
-    if (number != &entry.mode && !text.starts_with(' ')) return std::nullopt;
-    if (number != &entry.mode) text.remove_prefix(1);
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number,
-                                              number == &entry.mode ? 8 : 10);
-    if (error != std::errc()) return std::nullopt;
-    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  }
-  if (!text.empty() || entry.mode > 0777) return std::nullopt;
-  return entry;
-}
-
 std::string shown_source(const std::string& path) {
   return shown(source_text(path));
 }
@@ -262,6 +248,20 @@ class RelativeBinds {
 };
 
 }  // namespace
+
+std::optional<UploadEntry> parse_file_mode(std::string_view text) {
+  UploadEntry entry;
+  for (std::uint32_t* number : {&entry.mode, &entry.uid, &entry.gid}) {
+    if (number != &entry.mode && !text.starts_with(' ')) return std::nullopt;
+    if (number != &entry.mode) text.remove_prefix(1);
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number,
+                                              number == &entry.mode ? 8 : 10);
+    if (error != std::errc()) return std::nullopt;
+    text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  }
+  if (!text.empty() || entry.mode > 0777) return std::nullopt;
+  return entry;
+}
 
 void settle_relative_binds(std::map<std::string, ReadService>& services) {
   RelativeBinds binds;

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "containers/model/compose/rules.h"
 
@@ -11,5 +13,8 @@ namespace container::compose {
 /// service writes to becomes one volume of the stack. Other sources are uploaded as read-only
 /// copies.
 void settle_relative_binds(std::map<std::string, ReadService>& services);
+
+/// Parses the content of a mode_upload_name(). Returns nothing if it is malformed.
+std::optional<UploadEntry> parse_file_mode(std::string_view text);
 
 }  // namespace container::compose

@@ -19,6 +19,7 @@ struct NameForm {
 constexpr NameForm kOutsideForm{".clouduler/outside/", ".file"};
 constexpr NameForm kTreeForm{".clouduler/uploads/", ".upload"};
 constexpr NameForm kModeForm{".clouduler/modes/", ".mode"};
+constexpr NameForm kConfigModeForm{".clouduler/config-modes/", ".mode"};
 constexpr NameForm kStreamedForm{".clouduler/streamed/", ".fingerprint"};
 
 std::string name_in_form(const NameForm& form, const std::string& path) {
@@ -79,6 +80,10 @@ std::string mode_upload_name(const std::string& path) {
   return name_in_form(kModeForm, path);
 }
 
+std::string config_mode_upload_name(const std::string& path) {
+  return name_in_form(kConfigModeForm, path);
+}
+
 std::string streamed_upload_name(const std::string& path) {
   return name_in_form(kStreamedForm, path);
 }
@@ -89,6 +94,9 @@ UploadName read_upload_name(const std::string& name) {
   }
   if (const auto path = path_in_form(kModeForm, name)) {
     return {.path = project_path("", *path), .is_mode = true};
+  }
+  if (const auto path = path_in_form(kConfigModeForm, name)) {
+    return {.path = project_path("", *path), .is_config_mode = true};
   }
   if (const auto path = path_in_form(kTreeForm, name)) return {project_path("", *path), true};
   return {project_path("", path_in_form(kOutsideForm, name).value_or(name)), false};

@@ -32,6 +32,9 @@ std::string tree_upload_name(const std::string& path);
 /// encrypted like a private one, but mounted like any other.
 std::string mode_upload_name(const std::string& path);
 
+/// Like mode_upload_name(), for the file of a config or secret.
+std::string config_mode_upload_name(const std::string& path);
+
 /// The upload name that stands for a writable bind's source that is too large to upload. It
 /// replaces the tree_upload_name(), and contains the source's fingerprint in hexadecimal.
 std::string streamed_upload_name(const std::string& path);
@@ -41,6 +44,7 @@ struct UploadName {
   bool is_tree = false;
   bool is_mode = false;
   bool is_streamed = false;
+  bool is_config_mode = false;
 };
 
 /// Reverses the functions above.

@@ -16,7 +16,8 @@ enum class AppliesTo : std::uint8_t {
   any_network,
   cluster_network,
   single_node_networks,
-  host_ports,  // The service publishes a fixed port in host mode, on either kind of network.
+  host_ports,     // The service publishes a fixed port in host mode, on either kind of network.
+  several_nodes,  // The cluster has more than one node.
 };
 
 /// Where something stands in the file, from 1. Line 0: nowhere in particular.

@@ -12,6 +12,7 @@
 
 #include "base/core/result.h"
 #include "containers/model/compose/build_spec.h"
+#include "containers/model/compose/deferred_defaults.h"
 #include "containers/model/compose/stack_settings.h"
 #include "containers/model/compose/syntax/message.h"
 #include "containers/model/compose/syntax/node.h"
@@ -53,6 +54,7 @@ struct Reading {
   std::string stack_name;             // May be empty.
   std::optional<bool> is_swarm;       // Whether Swarm's defaults apply; none: not chosen.
   std::map<std::string, BuildSpec> builds;  // By service.
+  DeferredDefaults deferred;
 
   const std::string* find_variable(const std::string& name);
   void say(Message message);

@@ -67,7 +67,9 @@ Task<void> ContainerTap::copy_all() {
   ports::Timers& timers = sources_.context.timers;
   bool has_reported = false;
   for (bool is_retry = false;; is_retry = true) {
-    const bool was_running = is_running();
+    const container::Found* const found = find_container();
+    const bool was_running = found != nullptr && found->state != container::Found::State::ended;
+    if (found != nullptr) reruns_ = found->reruns;
     const auto read = co_await catch_up();
     if (!read && read.error().code == core::Errc::not_found) break;
     if (!read && !has_reported) {
@@ -181,10 +183,10 @@ void ContainerTap::set_caught_up(bool is_caught_up) {
   changed_->notify_all();
 }
 
-bool ContainerTap::is_running() const {
-  return std::ranges::any_of(sources_.context.containers(), [this](const container::Found& found) {
-    return found.id == start_.container_id && found.state != container::Found::State::ended;
-  });
+const container::Found* ContainerTap::find_container() const {
+  const auto& all = sources_.context.containers();
+  const auto found = std::ranges::find(all, start_.container_id, &container::Found::id);
+  return found == all.end() ? nullptr : &*found;
 }
 
 }  // namespace drivers

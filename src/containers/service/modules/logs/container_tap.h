@@ -42,6 +42,10 @@ class ContainerTap {
   /// The position after the last record that pop() returned.
   const container::LogCursor& cursor() const { return popped_; }
   bool is_drained() const { return has_ended_ && input_.queue.empty(); }
+  /// Whether the tap is drained, but its container has been started again since its last read.
+  bool has_missed(const container::Found& found) const {
+    return is_drained() && found.reruns > reruns_;
+  }
 
  private:
   using Outcome = ports::Task<core::Result<void>>;
@@ -56,7 +60,8 @@ class ContainerTap {
   ports::Task<void> push(container::LogRecord record);
   void report(std::string text, std::int64_t time_ns);
   void set_caught_up(bool is_caught_up);
-  bool is_running() const;
+  /// Null if the container is gone.
+  const container::Found* find_container() const;
 
   LogSources sources_;
   Start start_;
@@ -66,6 +71,7 @@ class ContainerTap {
   container::MergeInput input_;
   container::LogCursor pushed_;
   container::LogCursor popped_;
+  std::uint32_t reruns_ = 0;  // Found::reruns before the last read.
   bool has_ended_ = false;
   bool is_stopped_ = false;
 };

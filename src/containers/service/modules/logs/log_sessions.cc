@@ -75,7 +75,18 @@ class LogSession {
     return selected;
   }
 
+  /// A tap ends when its container exits. If that starts again, a new tap resumes at the cursor.
+  void drop_taps_of_reruns() {
+    for (const container::Found& found : sources_.context.containers()) {
+      const auto tap = taps_.find(found.id);
+      if (tap == taps_.end() || !tap->second->has_missed(found)) continue;
+      cursors_[found.id] = tap->second->cursor();
+      taps_.erase(tap);
+    }
+  }
+
   void tap_containers() {
+    drop_taps_of_reruns();
     const auto selected = selected_containers();
     std::erase_if(taps_, [&](const auto& entry) {
       const bool is_gone = entry.second->is_drained() && !selected.contains(entry.first);
