@@ -88,9 +88,23 @@ StackSpec ContainerRun::draw_stack(const std::string& name) {
     local.mounts.push_back(on_drive("fast", "x"));
     stack.services["local"] = local;
   }
+  draw_compose_defaults(stack);
   add_update_options(stack);
   add_networks(name, stack);
   return stack;
+}
+
+/// Each deploy draws again, so stacks also opt in and out while they run.
+void ContainerRun::draw_compose_defaults(StackSpec& stack) {
+  if (!newest_view()->cluster.supports(container::feature::kComposeParity)) return;
+  stack.has_compose_defaults = chance_.chance(60);
+  if (!stack.has_compose_defaults) return;
+  count("compose defaults");
+  stack.is_swarm = chance_.chance(20);
+  for (auto& [name, spec] : stack.services) {
+    for (container::Dependency& dependency : spec.depends_on)
+      dependency.restarts = chance_.chance(50);
+  }
 }
 
 void ContainerRun::propose(container::Command command) {

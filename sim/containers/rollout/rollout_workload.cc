@@ -81,6 +81,7 @@ StackSpec ContainerRun::draw_app() {
     ServiceSpec& store = stack.services["store"] = start_first_service("store", "stateful");
     store.environment["VERSION"] = std::to_string(chance_.below(3));
   }
+  draw_compose_defaults(stack);
   if (options_.has_network) (void)choose_network(*newest_view(), kAppStack, stack);
   return stack;
 }

@@ -52,7 +52,7 @@ Task<void> print_failures(AdminClient& client, std::vector<Failure> failures) {
 }  // namespace
 
 Task<Result<ApiJson>> await_up(AdminClient& client, InstanceWait wait) {
-  DeployProgress progress(wait.version);
+  DeployProgress progress(wait.version, wait.is_release);
   for (;;) {
     auto response = co_await client.get(wait.target);
     const Result<ApiJson> selected = response.and_then(wait.select);

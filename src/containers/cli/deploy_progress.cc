@@ -23,7 +23,22 @@ bool is_up(const ApiJson& instance) {
   const std::string state = json_field::text(instance, "state");
   const bool is_stable = state == "running" && instance.value("stable", true);
   if (json_field::text(instance, "desired") == "stopped") return true;
-  return (is_stable || state == "completed") && !instance.value("outdated", false);
+  const bool is_done = state == "completed" || json_field::text(instance, "desired") == "completed";
+  return (is_stable || is_done) && !instance.value("outdated", false);
+}
+
+/// A container that runs has a `why` if its node is draining or has lost one of its drives.
+bool runs_as_specified(const ApiJson& instance) {
+  if (json_field::flag(instance, "exited_server")) return false;
+  return json_field::text(instance, "state") != "running" ||
+         json_field::text(instance, "why").empty();
+}
+
+std::string find_interruption(const ApiJson& stack, std::uint64_t version) {
+  const std::uint64_t newest = json_field::number(stack, "requested_version");
+  if (newest <= version) return "";
+  return fmt::format("another deploy or rollback has replaced version {} with version {}; ",
+                     version, newest);
 }
 
 /// `running on a`, `pending: no node has the drive 'fast'`.
@@ -31,9 +46,11 @@ std::string describe_instance(const ApiJson& instance) {
   std::string text = json_field::text(instance, "state");
   if (const std::string node = json_field::text(instance, "node"); !node.empty())
     text += " on " + node;
-  if (const std::string why = json_field::text(instance, "why"); !why.empty()) text += ": " + why;
-  if (instance.value("outdated", false)) text += ": old version, waiting for the rolling update";
-  return text;
+  const std::string why = json_field::text(instance, "why");
+  if (instance.value("outdated", false)) {
+    return text + ": old version, " + (why.empty() ? "waiting for the rolling update" : why);
+  }
+  return why.empty() ? text : text + ": " + why;
 }
 
 }  // namespace
@@ -66,6 +83,13 @@ std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJso
   const auto exit_code = [&instance] { return instance.value("exit_code", ApiJson()).dump(); };
   if (state == "failed") {
     return Failure{id, "exited with code " + exit_code(), Failure::Logs::exited};
+  }
+  if (is_release_ && json_field::flag(instance, "exited_server")) {
+    return Failure{id,
+                   "exited with code 0, but its ports or health check mark it as a server; to "
+                   "start it again, run `clouduler service restart " +
+                       id.substr(0, id.rfind('.')) + "`",
+                   Failure::Logs::exited};
   }
   if (state == "unhealthy" && !excuses.others_are_starting) {
     return Failure{id, "fails its health check", Failure::Logs::current};
@@ -129,13 +153,19 @@ std::string DeployProgress::look(const ApiJson& stack, core::Time now) {
     const std::string status = describe_instance(instance);
     if (said_[id] != status) news += fmt::format("{}: {}\n", id, status);
     said_[id] = status;
-    if (!is_up(instance)) open_[id] = status;
+    if (!is_up(instance) || (is_release_ && !runs_as_specified(instance))) open_[id] = status;
     auto failure = find_failure(instance, excuses, now);
     if (failure && !updates.supervised.contains(json_field::text(instance, "service"))) {
       failures_.push_back(std::move(*failure));
     }
   }
-  if (!failures_.empty()) {
+  for (const ApiJson& run : json_field::list(stack, "leaving")) {
+    if (!is_release_ || !json_field::flag(run, "serving")) continue;
+    const std::string id = json_field::text(run, "id");
+    if (said_.contains(id)) open_.try_emplace(id, "its old container still gets connections");
+  }
+  if (is_release_) interruption_ = find_interruption(stack, version_);
+  if (!failures_.empty() || !interruption_.empty()) {
     end_ = End::failed;
   } else if (!open_.empty() || updates.is_open) {
     end_ = End::open;
@@ -146,13 +176,47 @@ std::string DeployProgress::look(const ApiJson& stack, core::Time now) {
 }
 
 std::string DeployProgress::missing() const {
-  std::string text;
+  std::string text = interruption_;
   for (const auto& [service, why] : rollbacks_) {
     text += fmt::format("the update of service {} failed and was rolled back ({}); ", service, why);
   }
-  text += fmt::format("{} of {} instances are up", total_ - open_.size(), total_);
+  text += fmt::format("{} of {} instances are up", total_ - std::min(total_, open_.size()), total_);
   for (const auto& [id, state] : open_) text += fmt::format("; {}: {}", id, state);
   return text;
+}
+
+DeploySummary summarize_deploy(const ApiJson& stack) {
+  std::map<std::string, std::set<std::string>> desired;  // By service.
+  std::set<std::string> all;
+  for (const ApiJson& instance : json_field::list(stack, "instances")) {
+    desired[json_field::text(instance, "service")].insert(json_field::text(instance, "desired"));
+    all.insert(json_field::text(instance, "desired"));
+  }
+  const std::string name = json_field::text(stack, "name");
+  DeploySummary summary;
+  for (const ApiJson& service : json_field::list(stack, "services")) {
+    const std::set<std::string>& states = desired[json_field::text(service, "name")];
+    const std::string id = name + "." + json_field::text(service, "name");
+    if (states.contains("running")) continue;
+    if (states.contains("stopped")) {
+      summary.notes += fmt::format(
+          "note: {0} stays stopped; run `clouduler service start {0}` to start it\n", id);
+    } else if (!states.empty()) {
+      summary.notes += fmt::format("note: {} has completed\n", id);
+    } else if (json_field::text(service, "replicas") == "global") {
+      summary.notes += fmt::format("warning: {} does not run: no node meets its constraints\n", id);
+    } else {
+      summary.notes += fmt::format("note: {} has 0 replicas\n", id);
+    }
+  }
+  if (all.contains("running")) {
+    summary.verdict = name + " is up\n";
+  } else if (all == std::set<std::string>{"completed"}) {
+    summary.verdict = name + " has completed\n";
+  } else {
+    summary.verdict = name + " is deployed, and no container runs\n";
+  }
+  return summary;
 }
 
 }  // namespace app

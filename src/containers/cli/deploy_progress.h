@@ -30,7 +30,10 @@ class DeployProgress {
   };
 
   /// `version`: that of the awaited change; 0: that of the first response.
-  explicit DeployProgress(std::uint64_t version = 0) : version_(version) {}
+  /// `is_release`: the change is a deploy or a rollback, so the stack must run as that version
+  /// specifies. A server that has exited and a later deploy then fail the wait.
+  explicit DeployProgress(std::uint64_t version = 0, bool is_release = false)
+      : version_(version), is_release_(is_release) {}
 
   /// Takes a response with `instances` and `leaving`; returns the lines that are new. `now` is a
   /// monotonic time.
@@ -75,9 +78,18 @@ class DeployProgress {
   std::map<std::string, History> histories_;
   std::vector<Failure> failures_;
   std::uint64_t version_;
+  bool is_release_;
+  std::string interruption_;                      // Why the awaited version no longer applies.
   std::map<std::string, std::string> rollbacks_;  // Automatic ones, with their reason, by service.
   std::size_t total_ = 0;
   End end_ = End::open;
 };
+
+/// The result of a deploy whose wait has ended with End::up.
+struct DeploySummary {
+  std::string notes;    // Lines about the services that do not run.
+  std::string verdict;  // `shop is up`, unless no container runs.
+};
+DeploySummary summarize_deploy(const ApiJson& stack);
 
 }  // namespace app

@@ -12,6 +12,7 @@
 #include "base/cli/tell.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/compose_folder.h"
+#include "containers/cli/deploy_progress.h"
 #include "containers/cli/images/deploy_images.h"
 #include "containers/cli/releases/deploy_binds.h"
 #include "containers/cli/releases/dry_run_text.h"
@@ -76,10 +77,16 @@ ports::Task<core::Result<ApiJson>> submit(AdminClient& client, DeployWish deploy
   }
 }
 
-InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
+InstanceWait wait_for_stack(const std::string& name, const ApiJson& accepted,
                             Clock::time_point deadline) {
-  const auto select = [version](const ApiJson& stack) -> core::Result<ApiJson> {
-    if (stack.value("version", version) >= version) return stack;
+  const std::uint64_t version = json_field::number(accepted, "version");
+  // A deploy can restart instances and update binds without creating a version.
+  const std::uint64_t index = json_field::number(accepted, "applied_index");
+  const auto select = [version, index](const ApiJson& stack) -> core::Result<ApiJson> {
+    if (stack.value("version", version) >= version &&
+        stack.value("applied_index", index) >= index) {
+      return stack;
+    }
     return core::fail(core::Errc::unavailable, "the node has not applied this deploy yet");
   };
   return {.target = stack_target(name),
@@ -87,7 +94,8 @@ InstanceWait wait_for_stack(const std::string& name, std::uint64_t version,
           .deadline = deadline,
           .timeout_message =
               "--timeout expired before the stack was up; the deploy continues in the background",
-          .version = version};
+          .version = version,
+          .is_release = true};
 }
 
 /// Builds nothing: the node reports that a service with `build` restarts if its image changes.
@@ -110,6 +118,15 @@ AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
   co_return answer.value("refusal", ApiJson()).is_string() ? kUsage : status;
 }
 
+/// Reports a deploy whose instances are up and whose binds are current. Each further condition for
+/// "is up" is checked here, before the verdict is printed.
+AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
+  print_release_warnings(stack);
+  const DeploySummary summary = summarize_deploy(stack);
+  say(summary.notes);
+  co_return call.show(stack, summary.verdict);
+}
+
 AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   if (deploying.is_dry_run) co_return co_await run_dry_deploy(call, deploying);
   CO_TRY(deploying.body["image_ids"], co_await provide_images(call.client, *deploying.images));
@@ -122,8 +139,7 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
                                               "stack start {0}` to start it\n",
                                               deploying.name));
   }
-  InstanceWait wait =
-      wait_for_stack(deploying.name, json_field::number(accepted, "version"), deadline);
+  InstanceWait wait = wait_for_stack(deploying.name, accepted, deadline);
   if (!deploying.wait.waits) {
     if (deploying.binds.has_large_source()) {
       CO_TRY_VOID(co_await deploying.binds.await(call, wait, false));
@@ -138,8 +154,7 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   const auto updated = deploying.binds.print_results(accepted, stack.value_or(ApiJson::object()));
   CO_TRY_VOID(up);
   CO_TRY_VOID(updated);
-  print_release_warnings(*stack);
-  co_return call.show(*stack, deploying.name + " is up\n");
+  co_return co_await conclude_deploy(call, std::move(*stack));
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
@@ -169,12 +184,27 @@ ports::Task<int> fetch_json(ports::asio::any_io_executor executor, Endpoints nod
   co_return kDone;
 }
 
-/// An earlier release would ignore a streamed source, and start with an empty volume.
-core::Result<bool> accepts_large_sources(const Endpoints& nodes) {
+core::Result<std::uint32_t> read_format_level(const Endpoints& nodes) {
   core::Result<ApiJson> response;
   run_client([&](auto executor) { return fetch_json(executor, nodes, "/v1/cluster", response); });
   if (!response) return tl::unexpected(response.error());
-  return json_field::number(*response, "format_level") >= container::feature::kVolumeRows.level;
+  return static_cast<std::uint32_t>(json_field::number(*response, "format_level"));
+}
+
+/// An earlier release would ignore a streamed source, and start with an empty volume.
+core::Result<bool> accepts_large_sources(const Endpoints& nodes) {
+  TRY(const std::uint32_t level, read_format_level(nodes));
+  return level >= container::feature::kVolumeRows.level;
+}
+
+/// Checks the format level here, because a node of an earlier release ignores the field.
+core::Result<void> add_compose_defaults(const Flags& flags, const Endpoints& nodes, ApiJson& body) {
+  if (!flags.is_set("compose-defaults")) return {};
+  TRY(const bool is_on, flags.on("compose-defaults"));
+  body["compose_defaults"] = is_on;
+  if (!is_on) return {};
+  TRY(const std::uint32_t level, read_format_level(nodes));
+  return container::feature::kComposeParity.named("--compose-defaults").require(level);
 }
 
 core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const std::string& name) {
@@ -222,6 +252,7 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
   say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));
   deploying.body.update(volume_choice_fields(flags));
+  TRY_VOID(add_compose_defaults(flags, deploying.wish.nodes, deploying.body));
   if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
   deploying.binds =
       DeployBinds(deploying.name, flags, project.parsed.spec, project.files.streamed());
@@ -243,6 +274,9 @@ int deploy(const Invocation& invocation) {
 std::vector<FlagSpec> deploy_flags() {
   std::vector<FlagSpec> flags = compose_flags();
   flags.push_back(allow_outside_flag());
+  flags.push_back({"compose-defaults", "", "",
+                   "Give a stack from an earlier release the docker compose defaults that new "
+                   "stacks have; later deploys keep them"});
   for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
   flags.push_back(
       {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
@@ -333,8 +367,8 @@ CommandSpec stack_rm_command() {
 }  // namespace
 
 std::string stack_table(const ApiJson& answer) {
-  return table_of(answer["stacks"],
-                  {"name", "service_count", "instance_count", "up", "deployed_at", "stopped"});
+  return table_of(answer["stacks"], {"name", "service_count", "instance_count", "up", "deployed_at",
+                                     "stopped", "compose_defaults"});
 }
 
 std::vector<CommandSpec> stack_commands() {

@@ -9,6 +9,7 @@
 #include "base/cli/tell.h"
 #include "base/core/encoding/number.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/releases/dry_run_text.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/cli/releases/volume_choices.h"
 
@@ -76,14 +77,18 @@ AdminTask roll_back_stack(AdminCall& call) {
     }
     body["version"] = *version;
   }
+  CO_TRY(const bool is_dry_run, call.flags.on("dry-run"));
+  if (is_dry_run) body["dry_run"] = true;
   CO_TRY(const ApiJson response,
          co_await submit_rollback(call.client, deadline, stack, std::move(body)));
   print_release_warnings(response);
+  if (is_dry_run) co_return call.show(response, dry_run_text);
   print_volume_changes(response);
   if (options.waits) {
     const InstanceFilter all = [](const std::string&) { return true; };
     InstanceWait wait =
         wait_for_change(stack, json_field::number(response, "version"), all, deadline);
+    wait.is_release = true;
     CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
   }
   co_return call.show(response, fmt::format("{} is {} back to version {}\n", stack,
@@ -110,10 +115,14 @@ CommandSpec stack_history_command() {
 }
 
 CommandSpec stack_rollback_command() {
+  std::vector<FlagSpec> flags = release_flags();
+  flags.insert(flags.begin(),
+               without_variable({"dry-run", "", "",
+                                 "Show the effect on services and volumes, and change nothing"}));
   return {.path = "stack rollback",
           .summary = "Return a stack to an earlier version",
           .arguments = {"NAME", "VERSION?"},
-          .flags = with_volume_choices(release_flags()),
+          .flags = with_volume_choices(std::move(flags)),
           .examples =
               "  # Undo the latest change of the stack named shop\n"
               "  clouduler stack rollback shop\n"

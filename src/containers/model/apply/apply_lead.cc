@@ -143,15 +143,18 @@ Outcome apply_one(State& state, const WithdrawInstance& command) {
   if (found == state.instances.end()) return {.verdict = Verdict::not_found};
   InstanceRow& row = found->second;
   if (row.epoch != command.epoch) return {.verdict = Verdict::changed_since};
-  if (row.node == core::NodeId{}) return {.verdict = Verdict::redundant};
-
   const InstanceKey& key = found->first;
+  const bool runs_again =
+      command.runs_again && is_completed(row) && !find_spec(state, key)->runs_once;
+  if (row.node == core::NodeId{} && !runs_again) return {.verdict = Verdict::redundant};
+
   const bool may_serve =
       command.keeps_serving && starts_first(state, key, row, *find_spec(state, key),
                                             pace_of(state.stacks.at(key.stack), key.service));
   if (command.keeps_serving && !may_serve) return {.verdict = Verdict::changed_since};
 
   withdraw(state, key, row, may_serve ? Exit::when_replaced : Exit::after_balancing);
+  if (runs_again) row.completed = {};
   return {};
 }
 

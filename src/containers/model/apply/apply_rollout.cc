@@ -52,7 +52,7 @@ DeployStack automatic_rollback(const StackRow& stack, const StackVersion& previo
                           return has_same_parts(previous.spec, deploy.spec, one.second);
                         });
   if (is_whole) {
-    deploy.spec = previous.spec;
+    deploy.spec = restored_spec(previous.spec, stack.spec);
     deploy.source = previous.source;
     deploy.variables = previous.variables;
     deploy.inputs = previous.inputs;

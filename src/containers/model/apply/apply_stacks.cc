@@ -8,7 +8,9 @@
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/placement/runs.h"
+#include "containers/model/rollout/dependents.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/rollout/stop_order.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
@@ -87,7 +89,11 @@ void record_rollout(const State& state, const StackRow& before, const DeployCaus
                              .changed_ms = after.deployed_ms,
                              .rollback = rollback_pace(had->second, service)};
     } else {
-      after.updates[name] = begin_update(state, before, name, before.version, after.deployed_ms);
+      // A restart with a dependency has no earlier definition to return to.
+      const bool is_restart = restarts_with_dependency(before.spec, after.spec, name) &&
+                              has_same_containers(before.spec, after.spec, name);
+      after.updates[name] = begin_update(
+          state, before, name, is_restart ? core::Index{} : before.version, after.deployed_ms);
     }
   }
 }
@@ -107,11 +113,17 @@ void carry_over(State& state, const InstanceKey& key, InstanceRow& instance, con
   }
   const core::Index matched = instance.is_outdated ? instance.matched : before.version;
   const StackVersion* origin = instance.is_outdated ? find_version(before, matched) : nullptr;
-  if (may_stay && origin != nullptr && has_same_containers(origin->spec, after.spec, key.service)) {
+  const bool is_restored = after.cause.kind == DeployCause::Kind::automatic_rollback &&
+                           after.cause.service == key.service;
+  if (may_stay && origin != nullptr && has_same_containers(origin->spec, after.spec, key.service) &&
+      (is_restored || !restarts_with_dependency(origin->spec, after.spec, key.service))) {
     instance.is_outdated = false;  // A rollback: the update had not reached this instance.
     instance.matched = {};
   } else if (!may_stay || !is_same) {
-    renew(state, key, instance, wanted->second, pace_of(after, key.service));
+    const bool awaits_dependencies =
+        may_stay &&
+        may_outlast_dependencies(state, key.stack, before.spec, after.spec, key.service);
+    renew(state, key, instance, wanted->second, pace_of(after, key.service), awaits_dependencies);
     const bool is_recorded = state.cluster.supports(feature::kOperations);
     if (instance.is_outdated && is_recorded) instance.matched = matched;
   }
@@ -122,8 +134,10 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
   const StackRow& before = state.stacks.at(command.name);
   std::set<std::string> same;
   for (const auto& [name, service] : command.spec.services) {
-    if (stays(before, command, name) && has_same_storage(state, command, service))
+    if (stays(before, command, name) && has_same_storage(state, command, service) &&
+        !restarts_with_dependency(before.spec, command.spec, name)) {
       same.insert(name);
+    }
   }
   if (state.cluster.supports(feature::kOperations)) {
     record_rollout(state, before, command.cause, same, after);
@@ -278,6 +292,7 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     withdraw(state, at->first, at->second, Exit::at_once);
     at = state.instances.erase(at);
   }
+  order_stops(state, command.name);
   state.network = *networks_after_deploy(state, command.name, StackSpec());
   if (state.stacks.at(command.name).cause.kind == DeployCause::Kind::run) {
     std::erase_if(state.homes, [&](const auto& home) { return home.first.stack == command.name; });

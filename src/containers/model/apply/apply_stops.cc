@@ -5,6 +5,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/placement/runs.h"
+#include "containers/model/rollout/stop_order.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
@@ -25,6 +26,7 @@ void withdraw_stopped(State& state, const std::string& name) {
       release(state, run, row);
     }
   }
+  if (stack.is_stopped) order_stops(state, name);
 }
 
 Outcome apply_one(State& state, const SetStopped& command) {

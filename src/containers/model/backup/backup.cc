@@ -63,9 +63,10 @@ Backup backup_of(const State& state) {
   }
   for (const auto& [name, row] : state.stacks) {
     if (row.cause.kind == DeployCause::Kind::run) continue;
-    backup.stacks[name] = {.source = row.source,
-                           .inputs = row.inputs,
-                           .state = {row.is_stopped, row.stopped, row.follows_sources}};
+    backup.stacks[name] = {
+        .source = row.source,
+        .inputs = row.inputs,
+        .state = {row.is_stopped, row.stopped, row.follows_sources, row.spec.has_compose_defaults}};
   }
   add_networks_to_backup(state, backup);
   backup.volumes = saved_volumes(state.volumes);

@@ -47,6 +47,7 @@ struct StackStateBackup {
   bool is_stopped = false;
   Words stopped_services = {};
   bool follows_sources = false;
+  bool has_compose_defaults = false;
   bool operator==(const StackStateBackup&) const = default;
 };
 

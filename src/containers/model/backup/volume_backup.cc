@@ -115,7 +115,8 @@ core::Result<VolumeRows::value_type> read_saved_row(const BackupJson& object, st
 core::Result<StackStateBackup> read_saved_state(const std::string& path, const std::string& text) {
   FieldReader in(core::json_or_null<BackupJson>(text), path);
   StackStateBackup state{in.flag("stopped"), in.words("stopped_services"),
-                         in.flag("follows_sources")};
+                         in.flag("follows_sources"),
+                         in.has("compose_defaults") && in.flag("compose_defaults")};
   TRY_VOID(in.finish());
   return state;
 }
@@ -213,10 +214,11 @@ void write_volume_files(const Backup& backup, core::FileTree& files) {
   }
   for (const auto& [name, stack] : backup.stacks) {
     if (stack.state == StackStateBackup()) continue;
-    files[StackFolder(name).state()] =
-        json_tree_file({{"stopped", stack.state.is_stopped},
-                        {"stopped_services", stack.state.stopped_services},
-                        {"follows_sources", stack.state.follows_sources}});
+    BackupJson state{{"stopped", stack.state.is_stopped},
+                     {"stopped_services", stack.state.stopped_services},
+                     {"follows_sources", stack.state.follows_sources}};
+    if (stack.state.has_compose_defaults) state["compose_defaults"] = true;
+    files[StackFolder(name).state()] = json_tree_file(state);
   }
 }
 

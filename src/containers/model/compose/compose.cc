@@ -52,6 +52,8 @@ void read_stack_options(const Place& root) {
     for (const Place& option : options->items()) {
       if (option.key() == "swarm") {
         reading.is_swarm = read_truth(option);
+      } else if (option.key() == "compose_defaults") {
+        reading.compose_defaults = read_truth(option);
       } else {
         option.say_of_key(Severity::warning, "this key is ignored: move it under a service");
       }
@@ -88,6 +90,7 @@ void read_services(const Place& root, const Place& place) {
       services.emplace(service.key(), ReadService{service, read_service(service)});
     } else {
       left_out.emplace(service.key(), service);
+      reading.disabled_services[service.key()] = service.find("profiles")->node().items[0].text;
     }
   }
   if (services.empty())
@@ -173,6 +176,9 @@ ParsedStack conclude(Reading reading) {
   }
   parsed.deferred = std::move(reading.deferred);
   parsed.builds = std::move(reading.builds);
+  parsed.compose_defaults = reading.compose_defaults;
+  parsed.is_swarm = reading.is_swarm == true;
+  parsed.disabled_services = std::move(reading.disabled_services);
   parsed.secrets = std::move(reading.secret_texts);
   parsed.shown_files = std::move(reading.shown_files);
   parsed.messages = std::move(reading.messages);

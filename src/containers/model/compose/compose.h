@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +27,10 @@ struct ParsedStack {
   std::map<std::string, BuildSpec> builds = {};  // By service.
   Node resolved = {};                            // All files merged, with variables substituted.
   DeferredDefaults deferred = {};
+  /// The file's choice of StackSpec::has_compose_defaults, which the parser does not set.
+  std::optional<bool> compose_defaults = {};
+  bool is_swarm = false;         // From `--swarm` or `x-clouduler.swarm`.
+  Texts disabled_services = {};  // Services without an enabled profile, each with its first one.
 
   bool has_errors() const;
 };

@@ -78,9 +78,11 @@ bool PendingStops::has_timed_out(const StopFacts& facts, const Run& run, const s
                                  bool is_unkillable) const {
   const Row& row = rows_.at(run);
   const LeavingRow& leaving = facts.state.leaving.at(run);
+  // A run that has lost its drive does not wait for its dependents.
+  const std::uint64_t wait_ms = facts.lasting.contains(drive) ? leaving.stop_wait_ms : 0;
   const core::Time stop_end =
       row.stopped ? std::max(row.since, *row.stopped)
-                  : row.since + core::from_ms(leaving.stop_delay_ms + leaving.grace_ms);
+                  : row.since + core::from_ms(wait_ms + leaving.stop_delay_ms + leaving.grace_ms);
   if (!facts.lasting.contains(drive)) return facts.now > stop_end + kLostDriveTimeout;
   if (is_unkillable && !row.stopped) return facts.now > stop_end + kUnkillableTimeout;
   // A large cache takes long to flush, and a node confirms stops without Docker only after the node

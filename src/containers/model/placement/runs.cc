@@ -132,11 +132,12 @@ void release(State& state, const Run& run, LeavingRow& row) {
 }
 
 void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted,
-           const UpdatePace& pace) {
-  const bool is_rolling = (wanted.is_global || wanted.replicas > 1) && pace.at_once != 0 &&
-                          !wanted.is_job && row.seen.state == RunState::running &&
-                          has_lasting_claims(state, key, row, wanted);
-  if (is_rolling || starts_first(state, key, row, wanted, pace)) {
+           const UpdatePace& pace, bool awaits_dependencies) {
+  const bool is_rolling = (wanted.is_global || wanted.replicas > 1) && pace.at_once != 0;
+  const bool continues = (is_rolling || awaits_dependencies) && !wanted.is_job &&
+                         row.seen.state == RunState::running &&
+                         has_lasting_claims(state, key, row, wanted);
+  if (continues || starts_first(state, key, row, wanted, pace)) {
     row.is_outdated = true;
     row.matched = {};
   } else {

@@ -27,9 +27,9 @@ void release(State& state, const Run& run, LeavingRow& row);
 
 /// The instance's container no longer matches its service, which is `wanted` from now on. If a
 /// rolling update can avoid downtime, the run continues until the leader replaces it (Updates).
-/// Otherwise it is withdrawn.
+/// It also continues if `awaits_dependencies`. Otherwise it is withdrawn.
 void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted,
-           const UpdatePace& pace);
+           const UpdatePace& pace, bool awaits_dependencies = false);
 
 /// Lets other runs write to what a leaving run writes to. The run keeps its addresses.
 void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/rollout/rollout.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -43,32 +44,63 @@ bool is_met(const State& cluster, const InstanceRow& row, AwaitUntil until) {
   return false;
 }
 
-std::string find_dependency(const State& state, const InstanceKey& instance,
-                            const ServiceSpec& spec) {
-  for (const Dependency& dependency : spec.depends_on) {
-    // A stopped service is not waited for, like one without replicas.
-    if (is_stopped(state.stacks.at(instance.stack), dependency.service)) continue;
-    bool has_any = false;
-    for (auto at = state.instances.lower_bound({instance.stack, dependency.service, 0});
-         at != state.instances.end() && at->first.stack == instance.stack &&
-         at->first.service == dependency.service;
-         ++at) {
-      has_any = true;
-      const bool may_run_again = is_completed(at->second) && awaits_follow(state, at->first);
-      if (!may_run_again && is_met(state, at->second, dependency.until)) continue;
-      if (!dependency.is_required && has_failed(at->second)) continue;
-      return fmt::format("waiting for {} {}", text_of(at->first), verb_of(dependency.until));
-    }
-    if (has_any || !dependency.is_required) continue;
-    // As in compose, a service that is switched off with `replicas: 0` is not waited for.
-    const ServiceSpec* other = find_spec(state, {instance.stack, dependency.service, 1});
-    if (other != nullptr && !other->is_global && other->replicas == 0) continue;
-    return fmt::format("waiting for service {}, which has no instances", dependency.service);
-  }
-  return {};
+/// The version that an automatic rollback restores has run without the job that failed.
+bool is_excused_by_rollback(const StackRow& stack, const std::string& service,
+                            const Dependency& dependency, const InstanceRow& job) {
+  const auto update = stack.updates.find(service);
+  return dependency.until == AwaitUntil::completed && update != stack.updates.end() &&
+         is_rollback(update->second.phase) && !update->second.why.empty() &&
+         !lasting_failure(job.seen).empty();
 }
 
 }  // namespace
+
+std::string lasting_failure(const Seen& seen) {
+  constexpr std::uint32_t kFailedAttempts = 4;  // A power of two, as Seen::restarts is rounded.
+  if (seen.state == RunState::unhealthy) return "fails its health check";
+  const bool repeats = seen.state == RunState::waiting && seen.restarts >= kFailedAttempts;
+  if (repeats && seen.container.empty()) return "cannot be started: " + seen.why;
+  if (!repeats && seen.state != RunState::failed) return "";
+  return fmt::format("exited with code {}", seen.exit_code);
+}
+
+std::vector<UnmetDependency> unmet_dependencies(const State& state, const InstanceKey& instance) {
+  std::vector<UnmetDependency> unmet;
+  const StackRow& stack = state.stacks.at(instance.stack);
+  const bool excuses_jobs = state.cluster.supports(feature::kComposeParity);
+  for (const Dependency& dependency : stack.spec.services.at(instance.service).depends_on) {
+    // A stopped service is not waited for, like one without replicas.
+    if (is_stopped(stack, dependency.service)) continue;
+    const InstanceKey first{instance.stack, dependency.service, 0};
+    const auto begin = state.instances.lower_bound(first);
+    const auto end = state.instances.upper_bound({instance.stack, dependency.service, ~0ULL});
+    for (auto at = begin; at != end; ++at) {
+      const auto& [key, row] = *at;
+      const bool may_run_again = is_completed(row) && awaits_follow(state, key);
+      if (!may_run_again && is_met(state, row, dependency.until)) continue;
+      if (!dependency.is_required && has_failed(row)) continue;
+      if (excuses_jobs && is_excused_by_rollback(stack, instance.service, dependency, row))
+        continue;
+      unmet.push_back({key, dependency.until, &row});
+    }
+    if (begin != end || !dependency.is_required) continue;
+    // As in compose, a service that is switched off with `replicas: 0` is not waited for.
+    const ServiceSpec* other = find_spec(state, first);
+    if (other != nullptr && !other->is_global && other->replicas == 0) continue;
+    unmet.push_back({first, dependency.until});
+  }
+  return unmet;
+}
+
+std::string find_awaited_dependency(const State& state, const InstanceKey& instance) {
+  const std::vector<UnmetDependency> unmet = unmet_dependencies(state, instance);
+  if (unmet.empty()) return "";
+  const UnmetDependency& first = unmet.front();
+  if (first.row == nullptr) {
+    return fmt::format("waiting for service {}, which has no instances", first.instance.service);
+  }
+  return fmt::format("waiting for {} {}", text_of(first.instance), verb_of(first.until));
+}
 
 std::string find_obstacle(const State& state, const Run& run,
                           const std::map<std::string, Drive>& drives, bool has_guard,
@@ -95,7 +127,7 @@ std::string find_obstacle(const State& state, const Run& run,
         *drive);
   }
   if (std::string volume = find_volume_obstacle(state, run); !volume.empty()) return volume;
-  return waits_for_others ? find_dependency(state, run.instance, *spec) : std::string();
+  return waits_for_others ? find_awaited_dependency(state, run.instance) : std::string();
 }
 
 }  // namespace container

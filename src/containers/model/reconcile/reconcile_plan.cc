@@ -404,8 +404,25 @@ class Planner {
            facts_.has_left_balancing && !facts_.has_left_balancing(run);
   }
 
+  /// Fencing takes precedence: a closed fence, a lost guard and a lost drive end the wait.
+  bool waits_for_dependents(const Run& run) {
+    if (facts_.fence != FenceState::open || facts_.stop_order == nullptr) return false;
+    const auto until = facts_.stop_order->held_until(facts_.state, run, facts_.now);
+    if (!until) return false;
+    const std::vector<Claim>& claims = find_leaving(run)->claims;
+    const auto is_unsafe = [this](const Claim& claim) {
+      return !facts_.has_guard ||
+             (facts_.lasting_drives != nullptr && !facts_.lasting_drives->contains(claim.drive));
+    };
+    if (std::ranges::any_of(claims, is_unsafe)) return false;
+    if (find_contested_drive(facts_.state, claims) != nullptr) return false;
+    look_again(*until);
+    return true;
+  }
+
   void stop(const Found& found) {
     if (is_busy(found.run) || is_still_balanced(found.run)) return;
+    if (waits_for_dependents(found.run)) return;
     plan_.steps.emplace_back(StopContainer{.run = found.run,
                                            .id = found.id,
                                            .start = found.start,

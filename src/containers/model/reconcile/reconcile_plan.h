@@ -14,6 +14,7 @@
 #include "containers/model/quorum/fence.h"
 #include "containers/model/reconcile/found.h"
 #include "containers/model/reconcile/tries.h"
+#include "containers/model/rollout/stop_order.h"
 #include "containers/model/state/seen.h"
 #include "containers/model/state/state.h"
 
@@ -99,6 +100,7 @@ struct ReconcileFacts {
   const std::map<std::string, core::Time>* last_stalls = nullptr;
   /// Why this node lacks the upload of a mount; empty: it has the upload. Unset: it has all.
   std::function<std::string(const Mount&)> upload_obstacle = {};
+  const StopOrder* stop_order = nullptr;  // It has looked at `state`. Null: no run waits.
 };
 
 /// Makes the engine have exactly the runs that the view gives to this node. Everything of an

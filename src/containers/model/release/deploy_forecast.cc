@@ -1,5 +1,6 @@
 #include "containers/model/release/deploy_forecast.h"
 
+#include <algorithm>
 #include <iterator>
 #include <limits>
 #include <set>
@@ -10,6 +11,7 @@
 #include "containers/model/release/versions.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -38,7 +40,7 @@ void forecast_restarts(const State& before, const State& after, const std::strin
     const bool is_withdrawn = old->second.node != core::NodeId{} && now.node == core::NodeId{};
     const bool runs_again = is_completed(old->second) && !is_completed(now);
     const bool is_replaced = is_withdrawn || runs_again || now.is_outdated;
-    if (!is_replaced && !is_retried_by_deploy(now)) continue;
+    if (!is_replaced && !is_retried_by_deploy(after, key, now)) continue;
     forecast.restarts.push_back(key);
     if (!is_replaced) forecast.retries.push_back(key);
     if (!now.is_outdated) continue;
@@ -71,8 +73,23 @@ const char* name_of(ServiceAction action) {
   return "unknown";
 }
 
-bool is_retried_by_deploy(const InstanceRow& row) {
-  return row.seen.state == RunState::failed || start_failures(row.seen) > 0;
+bool is_exited_server(const State& state, const InstanceKey& key, const InstanceRow& row) {
+  if (!is_completed(row)) return false;
+  const StackRow& stack = state.stacks.at(key.stack);
+  const ServiceSpec& spec = stack.spec.services.at(key.service);
+  const bool has_check = spec.health && spec.health->test != Words{"NONE"};
+  if (spec.ports.empty() && !has_check) return false;
+  if (spec.is_job || spec.runs_once || is_stopped(stack, key.service)) return false;
+  return std::ranges::none_of(stack.spec.services, [&key](const auto& other) {
+    return std::ranges::any_of(other.second.depends_on, [&key](const Dependency& dependency) {
+      return dependency.service == key.service && dependency.until == AwaitUntil::completed;
+    });
+  });
+}
+
+bool is_retried_by_deploy(const State& state, const InstanceKey& key, const InstanceRow& row) {
+  return row.seen.state == RunState::failed || start_failures(row.seen) > 0 ||
+         (state.cluster.supports(feature::kComposeParity) && is_exited_server(state, key, row));
 }
 
 core::Result<std::vector<ServiceForecast>> forecast_deploy(const State& state,

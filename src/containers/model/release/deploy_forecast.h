@@ -36,8 +36,12 @@ struct ServiceForecast {
   std::uint32_t at_once = 1;           // 0: all.
 };
 
+/// Whether the instance has completed although its service is meant to keep running: the service
+/// publishes ports or has a health check, is not stopped, and is not a job that others wait for.
+bool is_exited_server(const State& state, const InstanceKey& key, const InstanceRow& row);
+
 /// Whether a deploy starts the instance again even if its service is unchanged.
-bool is_retried_by_deploy(const InstanceRow& row);
+bool is_retried_by_deploy(const State& state, const InstanceKey& key, const InstanceRow& row);
 
 /// Applies the command to a copy of the state and reports the effect on each service, ordered by
 /// name. Fails if the command would be refused.

@@ -137,6 +137,10 @@ Words version_changes(const SecretBox& secrets, const std::string& stack,
   for (const auto& [name, service] : before.spec.services) {
     if (!after.spec.services.contains(name)) lines.push_back(name + ": removed");
   }
+  if (before.spec.has_compose_defaults != after.spec.has_compose_defaults) {
+    lines.push_back(
+        fmt::format("compose defaults: {}", after.spec.has_compose_defaults ? "on" : "off"));
+  }
   if (uploads_of(before.spec, before.inputs).empty() ==
       uploads_of(after.spec, after.inputs).empty()) {
     add_input_changes(before, after, lines);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "containers/model/apply/check_stack.h"
@@ -122,20 +123,59 @@ core::Result<DeployStack> plan_rollback(const State& state, const std::string& s
     target = find_version(*row, *version);
     if (target == nullptr) return unknown_version(stack, *row, *version);
   }
-  auto allowed = check(state, stack, target->spec);
-  if (allowed) allowed = check_network_changes(state, stack, target->spec);
+  StackSpec spec = restored_spec(target->spec, row->spec);
+  auto allowed = check(state, stack, spec);
+  if (allowed) allowed = check_network_changes(state, stack, spec);
   if (!allowed) {
     return core::fail(core::Errc::conflict,
                       fmt::format("cannot roll back stack {} to version {}: {}", stack,
                                   core::raw(target->version), allowed.error().context));
   }
   return DeployStack{.name = stack,
-                     .spec = target->spec,
+                     .spec = std::move(spec),
                      .source = target->source,
                      .variables = target->variables,
                      .inputs = target->inputs,
                      .cause = {.kind = DeployCause::Kind::rollback, .restores = target->version},
                      .base = row->version};
+}
+
+Words rollback_warnings(const StackRow& row, const DeployStack& rollback) {
+  Words warnings;
+  const std::uint64_t version = core::raw(rollback.cause.restores);
+  for (const auto& [name, service] : row.spec.services) {
+    const auto restored = rollback.spec.services.find(name);
+    if (restored == rollback.spec.services.end()) {
+      warnings.push_back(
+          fmt::format("warning: this rollback removes service {}, which version {} does not have",
+                      name, version));
+    } else if (!restored->second.is_global && restored->second.replicas == 0) {
+      warnings.push_back(
+          fmt::format("warning: version {0} has 0 replicas of {1}.{2}, so the service does not run "
+                      "after this rollback; to start it, run `clouduler service scale {1}.{2}={3}`",
+                      version, rollback.name, name, std::max(service.replicas, 1U)));
+    }
+  }
+  const StackVersion* target = find_version(row, rollback.cause.restores);
+  if (target != nullptr && target->spec.has_compose_defaults != row.spec.has_compose_defaults) {
+    warnings.push_back(
+        fmt::format("note: a rollback leaves the compose defaults {}; to change that, deploy with "
+                    "--compose-defaults={}",
+                    row.spec.has_compose_defaults ? "on" : "off", !row.spec.has_compose_defaults));
+  }
+  return warnings;
+}
+
+std::uint64_t requested_version(const StackRow& row) {
+  const auto is_requested = [](const DeployCause& cause) {
+    return cause.kind != DeployCause::Kind::scale &&
+           cause.kind != DeployCause::Kind::automatic_rollback;
+  };
+  if (is_requested(row.cause)) return core::raw(row.version);
+  for (auto at = row.history.rbegin(); at != row.history.rend(); ++at) {
+    if (is_requested((*at)->cause)) return core::raw((*at)->version);
+  }
+  return 0;
 }
 
 Words services_behind_their_file(const StackRow& row) {

@@ -142,6 +142,14 @@ bool has_same_containers(const StackSpec& before, const StackSpec& after,
          has_same_parts(before, after, has->second);
 }
 
+StackSpec restored_spec(StackSpec earlier, const StackSpec& current) {
+  if (earlier.has_compose_defaults != current.has_compose_defaults) {
+    earlier.has_compose_defaults = current.has_compose_defaults;
+    earlier.is_swarm = current.is_swarm;
+  }
+  return earlier;
+}
+
 UpdateRow begin_update(const State& state, const StackRow& stack, const std::string& service,
                        core::Index previous, core::WallMs at_ms) {
   // An unfinished update has not shown that its version works, so it is no target for a rollback.

@@ -40,6 +40,9 @@ std::string stop_first_reason(const ServiceSpec& service);
 bool starts_first(const State& state, const InstanceKey& key, const InstanceRow& row,
                   const ServiceSpec& wanted, const UpdatePace& pace);
 
+/// The spec `earlier` for a rollback from `current`, whose choice of the compose defaults it keeps.
+StackSpec restored_spec(StackSpec earlier, const StackSpec& current);
+
 /// The record of an update that the entry being applied begins. `previous`: the version that it
 /// replaces; 0 for a restart.
 UpdateRow begin_update(const State& state, const StackRow& stack, const std::string& service,

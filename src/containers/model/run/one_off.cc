@@ -229,6 +229,8 @@ core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secr
   DeployStack command;
   command.name = one_off_instance(request).stack;
   command.is_new = true;
+  command.spec.has_compose_defaults = spec.has_compose_defaults;
+  command.spec.is_swarm = spec.is_swarm;
   command.cause = {.kind = DeployCause::Kind::run,
                    .service = fmt::format("{}.{}", request.stack, request.service)};
   add_one_off_networks(state, request.stack, node, service, command.spec);

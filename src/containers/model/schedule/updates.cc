@@ -5,6 +5,7 @@
 
 #include "containers/model/network/allocation.h"
 #include "containers/model/placement/constraints.h"
+#include "containers/model/rollout/dependents.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
@@ -93,6 +94,7 @@ class ServiceUpdate {
     bool is_up = false;
     bool is_settled = false;    // It is up, and the delay after it has passed.
     bool is_monitored = false;  // It is new, and has neither passed nor failed.
+    bool is_held = false;       // It is outdated, and its replacement would wait for a dependency.
     std::string failure = {};
   };
 
@@ -108,6 +110,8 @@ class ServiceUpdate {
     Member member{.key = &key, .row = &row, .drains = drains_in_turn(state_, key, row)};
     if (row.is_outdated || member.drains) {  // It has shown before that it stays up.
       member.is_up = member.is_settled = is_running(state_, row);
+      member.is_held = member.is_up && !find_update_hold(state_, key, row).empty();
+      if (member.is_held) member.failure = find_dependency_failure(state_, key, since);
       return member;
     }
     const bool is_new = row.epoch > since || (row.node == core::NodeId{} && row.epoch != 0);
@@ -119,6 +123,10 @@ class ServiceUpdate {
     member.is_up = is_completed(row) || finding.up_for >= monitor;
     member.is_settled = is_completed(row) || finding.up_for >= monitor + delay;
     if (is_new) member.failure = std::move(finding.failure);
+    const bool is_unstarted = is_new && !finding.has_passed && row.seen.container.empty();
+    if (is_unstarted && member.failure.empty()) {
+      member.failure = find_dependency_failure(state_, key, since);
+    }
     member.is_monitored = is_new && !finding.has_passed && member.failure.empty();
     return member;
   }
@@ -149,7 +157,7 @@ class ServiceUpdate {
     for (const Member& one : members_) {
       const bool has_turn = !is_failing && (pace_.at_once == 0 || down < pace_.at_once);
       // One that serves nobody is replaced whatever the others do, and is counted already.
-      const bool is_due = one.row->is_outdated && (!one.is_up || has_turn);
+      const bool is_due = one.row->is_outdated && !one.is_held && (!one.is_up || has_turn);
       if (!is_due && !(may_drain && one.drains)) continue;
       if (one.is_up) ++down;
       may_drain = false;
@@ -171,16 +179,32 @@ class ServiceUpdate {
   std::vector<Member> members_;
 };
 
+/// Whether the run is the one that its service gives up to get an address in a full network. A run
+/// whose replacement is placed frees its address without an outage, so the others wait for it.
+bool yields_to_own_service(const State& state, const Run& run, const std::string& network) {
+  const InstanceKey& key = run.instance;
+  const Run* first = nullptr;
+  const auto end = state.leaving.upper_bound({{key.stack, key.service, ~0ULL}, ~0ULL});
+  for (auto at = state.leaving.lower_bound({{key.stack, key.service, 0}, 0}); at != end; ++at) {
+    if (!at->second.is_serving || !at->second.addresses.contains(network)) continue;
+    const auto next = state.instances.find(at->first.instance);
+    if (next == state.instances.end() || next->second.node != core::NodeId{}) return false;
+    if (first == nullptr) first = &at->first;
+  }
+  return first != nullptr && *first == run;
+}
+
 /// Whether an instance of the run's stack can get an address only from a serving run such as this
-/// one. The run's replacement may depend on that instance.
+/// one. That instance may be the run's replacement, or a dependency of it.
 bool holds_needed_address(const State& state, const Run& run, const LeavingRow& row) {
   const std::string& stack = run.instance.stack;
   for (auto at = state.instances.lower_bound({stack, "", 0});
        at != state.instances.end() && at->first.stack == stack; ++at) {
     const bool waits = at->second.node == core::NodeId{} && !is_completed(at->second);
-    if (!waits || at->first.service == run.instance.service) continue;
-    if (!find_hold(state, at->first).empty()) continue;
+    if (!waits || !find_hold(state, at->first).empty()) continue;
     const std::string network = find_full_network(state, at->first);
+    const bool is_own = at->first.service == run.instance.service;
+    if (is_own && !yields_to_own_service(state, run, network)) continue;
     const auto frees_one = [&](const auto& other) {
       return !other.second.is_serving && other.second.addresses.contains(network);
     };

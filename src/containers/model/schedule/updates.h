@@ -23,7 +23,8 @@ class Updates {
  public:
   /// Withdraws outdated instances, so that at most UpdatePace::at_once of a service are down for
   /// any reason. Releases start-first runs whose replacement is up. Pauses, completes or rolls back
-  /// an update as its policy specifies.
+  /// an update as its policy specifies. A running instance stays until its dependencies are met,
+  /// and the failure of a dependency counts as its own.
   ///
   /// Replicas on drained nodes move one at a time, each when the others are up. A replica that has
   /// failed for good or fits on no node does not hold up a drain.

@@ -101,6 +101,8 @@ struct Dependency {
   std::string service;
   AwaitUntil until = AwaitUntil::started;
   bool is_required = true;
+  bool restarts = false;  // A deploy that replaces the dependency also replaces the dependent.
+  static constexpr std::size_t kFieldsAtFirst = 3;
   bool operator==(const Dependency&) const = default;
 };
 

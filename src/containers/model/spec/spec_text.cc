@@ -89,8 +89,9 @@ std::string field_text(const Dependency& dependency) {
   const char* until = "started";
   if (dependency.until == AwaitUntil::healthy) until = "healthy";
   if (dependency.until == AwaitUntil::completed) until = "completed";
-  return fmt::format("{} {}{}", dependency.service, until,
-                     dependency.is_required ? "" : ", if it is there");
+  return fmt::format("{} {}{}{}", dependency.service, until,
+                     dependency.is_required ? "" : ", if it is there",
+                     dependency.restarts ? ", restarts with it" : "");
 }
 
 std::string field_text(const RestartPolicy& restart) {

@@ -151,6 +151,7 @@ struct WithdrawInstance {
   std::uint64_t epoch = 0;
   core::WallMs at_ms = 0;
   bool keeps_serving = false;  // Start-first: the run continues until a ReleaseRun.
+  bool runs_again = false;     // A completed instance is placed again, unless it runs only once.
   bool operator==(const WithdrawInstance&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 4;
 };

@@ -44,6 +44,9 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
     for (const PublishedPort& port : service.ports) {
       if (port.mode != PortMode::unspecified) need(feature::kClusterNetwork.level);
     }
+    for (const Dependency& dependency : service.depends_on) {
+      if (dependency.restarts) need(feature::kComposeParity.level);
+    }
     if (!network_owner(service).empty()) need(feature::kOperations.level);
   }
   for (const auto& [key, network] : deploy.spec.networks) {
@@ -84,6 +87,7 @@ std::uint32_t format_of(const Command& command) {
   if (std::holds_alternative<SetFormatLevel>(command)) return kOldestFormat;
   if (const auto* deploy = std::get_if<DeployStack>(&command)) return format_of_deploy(*deploy);
   const auto* withdrawal = std::get_if<WithdrawInstance>(&command);
+  if (withdrawal != nullptr && withdrawal->runs_again) return feature::kComposeParity.level;
   if (withdrawal != nullptr && withdrawal->keeps_serving) return feature::kOperations.level;
   const auto* failover = std::get_if<SetFailoverSettings>(&command);
   if (failover != nullptr && failover->settings.drive_timeout_ms != 0) {

@@ -140,6 +140,8 @@ struct LeavingRow {
   Words fenced_drives = {};  // The node makes no new mount of these while the run may exist.
   /// The run's DNS names by network, for other containers that are stopping. They outlive the spec.
   std::map<std::string, Words> names = {};
+  Words stops_after = {};          // The stack's services whose leaving runs stop before this one.
+  std::uint64_t stop_wait_ms = 0;  // The longest time that the stop signal waits for them.
   bool operator==(const LeavingRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 4;
 };

@@ -166,11 +166,12 @@ Section stack_section() {
      "Lists the stack's versions, newest first. The oldest has no `changes`.",
      {.response = "{name:str, versions:[StackVersion]}"}},
     {kPost, "/v1/stacks/{name}/rollback", kOperator, kListenerLimit, with<roll_back_stack>,
-     "Deploys an earlier version. `pull_wait` and `pulling` are as for a deploy.",
+     "Deploys an earlier version. `dry_run`, `pull_wait` and `pulling` are as for a deploy.",
      {.request = "{version?:uint, pull_wait?:str, new_volumes?:[str], adopt_volumes?:[str], "
-                 "allow_foreign_writers?:[str]}",
+                 "allow_foreign_writers?:[str], dry_run?:bool}",
       .response = "{name:str, version?:uint, pulling?:[Pull], restores:uint, warnings:[str], "
-                  "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool}"}},
+                  "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, "
+                  "services?:[ServiceForecast], applied_index?:uint}"}},
     {kPost, "/v1/stacks/{name}/stop", kOperator, kListenerLimit, with<stop_stack>,
      "Stops the stack's containers. `since` is an `applied_index` of the stack that shows it.",
      {.request = "{}", .response = "{name:str, since:uint, warnings:[str]}"}},

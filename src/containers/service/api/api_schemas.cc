@@ -25,6 +25,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "keeps_newest_settings?:bool, instances?:[Instance]}"},
   {"Stack", "{name:str, version:uint, deployed_at:str|null, service_count:uint, "
     "instance_count:uint, up:uint, cluster_network:bool, one_off:bool, stopped:bool, "
+    "compose_defaults:bool, requested_version?:uint, "
     "services?:[StackService], instances?:[Instance], leaving?:[LeavingRun], "
     "volumes?:[InstanceVolume], updates?:[Update], applied_index?:uint, warnings?:[str], "
     "compose?:str, variables?:[str], files?:[str]|null, binds?:[Bind]}"},
@@ -39,7 +40,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Deploy", "{name?:str, compose:str, variables?:{*:str|null}, files?:{*:{base64:str, "
     "executable?:bool}}, keep_inputs?:bool, merged_by_default?:bool, pull_wait?:str, "
     "cluster_network?:bool, ingress_ports?:[str], image_ids?:{*:str}, replicas?:{*:uint}, "
-    "stopped_services?:[str], follows_sources?:bool, "
+    "stopped_services?:[str], follows_sources?:bool, compose_defaults?:bool, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
     "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
     "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}}}"},
@@ -51,7 +52,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "placed:bool, state:'current'|'updating'|'awaiting-data'|'modified'|'outdated'}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
     "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic], "
-    "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool}"},
+    "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, applied_index?:uint}"},
   {"Diagnostic", "{severity:str, file:str, line:uint, column:uint, path:str, text:str, "
     "formatted:str}"},
   {"Pull", "{image:str, node:str}"},
@@ -67,7 +68,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "container:str|null, "
     "why:str|null, restarts:uint, exit_code:int|null, seen_at:str|null, stable:bool, "
     "start_failures:uint, unschedulable:bool, addresses:{*:str}, image:str|null, "
-    "placed_at:str|null, moves_with?:[str]}"},
+    "placed_at:str|null, exited_server:bool, moves_with?:[str]}"},
   {"LeavingRun", "{id:str, node:str, epoch:uint, writes:bool, serving:bool, safe_in:str|null, "
     "why:str|null}"},
   {"InstanceVolume", "{name:str, node:str, instance:str, path:str, "

@@ -22,6 +22,7 @@
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
 #include "containers/service/api/asked.h"
+#include "containers/service/api/deploy/compose_defaults.h"
 #include "containers/service/api/deploy/deploy_options.h"
 #include "containers/service/api/deploy/request_inputs.h"
 #include "containers/service/api/discovery/discovery.h"
@@ -331,9 +332,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
-  parsed.spec.has_compose_defaults =
-      before != nullptr ? before->spec.has_compose_defaults
-                        : state.cluster.supports(container::feature::kComposeParity);
+  TRY_VOID(choose_compose_defaults(state, stack, asked, parsed, inputs.warnings));
   if (parsed.spec.has_compose_defaults && !parsed.spec.is_swarm) {
     apply_compose_defaults(read_file, parsed);
   }

@@ -41,6 +41,7 @@ ApiJson stack_body(const StackBackup& stack) {
   if (!stack.state.stopped_services.empty())
     body["stopped_services"] = stack.state.stopped_services;
   body["follows_sources"] = stack.state.follows_sources;
+  body["compose_defaults"] = stack.state.has_compose_defaults;
   return body;
 }
 

@@ -120,6 +120,7 @@ void Reconciler::plan(const StatePtr& view) {
   is_due_ = false;
   // It can do nothing, and what there is to say is said by do_without_engine().
   if (fence_.state() == FenceState::open && has_lost_engine()) return;
+  stop_order_.look(*view, self_, ports_.timers.now());
   const Busy busy_ones = busy(*view);
   const container::ReconcileFacts facts{
       .state = *view,
@@ -135,7 +136,8 @@ void Reconciler::plan(const StatePtr& view) {
       .busy_runs = &busy_ones.overlapping,
       .has_left_balancing = has_left_balancing,
       .last_stalls = &drives_.last_stalls(),
-      .upload_obstacle = upload_obstacle};
+      .upload_obstacle = upload_obstacle,
+      .stop_order = &stop_order_};
   container::ReconcilePlan plan = plan_reconcile(facts, tries_);
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {

@@ -130,6 +130,7 @@ class Reconciler {
   container::Fence fence_;
   std::string is_over_;  // Why this node has given up for good.
   container::Tries tries_;
+  container::StopOrder stop_order_;
   NetworkRemovals removals_;
   EngineSteps steps_;
   ExitLogs exit_logs_;

@@ -73,6 +73,8 @@ void MarkChecker::start(ContainerHost& host, const SimMachine::Span& span) {
       if (!name.starts_with(kMarksPrefix) || name.starts_with(series.volume)) continue;
       fail(fmt::format("{} finds the '{}' at {}", text_of(instance), name, mount.target));
     }
+    // Docker finishes a start that the killed daemon had requested, possibly with a new series.
+    if (host.daemon() == nullptr) series.failed_nodes.insert(core::raw(host.id()));
     check_overlap(writer);
     write(writer);
     const std::string kind = mount.target.substr(mount.target.rfind('/') + 1);

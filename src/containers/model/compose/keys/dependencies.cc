@@ -20,15 +20,10 @@ void read_condition(const Place& place, Dependency& dependency) {
   }
 }
 
-void read_restart_along(const Place& place, Dependency&) {
-  if (read_truth(place))
-    place.warn("this key is ignored: a service is not restarted when its dependency restarts");
-}
-
 constexpr Key<Dependency> kDependencyKeys[] = {
     {"condition", read_condition},
     {"required", [](const Place& at, Dependency& to) { to.is_required = read_truth(at); }},
-    {"restart", read_restart_along},
+    {"restart", [](const Place& at, Dependency& to) { to.restarts = read_truth(at); }},
 };
 
 /// Said twice, the first counts.

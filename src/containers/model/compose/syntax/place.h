@@ -55,6 +55,8 @@ struct Reading {
   std::optional<bool> is_swarm;       // Whether Swarm's defaults apply; none: not chosen.
   std::map<std::string, BuildSpec> builds;  // By service.
   DeferredDefaults deferred;
+  std::optional<bool> compose_defaults;  // `x-clouduler.compose_defaults`.
+  Texts disabled_services;               // Each with its first profile.
 
   const std::string* find_variable(const std::string& name);
   void say(Message message);

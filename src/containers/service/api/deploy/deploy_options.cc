@@ -151,6 +151,13 @@ void warn_of_host_port_order(const container::StackSpec& spec, std::vector<std::
 void warn_of_dropped_flags(const container::StackRow& before,
                            const container::compose::ParsedStack& parsed,
                            std::vector<std::string>& warnings) {
+  for (const auto& [name, profile] : parsed.disabled_services) {
+    if (!before.spec.services.contains(name)) continue;
+    warnings.push_back(
+        fmt::format("warning: this deploy removes service {0}, because its profile {1} is not "
+                    "enabled; to run the service, deploy with --profile {1}",
+                    name, profile));
+  }
   if (!before.inputs) return;
   const auto had = container::compose::settings_in_use(before.inputs->variables);
   const auto has = container::compose::settings_in_use(parsed.variables);

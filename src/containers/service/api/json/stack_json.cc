@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/release/deploy_forecast.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/rollout/run_watch.h"
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
@@ -26,8 +28,8 @@ using container::InstanceRow;
 using container::RunState;
 
 /// Nothing is to be awaited of it any more.
-bool is_up(const InstanceRow& row) {
-  return container::is_completed(row) ||
+bool is_up(const container::State& state, const InstanceKey& key, const InstanceRow& row) {
+  return (container::is_completed(row) && !is_exited_server(state, key, row)) ||
          (row.node != core::NodeId{} && !row.is_outdated && row.seen.state == RunState::running);
 }
 
@@ -111,12 +113,14 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"restarts", restart_count(row)},
       {"exit_code", has_exit_code(seen.state) ? ApiJson(seen.exit_code) : ApiJson(nullptr)},
       {"seen_at", time_json(seen.at_ms)},
-      {"stable", is_stable(seen) && !is_unknown(*moment.view, row)},
+      {"stable",
+       is_stable(seen) && is_running(*moment.view, row) && !is_unknown(*moment.view, row)},
       {"start_failures", start_failures(seen)},
       {"unschedulable", is_unschedulable},
       {"addresses", addresses_json(row.addresses)},
       {"image", running_image(*moment.view, key, row)},
-      {"placed_at", is_placed && row.placed_ms != 0 ? time_json(row.placed_ms) : ApiJson(nullptr)}};
+      {"placed_at", is_placed && row.placed_ms != 0 ? time_json(row.placed_ms) : ApiJson(nullptr)},
+      {"exited_server", is_exited_server(*moment.view, key, row)}};
 }
 
 ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,
@@ -156,10 +160,12 @@ ApiJson stack_row(const container::State& state, const std::string& name,
       {"deployed_at", time_json(row.deployed_ms)},
       {"service_count", row.spec.services.size()},
       {"instance_count", std::distance(first, last)},
-      {"up", std::count_if(first, last, [](const auto& entry) { return is_up(entry.second); })},
+      {"up", std::count_if(first, last,
+                           [&](const auto& one) { return is_up(state, one.first, one.second); })},
       {"cluster_network", std::ranges::any_of(row.spec.services, uses_cluster_network)},
       {"one_off", row.cause.kind == container::DeployCause::Kind::run},
-      {"stopped", row.is_stopped}};
+      {"stopped", row.is_stopped},
+      {"compose_defaults", row.spec.has_compose_defaults}};
 }
 
 ApiJson ports_json(const container::ServiceSpec& service) {
@@ -252,6 +258,7 @@ std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& na
   json["updates"] = updates_json(row);
   json["binds"] = binds_json(*moment.view, name);
   json["applied_index"] = core::raw(moment.view->applied);
+  json["requested_version"] = requested_version(row);
   json["warnings"] = stack_warnings_json(*moment.view, name);
   json["compose"] = row.source;
   ApiJson variables = ApiJson::array();  // Their values may be secrets.

@@ -5,6 +5,7 @@
 
 #include "containers/model/placement/claim.h"
 #include "containers/model/placement/constraints.h"
+#include "containers/model/rollout/dependents.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/updates.h"
 
@@ -60,7 +61,7 @@ container::Explanation Reasons::explain(const container::InstanceKey& key) {
   }
   if (row.seen.state == container::RunState::running) {
     const container::NodeRow* node = find_node(*moment_.view, row.node);
-    if (node == nullptr || row.is_outdated) return {""};
+    if (node == nullptr || row.is_outdated) return {find_update_hold(*moment_.view, key, row)};
     const std::string* lost = find_missing_drive(*node, *find_spec(*moment_.view, key));
     if (lost == nullptr) return {""};
     return {"the node has lost drive " + *lost +

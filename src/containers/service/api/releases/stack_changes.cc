@@ -174,16 +174,17 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   co_return response;
 }
 
-/// Withdraws the stack's instances that have failed or cannot be started, so that the leader places
-/// them again. None of them has a running container.
+/// Withdraws the stack's instances that have failed, cannot be started or are servers that have
+/// exited, so that the leader places them again. None of them has a running container.
 ports::Task<core::Result<void>> retry_failed(const ApiCall& call, std::string stack) {
   const container::StatePtr view = call.service.view();
   for (const auto& [key, row] : view->instances) {
-    if (key.stack != stack || !is_retried_by_deploy(row)) continue;
+    if (key.stack != stack || !is_retried_by_deploy(*view, key, row)) continue;
     const container::WithdrawInstance command{.lead = call.service.view()->lead.index,
                                               .instance = key,
                                               .epoch = row.epoch,
-                                              .at_ms = call.timers.wall_now()};
+                                              .at_ms = call.timers.wall_now(),
+                                              .runs_again = is_exited_server(*view, key, row)};
     const auto outcome = co_await call.service.propose(command);
     // A refusal under the same leader means that the instance has been replaced or removed.
     if (outcome && (outcome->holds() || call.service.view()->lead.index == command.lead)) continue;
@@ -226,6 +227,7 @@ ApiTask pull_and_propose(const ApiCall& call, DeployRequest draft,
          co_await call.propose(std::move(draft.command), "stack " + name));
   CO_TRY_VOID(co_await retry_failed(call, name));
   ApiJson response{{"name", name}, {"version", version}, {"warnings", warnings}};
+  response["applied_index"] = core::raw(call.service.view()->applied);
   response.update(draft.volumes);
   co_return response;
 }
@@ -328,9 +330,21 @@ ApiTask roll_back_stack(ApiCall& call) {
   CO_TRY(draft.command, plan_rollback(*view, request.stack, request.version));
   const core::Index restores = draft.command.cause.restores;
   if (restores != draft.command.base) encrypt_environments(call, draft.command);
-  draft.warnings = home_warnings(*view, request.stack, draft.command.spec);
-  CO_TRY_VOID(co_await settle_volumes(call, draft));
+  draft.warnings = rollback_warnings(view->stacks.at(request.stack), draft.command);
+  const Words homes = home_warnings(*view, request.stack, draft.command.spec);
+  draft.warnings.insert(draft.warnings.end(), homes.begin(), homes.end());
+  CO_TRY_VOID(co_await settle_volumes(call, draft, request.is_dry_run));
   CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
+  if (request.is_dry_run) {
+    CO_TRY(const auto services,
+           forecast_deploy(*call.service.view(), draft.command, call.options.secrets));
+    ApiJson preview{{"name", request.stack},
+                    {"restores", core::raw(restores)},
+                    {"warnings", draft.warnings},
+                    {"services", forecast_json(services, {})}};
+    preview.update(draft.volumes);
+    co_return preview;
+  }
   CO_TRY(ApiJson response, co_await pull_and_propose(call, std::move(draft), request.pull_wait));
   response["restores"] = core::raw(restores);
   co_return response;
