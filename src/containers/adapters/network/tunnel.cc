@@ -13,6 +13,7 @@
 #include "base/adapters/process/process.h"
 #include "base/core/check.h"
 #include "base/core/encoding/base64.h"
+#include "containers/adapters/network/allowed_ips.h"
 #include "containers/adapters/network/router_namespace.h"
 
 namespace adapters::network {
@@ -56,6 +57,42 @@ std::map<std::string, KnownPeer> peers_in(const Words& lines) {
     peers[fields[0]] = {fields[2], {allowed.begin(), allowed.end()}};
   }
   return peers;
+}
+
+/// Adds and removes single addresses of the peers that are both in `dump` and in the plan. Returns
+/// whether the interface may have changed. Errors are ignored, because the caller then replaces the
+/// addresses that still differ.
+bool change_addresses_in_place(const std::string& interface, const std::string& dump,
+                               const container::NetworkPlan& plan) {
+  const std::map<std::string, KnownPeer> known = peers_in(split_words(dump, "\n"));
+  const auto difference = [](const std::set<std::string>& all,
+                             const std::set<std::string>& except) {
+    std::vector<container::Ipv4> rest;
+    for (const std::string& text : all) {
+      if (except.contains(text)) continue;
+      if (const auto subnet = container::parse_subnet(text)) rest.push_back(subnet->first);
+    }
+    return rest;
+  };
+  bool has_changed = false;
+  std::set<std::string> before;
+  std::set<std::string> after;
+  for (const TunnelPeer& peer : plan.peers) {
+    const auto current = known.find(peer.public_key);
+    if (current == known.end() || !is_key(peer.public_key)) continue;
+    const std::set<std::string> wanted = allowed_addresses(peer);
+    has_changed = has_changed || wanted != current->second.allowed;
+    (void)add_allowed_ips(interface, core::decode_base64(peer.public_key).value_or(""),
+                          difference(wanted, current->second.allowed));
+    before.insert(current->second.allowed.begin(), current->second.allowed.end());
+    after.insert(wanted.begin(), wanted.end());
+  }
+  // WireGuard cannot remove one address, but an address belongs to only one peer. A peer with a
+  // random key takes the old addresses, and the caller removes it like any other unknown peer.
+  std::string discard(crypto_scalarmult_BYTES, '\0');
+  randombytes_buf(discard.data(), discard.size());
+  (void)add_allowed_ips(interface, discard, difference(before, after));
+  return has_changed;
 }
 
 }  // namespace
@@ -116,13 +153,24 @@ core::Result<void> sync_tunnel(const container::NetworkPlan& plan, const TunnelK
                                const std::map<std::string, std::string>& endpoints,
                                const std::vector<core::NodeId>& unreached) {
   TRY(const InRouter inside, InRouter::enter());
-  TRY(const std::string dump, run_tool({"wg", "show", kTunnelInterface, "dump"}));
+  return configure_tunnel(kTunnelInterface, plan, key, endpoints, unreached);
+}
+
+core::Result<void> configure_tunnel(const std::string& interface,
+                                    const container::NetworkPlan& plan, const TunnelKey& key,
+                                    const std::map<std::string, std::string>& endpoints,
+                                    const std::vector<core::NodeId>& unreached) {
+  const Words show{"wg", "show", interface, "dump"};
+  TRY(std::string dump, run_tool(show));
+  if (change_addresses_in_place(interface, dump, plan)) {
+    TRY(dump, run_tool(show));
+  }
   const TunnelChange change = plan_tunnel_change(dump, plan, key, endpoints, unreached);
   for (const std::string& peer : change.removed) {
-    TRY_VOID(run_tool({"wg", "set", kTunnelInterface, "peer", peer, "remove"}));
+    TRY_VOID(run_tool({"wg", "set", interface, "peer", peer, "remove"}));
   }
   if (change.config.empty()) return {};
-  TRY(const ProgramResult added, run_program({"wg", "addconf", kTunnelInterface, "/dev/stdin"},
+  TRY(const ProgramResult added, run_program({"wg", "addconf", interface, "/dev/stdin"},
                                              tool_options(kToolTimeout, change.config)));
   if (added.succeeded()) return {};
   const core::Error error = added.error();

@@ -36,7 +36,14 @@ TunnelChange plan_tunnel_change(const std::string& dump, const container::Networ
                                 const std::map<std::string, std::string>& endpoints,
                                 const std::vector<core::NodeId>& unreached);
 
-/// Applies plan_tunnel_change() to the router's tunnel interface.
+/// Applies plan_tunnel_change() to the tunnel interface in the calling thread's namespace. The
+/// addresses of existing peers are first changed one by one, so that the others lose no packets.
+core::Result<void> configure_tunnel(const std::string& interface,
+                                    const container::NetworkPlan& plan, const TunnelKey& key,
+                                    const std::map<std::string, std::string>& endpoints,
+                                    const std::vector<core::NodeId>& unreached);
+
+/// Calls configure_tunnel() for the router's interface.
 core::Result<void> sync_tunnel(const container::NetworkPlan& plan, const TunnelKey& key,
                                const std::map<std::string, std::string>& endpoints,
                                const std::vector<core::NodeId>& unreached);
