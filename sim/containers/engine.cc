@@ -220,9 +220,14 @@ Task<Result<void>> SimEngine::remove_network(std::string name) {
   co_return co_await ask(std::move(work), ports::kChangeLimit);
 }
 
-Task<Result<LabelsByName>> SimEngine::networks(std::string label, std::string value) {
-  std::function<Result<LabelsByName>()> work = [&machine = machine_, label, value] {
-    return with_label(machine.networks_, label, value);
+Task<Result<std::vector<ports::NetworkConfig>>> SimEngine::networks() {
+  std::function<Result<std::vector<ports::NetworkConfig>>()> work = [&machine = machine_] {
+    std::vector<ports::NetworkConfig> all;
+    for (const auto& [name, network] : machine.networks_) {
+      all.push_back(network);
+      all.back().addressing = {network.addressing.subnet, "", "", ""};
+    }
+    return all;
   };
   co_return co_await ask(std::move(work), ports::kLookLimit);
 }

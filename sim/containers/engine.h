@@ -47,8 +47,7 @@ class SimEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<ports::NetworkConfig>> ensure_network(
       ports::NetworkConfig config) override;
   ports::Task<core::Result<void>> remove_network(std::string name) override;
-  ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
-      std::string label, std::string value) override;
+  ports::Task<core::Result<std::vector<ports::NetworkConfig>>> networks() override;
   ports::Task<core::Result<bool>> has_volume(std::string name) override;
   ports::Task<core::Result<void>> ensure_volume(ports::VolumeConfig config) override;
   ports::Task<core::Result<void>> remove_view(std::string name) override;

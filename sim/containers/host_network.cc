@@ -20,7 +20,8 @@ using std::chrono::seconds;
 
 namespace {
 
-// These two are the Linux adapter's values.
+// These three are the Linux adapter's values.
+constexpr core::Time kArpProbeDuration = milliseconds(600);
 constexpr core::Time kTunnelPingInterval = milliseconds(900);
 constexpr int kMaxMissedTunnelPings = 8;
 
@@ -182,6 +183,20 @@ void SimHostNetwork::ping(const NetworkPlan& plan) {
     missed[peer.node] = replies ? 0 : missed_pings_[peer.node] + 1;
   }
   missed_pings_ = std::move(missed);
+}
+
+/// Other nodes never respond, so that the probe cannot hide a handover that came too early.
+Task<Result<std::string>> SimHostNetwork::probe_address(Ipv4 address) {
+  co_await world_.pass(kNetlinkLatency);
+  if (draw_failure()) {
+    co_return core::fail(Errc::unavailable, "cannot probe " + container::ipv4_text(address));
+  }
+  if (host_.has_address(address)) co_return std::string();
+  if (host_.lan_ != nullptr && host_.lan_->others.contains(address)) {
+    co_return host_.lan_->others.at(address);
+  }
+  co_await world_.pass(kArpProbeDuration);
+  co_return std::string();
 }
 
 Task<Result<void>> SimHostNetwork::hold_address(Ipv4 address, core::Time deadline) {

@@ -25,6 +25,7 @@ inline constexpr container::Subnet kLanSubnet{container::make_ipv4(192, 168, 7, 
 struct SimLan {
   PeerNet& links;
   std::map<core::NodeId, const MachineNetwork*> machines = {};
+  std::map<container::Ipv4, std::string> others = {};  // Hardware addresses of other machines.
 };
 
 struct HostNetworkFaults {
@@ -114,6 +115,7 @@ class SimHostNetwork final : public ports::HostNetwork {
   ports::Task<core::Result<ports::HostNetworkFacts>> inspect(
       std::vector<std::string> peers) override;
   ports::Task<core::Result<ports::HostNetworkStatus>> apply(NetworkPlanPtr plan) override;
+  ports::Task<core::Result<std::string>> probe_address(container::Ipv4 address) override;
   ports::Task<core::Result<void>> hold_address(container::Ipv4 address,
                                                core::Time deadline) override;
   ports::Task<core::Result<void>> drop_address(container::Ipv4 address) override;

@@ -325,7 +325,7 @@ core::Result<ports::NetworkConfig> SimMachine::ensure_network(const ports::Netwo
     }
   }
   ports::NetworkConfig existing = networks_.emplace(config.name, config).first->second;
-  existing.addressing = {};
+  existing.addressing = {existing.addressing.subnet, "", "", ""};
   return existing;
 }
 

@@ -4,9 +4,13 @@
 #include <utility>
 
 #include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/network/linux_network.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/daemon/config_file.h"
 #include "containers/cli/network_tables.h"
+#include "containers/model/reconcile/labels.h"
 
 namespace app {
 namespace {
@@ -99,6 +103,41 @@ CommandSpec network_rm_command() {
           }};
 }
 
+/// Removes the unused bridges of all clusters, and reports on standard error those that stay.
+ports::Task<int> remove_bridges(ports::asio::any_io_executor executor, std::string socket,
+                                container::Words& removed) {
+  adapters::DockerEngine docker(std::move(executor), std::move(socket));
+  const auto networks = co_await docker.networks();
+  if (!networks) {
+    co_return complain("network clean",
+                       fmt::format("warning: Docker's networks were not checked: {}; start Docker, "
+                                   "or name its socket with --config",
+                                   networks.error().context),
+                       kDone);
+  }
+  for (const ports::NetworkConfig& network : *networks) {
+    if (!container::is_cluster_bridge(network.labels)) continue;
+    const auto done = co_await docker.remove_network(network.name);
+    if (done) {
+      removed.push_back(network.name);
+    } else {
+      (void)complain(
+          "network clean",
+          fmt::format("warning: Docker's network {} stays: {}", network.name, done.error().context),
+          kDone);
+    }
+  }
+  co_return kDone;
+}
+
+/// A host that has left its cluster may no longer have a configuration.
+core::Result<std::string> find_docker_socket(const Flags& flags) {
+  const auto config = read_node_config(find_config(flags));
+  if (config) return config->docker_socket;
+  if (flags.is_typed("config")) return tl::unexpected(config.error());
+  return NodeConfig().docker_socket;
+}
+
 int clean_network(const Invocation& invocation) {
   const std::string command = "network clean";
   const auto is_json = invocation.flags.on("json");
@@ -107,6 +146,8 @@ int clean_network(const Invocation& invocation) {
     return complain(command, "only root can remove firewall rules and interfaces; use sudo",
                     kFailed);
   }
+  const auto socket = find_docker_socket(invocation.flags);
+  if (!socket) return complain(command, socket.error());
   const auto removed = adapters::LinuxNetwork::remove_from_host();
   if (!removed && removed.error().code == core::Errc::conflict) {
     return complain(command,
@@ -116,24 +157,36 @@ int clean_network(const Invocation& invocation) {
                     kFailed);
   }
   if (!removed) return complain(command, removed.error().context, kFailed);
-  if (*is_json) return finish(command, print(ApiJson{{"removed", *removed}}.dump(2) + "\n"));
-  return finish(command, print(*removed ? "the cluster network was removed from this host\n"
-                                        : "nothing to remove: this host has no cluster network\n"));
+  container::Words bridges;
+  run_client([&](const ports::asio::any_io_executor& executor) {
+    return remove_bridges(executor, *socket, bridges);
+  });
+  if (*is_json) {
+    const ApiJson result{{"removed", *removed || !bridges.empty()}, {"docker_networks", bridges}};
+    return finish(command, print(result.dump(2) + "\n"));
+  }
+  std::string text = *removed ? "the cluster network was removed from this host\n" : "";
+  for (const std::string& name : bridges)
+    text += fmt::format("Docker's network {} was removed\n", name);
+  if (text.empty()) text = "nothing to remove: this host has no cluster network\n";
+  return finish(command, print(text));
 }
 
 CommandSpec network_clean_command() {
-  return {.path = "network clean",
-          .summary = "Remove the cluster network's rules, interfaces and helpers from this host",
-          .arguments = {},
-          .flags = {{"json", "", "", "Print the result as JSON, for scripts"}},
-          .examples =
-              "  # Clean up a host that has left the cluster\n"
-              "  sudo clouduler network clean\n",
-          .run = clean_network,
-          .details =
-              "Run this as root after stopping the daemon. Containers that still run on the host "
-              "lose name resolution and their connections to other nodes. The cluster's state does "
-              "not change, and the daemon installs the network again when it starts."};
+  return {
+      .path = "network clean",
+      .summary = "Remove the cluster network's rules, interfaces and helpers from this host",
+      .arguments = {},
+      .flags = {{"json", "", "", "Print the result as JSON, for scripts"}, config_flag()},
+      .examples =
+          "  # Clean up a host that has left the cluster\n"
+          "  sudo clouduler network clean\n",
+      .run = clean_network,
+      .details =
+          "Run this as root after stopping the daemon. Containers that still run on the host "
+          "lose name resolution and their connections to other nodes. The cluster's state does "
+          "not change, and the daemon installs the network again when it starts. The command "
+          "also removes the Docker networks of cluster networks that no running container uses."};
 }
 
 }  // namespace

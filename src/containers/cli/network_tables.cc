@@ -27,6 +27,9 @@ ApiJson floating_ip_cell(const ApiJson& floating) {
   if (floating.is_null()) return nullptr;
   const std::string address = floating.value("address", "");
   if (floating["holder"].is_null()) return address + ", not held by any node";
+  if (const auto user = floating.find("used_by"); user != floating.end() && user->is_string()) {
+    return fmt::format("{}, not taken because {} uses it", address, user->get<std::string>());
+  }
   return fmt::format("{}, {} node {}", address,
                      floating.value("withdrawn", false) ? "being withdrawn from" : "held by",
                      floating.value("holder", ""));
@@ -75,7 +78,8 @@ std::string network_text(const ApiJson& network) {
   for (const ApiJson& service : network["services"]) {
     backends.insert(backends.end(), service["backends"].begin(), service["backends"].end());
   }
-  return field_lines(network, {"name", "subnet", "internal", "standalone", "free_addresses"}) +
+  return field_lines(network, {"name", "subnet", "internal", "standalone", "free_addresses",
+                               "docker_name"}) +
          titled_table("services", network["services"], {"id", "virtual_ip", "healthy", "names"}) +
          titled_table("backends", backends, {"instance", "node", "address", "state"});
 }

@@ -117,7 +117,7 @@ struct NetworkConfig {
     std::string reserved;  // An address that the engine never assigns.
     bool operator==(const Addressing&) const = default;
   };
-  Addressing addressing = {};  // Used at creation, and not reported back.
+  Addressing addressing = {};  // Only the first IPv4 `subnet` is reported back.
   bool operator==(const NetworkConfig&) const = default;
 };
 
@@ -206,9 +206,8 @@ class ContainerEngine : public ContainerLogs {
   /// conflict: something runs in it.
   virtual Task<core::Result<void>> remove_network(std::string name) = 0;
 
-  /// The labels of all networks that have this label with this value, by the networks' names.
-  virtual Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> networks(
-      std::string label, std::string value) = 0;
+  /// All networks of the engine, whichever program created them.
+  virtual Task<core::Result<std::vector<NetworkConfig>>> networks() = 0;
 
   /// Whether there is a volume of that name: an engine makes one that it is asked to mount.
   virtual Task<core::Result<bool>> has_volume(std::string name) = 0;

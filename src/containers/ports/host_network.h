@@ -55,6 +55,11 @@ class HostNetwork {
   virtual Task<core::Result<HostNetworkStatus>> apply(
       std::shared_ptr<const container::NetworkPlan> plan) = 0;
 
+  /// Asks the address's subnet by ARP whether a machine uses the address, which takes less than a
+  /// second. Returns that machine's hardware address. Empty: none responded, or this machine has
+  /// the address from hold_address().
+  virtual Task<core::Result<std::string>> probe_address(container::Ipv4 address) = 0;
+
   /// Adds or renews the address on the interface of its subnet, and announces it by ARP. The kernel
   /// removes the address by `deadline`. fenced: the deadline is too close, and nothing changed.
   virtual Task<core::Result<void>> hold_address(container::Ipv4 address, core::Time deadline) = 0;

@@ -178,6 +178,12 @@ Task<bool> Leader::decide(LeadPtr lead) {
                          core::raw(removal.node)));
     commands.emplace_back(removal);
   }
+  for (container::MoveInstance& move :
+       lead->network_moves.look(*view, ports_.timers.now(), at_ms)) {
+    log_warning(fmt::format("moving {} to node {}, because the cluster network is down on its node",
+                            text_of(move.instance), core::raw(move.to)));
+    commands.emplace_back(std::move(move));
+  }
   // The rest follows from the view that has these.
   if (commands.size() > kMostCommands) commands.resize(kMostCommands);
   if (auto change = next_change(); change && !std::exchange(lead->is_changing_group, true)) {

@@ -12,6 +12,7 @@
 #include "containers/model/quorum/probe_tracker.h"
 #include "containers/model/roster/membership.h"
 #include "containers/model/roster/stalled_joins.h"
+#include "containers/model/schedule/network_moves.h"
 #include "containers/model/schedule/updates.h"
 #include "containers/service/drives/storage_fences.h"
 #include "containers/service/node_ports.h"
@@ -65,6 +66,7 @@ class Leader {
     container::Updates updates;
     container::DriveWatch drives;
     container::StalledJoins joins;
+    container::NetworkMoves network_moves;
   };
   using LeadPtr = std::shared_ptr<Lead>;
 

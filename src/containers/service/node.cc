@@ -309,6 +309,9 @@ container::NodeFacts ContainerNode::facts() const {
     const auto row = view->nodes.find(options_.node);
     const bool is_known = network_.facts() != container::NodeNetwork() || row == view->nodes.end();
     facts.network = is_known ? network_.facts() : row->second.facts.network;
+    if (is_known && view->cluster.supports(container::feature::kComposeParity)) {
+      facts.network.floating = floating_ip_.facts();
+    }
   }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();

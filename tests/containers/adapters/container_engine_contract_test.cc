@@ -238,10 +238,8 @@ TEST_P(ContainerEngineContract, ANetworkIsMadeOnceAndRemoved) {
   const auto made = run(engine().ensure_network(network));
   ASSERT_TRUE(made) << made.error().context;
   EXPECT_TRUE(run(engine().ensure_network(network)));
-  const std::map<std::string, std::map<std::string, std::string>> ours{
-      {"contract", network.labels}};
-  EXPECT_EQ(run(engine().networks("contract", "yes")).value(), ours);
-  EXPECT_TRUE(run(engine().networks("contract", "no")).value().empty());
+  EXPECT_EQ(made->labels, network.labels);
+  EXPECT_THAT(run(engine().networks()).value(), testing::Contains(*made));
   ContainerConfig inside = config(Does::sleep);
   inside.network_mode = "";
   inside.networks = {{"contract", {"web"}}};
@@ -323,6 +321,9 @@ TEST_P(ContainerEngineContract, TheSubnetsOfTwoNetworksCannotOverlap) {
   ports::NetworkConfig wide{"contract-wide", false, {}, {}};
   wide.addressing = {"10.84.1.0/26", "10.84.1.0/28", "10.84.1.1", "10.84.1.2"};
   ASSERT_TRUE(run(engine().ensure_network(narrow)));
+  wide.name = narrow.name;
+  EXPECT_EQ(run(engine().ensure_network(wide)).value().addressing.subnet, "10.84.1.32/27");
+  wide.name = "contract-wide";
   const auto refused = run(engine().ensure_network(wide));
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().context, testing::HasSubstr("overlap"));

@@ -47,6 +47,7 @@ Task<Result<std::string>> DockerApi::version() {
         fmt::format("Docker at {} supports API version {}, but 1.{} or later is required", path_,
                     newest, kOldestMinor));
   }
+  server_ = answer.fields.find("Server").value_or("");
   version_ = fmt::format("/v1.{}", std::min(minor, kNewestMinor));
   co_return version_;
 }

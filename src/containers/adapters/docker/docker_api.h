@@ -26,6 +26,8 @@ class DockerApi {
   ports::Task<core::Result<bool>> exists(std::string target);
   /// The prefix of targets, such as `/v1.41`.
   ports::Task<core::Result<std::string>> version();
+  /// The `Server` header at the last successful version(), such as `Docker/25.0.0 (linux)`.
+  const std::string& server() const { return server_; }
 
   const ports::asio::any_io_executor& executor() const { return executor_; }
   const std::string& socket_path() const { return path_; }
@@ -34,6 +36,7 @@ class DockerApi {
   ports::asio::any_io_executor executor_;
   const std::string path_;
   std::string version_;  // Empty: not requested yet, or Docker has been unavailable since.
+  std::string server_;
 };
 
 }  // namespace adapters

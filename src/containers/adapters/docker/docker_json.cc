@@ -286,23 +286,6 @@ std::pair<core::Time, core::Time> age_in(std::string_view words) {
   return {core::Time(0), core::Time::max() / 2};
 }
 
-core::Result<std::map<std::string, std::map<std::string, std::string>>> networks_in(
-    const std::string& body) {
-  try {
-    std::map<std::string, std::map<std::string, std::string>> networks;
-    TRY(const Json listed, read_docker_response(body));
-    for (const Json& network : listed) {
-      auto& labels = networks[network.at("Name").get<std::string>()];
-      if (network.contains("Labels") && network["Labels"].is_object()) {
-        labels = network["Labels"].get<std::map<std::string, std::string>>();
-      }
-    }
-    return networks;
-  } catch (const Json::exception& error) {
-    return nonsense(error.what());
-  }
-}
-
 std::string digest_in(const std::string& body) {
   const Json json = core::json_or_null<Json>(body);
   const auto descriptor = json.is_object() ? json.find("Descriptor") : json.end();

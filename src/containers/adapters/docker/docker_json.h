@@ -33,10 +33,6 @@ std::string network_body(const ports::NetworkConfig& config);
 core::Result<std::vector<ports::ContainerSeen>> containers_of(const std::string& body,
                                                               core::WallMs now);
 
-/// The answer to GET /networks: labels by name.
-core::Result<std::map<std::string, std::map<std::string, std::string>>> networks_in(
-    const std::string& body);
-
 core::Result<ports::EngineFacts> facts_of(const std::string& body);
 
 /// The text field `name` of an answer; empty if it has none.

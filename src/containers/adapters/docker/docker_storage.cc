@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -70,10 +71,23 @@ std::vector<std::string> read_image_volumes(const Json& json) {
 }
 
 ports::NetworkConfig read_network(const Json& json) {
-  return {.name = json.at("Name").get<std::string>(),
-          .is_internal = json.value("Internal", false),
-          .labels = texts_in(json, "Labels"),
-          .driver_options = texts_in(json, "Options")};
+  ports::NetworkConfig network{.name = json.at("Name").get<std::string>(),
+                               .is_internal = json.value("Internal", false),
+                               .labels = texts_in(json, "Labels"),
+                               .driver_options = texts_in(json, "Options")};
+  for (const Json& pool : member(member(json, "IPAM"), "Config")) {
+    std::string subnet = pool.value("Subnet", "");
+    if (subnet.find('.') == std::string::npos) continue;
+    network.addressing.subnet = std::move(subnet);
+    break;
+  }
+  return network;
+}
+
+std::vector<ports::NetworkConfig> read_networks(const Json& json) {
+  std::vector<ports::NetworkConfig> networks;
+  for (const Json& network : json) networks.push_back(read_network(network));
+  return networks;
 }
 
 std::string volume_body(const ports::VolumeConfig& config) {
@@ -126,6 +140,12 @@ Task<Result<ports::NetworkConfig>> DockerEngine::ensure_network(ports::NetworkCo
   while (!network_turn_.expired()) co_await clock_.sleep_until(clock_.now() + kTurnPause);
   const auto turn = std::make_shared<bool>();
   network_turn_ = turn;
+  CO_TRY_VOID(co_await api_.version());
+  // Only this version refuses fixed addresses outside the range. Docker assigns the lowest free
+  // address, so the range matters only once it is full.
+  if (api_.server().starts_with("Docker/25.0.0 ")) {
+    config.addressing.dynamic_range = config.addressing.subnet;
+  }
   std::string request = network_body(config);
   CO_TRY_VOID(co_await api_.tell(HttpMethod::post, "/networks/create", std::move(request), 409,
                                  ports::kChangeLimit));
@@ -133,14 +153,18 @@ Task<Result<ports::NetworkConfig>> DockerEngine::ensure_network(ports::NetworkCo
   co_return parse(body, read_network);
 }
 
-Task<Result<std::map<std::string, Texts>>> DockerEngine::networks(std::string label,
-                                                                  std::string value) {
-  CO_TRY(const std::string body,
-         co_await api_.get("/networks?filters=" + docker::filters(label, value)));
-  co_return networks_in(body);
+Task<Result<std::vector<ports::NetworkConfig>>> DockerEngine::networks() {
+  CO_TRY(const std::string body, co_await api_.get("/networks"));
+  co_return parse(body, read_networks);
 }
 
 Task<Result<void>> DockerEngine::remove_network(std::string name) {
+  // Docker takes a name such as `db` for the start of another network's ID if no network has it.
+  const bool looks_like_id = name.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (looks_like_id) {
+    CO_TRY(const std::vector<ports::NetworkConfig> all, co_await networks());
+    if (std::ranges::count(all, name, &ports::NetworkConfig::name) == 0) co_return Result<void>();
+  }
   co_return co_await api_.tell(HttpMethod::remove, "/networks/" + encoded(name), std::string(), 404,
                                ports::kChangeLimit);
 }

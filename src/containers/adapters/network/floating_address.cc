@@ -7,13 +7,17 @@
 #include <net/if.h>
 #include <netinet/if_ether.h>
 #include <netpacket/packet.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <optional>
+#include <vector>
 
 #include "base/adapters/files/file.h"
 #include "containers/adapters/network/host_check.h"
@@ -28,6 +32,10 @@ using std::chrono::seconds;
 // Announcements can be lost, so they are frequent at first and never stop.
 constexpr core::Time kFirstAnnouncements = seconds(1);
 constexpr core::Time kAnnouncementInterval = seconds(2);
+
+// Shorter than RFC 5227 asks, which allows for switches that have just enabled the port.
+constexpr int kProbes = 3;
+constexpr std::chrono::milliseconds kProbeWait{200};
 
 struct AddressRequest {
   nlmsghdr header;
@@ -81,40 +89,141 @@ std::string interface_for(Ipv4 address) {
   return best.interface;
 }
 
-/// Broadcasts a gratuitous ARP request (RFC 5227), which updates the neighbors' caches.
-void announce(const std::string& interface, Ipv4 address) {
-  const File socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  ifreq hardware{};
-  interface.copy(hardware.ifr_name, IFNAMSIZ - 1);
-  if (::ioctl(socket.fd(), SIOCGIFHWADDR, &hardware) != 0 ||
-      hardware.ifr_hwaddr.sa_family != ARPHRD_ETHER)
-    return;
-  const std::uint32_t bytes = htonl(address);
-  ether_arp packet{};
-  packet.ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, sizeof bytes,
-                   htons(ARPOP_REQUEST)};
-  std::memcpy(packet.arp_sha, hardware.ifr_hwaddr.sa_data, ETH_ALEN);
-  std::memcpy(packet.arp_spa, &bytes, sizeof bytes);
-  std::memcpy(packet.arp_tpa, &bytes, sizeof bytes);
+tl::unexpected<core::Error> not_connected(Ipv4 address) {
+  return core::fail(
+      core::Errc::unavailable,
+      fmt::format("no interface is connected to the subnet of {}", ipv4_text(address)));
+}
+
+using HardwareAddress = std::array<unsigned char, ETH_ALEN>;
+
+/// None: the interface does not use ARP.
+std::optional<HardwareAddress> ethernet_address(const std::string& interface) {
+  ifreq request{};
+  interface.copy(request.ifr_name, IFNAMSIZ - 1);
+  if (::ioctl(route_socket().fd(), SIOCGIFHWADDR, &request) != 0 ||
+      request.ifr_hwaddr.sa_family != ARPHRD_ETHER) {
+    return std::nullopt;
+  }
+  HardwareAddress address{};
+  std::memcpy(address.data(), request.ifr_hwaddr.sa_data, ETH_ALEN);
+  return address;
+}
+
+File arp_socket() {
+  return File(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+}
+
+sockaddr_ll arp_broadcast(const std::string& interface) {
   sockaddr_ll to{};
   to.sll_family = AF_PACKET;
   to.sll_protocol = htons(ETH_P_ARP);
   to.sll_ifindex = static_cast<int>(::if_nametoindex(interface.c_str()));
   to.sll_halen = ETH_ALEN;
   std::memset(to.sll_addr, 0xff, ETH_ALEN);
-  (void)::sendto(socket.fd(), &packet, sizeof packet, 0, reinterpret_cast<sockaddr*>(&to),
-                 sizeof to);
+  return to;
+}
+
+/// In RFC 5227, the sender of a probe is 0, and that of an announcement is the target.
+bool send_arp(const File& socket, const sockaddr_ll& to, const HardwareAddress& own, Ipv4 sender,
+              Ipv4 target) {
+  const std::array<std::uint32_t, 2> bytes{htonl(sender), htonl(target)};
+  ether_arp packet{};
+  packet.ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, sizeof(Ipv4),
+                   htons(ARPOP_REQUEST)};
+  std::memcpy(packet.arp_sha, own.data(), ETH_ALEN);
+  std::memcpy(packet.arp_spa, &bytes.front(), sizeof(Ipv4));
+  std::memcpy(packet.arp_tpa, &bytes.back(), sizeof(Ipv4));
+  return ::sendto(socket.fd(), &packet, sizeof packet, 0, reinterpret_cast<const sockaddr*>(&to),
+                  sizeof to) >= 0;
+}
+
+/// Broadcasts a gratuitous ARP request, which updates the neighbors' caches.
+void announce(const std::string& interface, Ipv4 address) {
+  if (const auto own = ethernet_address(interface)) {
+    (void)send_arp(arp_socket(), arp_broadcast(interface), *own, address, address);
+  }
+}
+
+/// Waits kProbeWait for an ARP packet from `address`. Returns the sender's hardware address.
+std::optional<HardwareAddress> await_arp(const File& socket, Ipv4 address) {
+  const std::uint32_t bytes = htonl(address);
+  const auto deadline = std::chrono::steady_clock::now() + kProbeWait;
+  for (;;) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0) return std::nullopt;
+    pollfd readable{.fd = socket.fd(), .events = POLLIN, .revents = 0};
+    (void)::poll(&readable, 1, static_cast<int>(left.count()));
+    ether_arp packet{};
+    if (::recv(socket.fd(), &packet, sizeof packet, 0) != static_cast<ssize_t>(sizeof packet) ||
+        std::memcmp(packet.arp_spa, &bytes, sizeof bytes) != 0) {
+      continue;
+    }
+    HardwareAddress sender{};
+    std::memcpy(sender.data(), packet.arp_sha, ETH_ALEN);
+    return sender;
+  }
+}
+
+std::string hardware_text(const HardwareAddress& address) {
+  return fmt::format("{:02x}", fmt::join(address, ":"));
+}
+
+/// An interface of this host that has the address.
+struct Assignment {
+  std::string interface;
+  bool is_floating = false;  // It has the prefix length that hold() uses.
+};
+
+core::Result<std::vector<Assignment>> assignments_of(Ipv4 address) {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) {
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot list this host's addresses: {}", std::strerror(errno)));
+  }
+  const auto ipv4_of = [](const sockaddr* one) {
+    return ntohl(reinterpret_cast<const sockaddr_in*>(one)->sin_addr.s_addr);
+  };
+  std::vector<Assignment> found;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
+    if (ipv4_of(one->ifa_addr) != address) continue;
+    found.push_back({one->ifa_name, ipv4_of(one->ifa_netmask) == ~Ipv4{0}});
+  }
+  ::freeifaddrs(all);
+  return found;
 }
 
 }  // namespace
 
+core::Result<std::string> probe_address(Ipv4 address) {
+  const std::string interface = interface_for(address);
+  if (interface.empty()) return not_connected(address);
+  const std::optional<HardwareAddress> own = ethernet_address(interface);
+  if (!own) return "";
+  TRY(const std::vector<Assignment> assigned, assignments_of(address));
+  if (!assigned.empty()) {
+    return std::ranges::all_of(assigned, &Assignment::is_floating) ? "" : hardware_text(*own);
+  }
+  const File socket = arp_socket();
+  const sockaddr_ll link = arp_broadcast(interface);
+  const bool is_bound =
+      ::bind(socket.fd(), reinterpret_cast<const sockaddr*>(&link), sizeof link) == 0;
+  for (int probe = 0; probe < kProbes; ++probe) {
+    if (!is_bound || !send_arp(socket, link, *own, 0, address)) {
+      return core::fail(core::Errc::unavailable,
+                        fmt::format("cannot send an ARP probe for {} on {}: {}", ipv4_text(address),
+                                    interface, std::strerror(errno)));
+    }
+    if (const auto user = await_arp(socket, address)) return hardware_text(*user);
+  }
+  return "";
+}
+
 core::Result<void> FloatingAddress::hold(Ipv4 address, core::Time deadline) {
   const std::string interface = interface_for(address);
-  if (interface.empty()) {
-    return core::fail(
-        core::Errc::unavailable,
-        fmt::format("no interface is connected to the subnet of {}", ipv4_text(address)));
-  }
+  if (interface.empty()) return not_connected(address);
   const unsigned index = ::if_nametoindex(interface.c_str());
   const File socket = route_socket();
   const core::Time began = timers_.now();
@@ -146,23 +255,17 @@ core::Result<void> FloatingAddress::hold(Ipv4 address, core::Time deadline) {
 
 core::Result<void> FloatingAddress::drop(Ipv4 address) {
   expires_ = {};
-  ifaddrs* all = nullptr;
-  int error = ::getifaddrs(&all) == 0 ? 0 : errno;
-  const auto ipv4_of = [](const sockaddr* one) {
-    return ntohl(reinterpret_cast<const sockaddr_in*>(one)->sin_addr.s_addr);
-  };
-  for (const ifaddrs* one = all; one != nullptr && error == 0; one = one->ifa_next) {
-    const bool is_it = one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET &&
-                       ipv4_of(one->ifa_addr) == address && ipv4_of(one->ifa_netmask) == ~Ipv4{0};
-    if (is_it)
-      error =
-          change_address(route_socket(), RTM_DELADDR, ::if_nametoindex(one->ifa_name), address, 0);
-    if (error == EADDRNOTAVAIL) error = 0;  // It has just expired.
+  TRY(const std::vector<Assignment> assigned, assignments_of(address));
+  for (const Assignment& one : assigned) {
+    if (!one.is_floating) continue;
+    const int error = change_address(route_socket(), RTM_DELADDR,
+                                     ::if_nametoindex(one.interface.c_str()), address, 0);
+    if (error == 0 || error == EADDRNOTAVAIL) continue;  // The latter: it has just expired.
+    return core::fail(
+        core::Errc::unavailable,
+        fmt::format("cannot remove {}: {}", ipv4_text(address), std::strerror(error)));
   }
-  ::freeifaddrs(all);
-  if (error == 0) return {};
-  return core::fail(core::Errc::unavailable,
-                    fmt::format("cannot remove {}: {}", ipv4_text(address), std::strerror(error)));
+  return {};
 }
 
 }  // namespace adapters::network

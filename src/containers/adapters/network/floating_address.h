@@ -8,6 +8,9 @@
 
 namespace adapters::network {
 
+/// Implements ports::HostNetwork::probe_address(). Blocks.
+core::Result<std::string> probe_address(container::Ipv4 address);
+
 /// Implements ports::HostNetwork::hold_address() and drop_address(). Blocks.
 ///
 /// The address is added with a prefix length of 32, so it never becomes the source of the host's

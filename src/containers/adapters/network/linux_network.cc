@@ -21,6 +21,12 @@ bool is_installed() {
   return exists(network::kRunDirectory).value_or(false) || network::router_namespace_id() != 0;
 }
 
+/// A host has one router, which belongs to the first daemon that needs it.
+bool is_locked() {
+  const auto lock = DirectoryLock::take_as_found(network::kRunDirectory);
+  return !lock && lock.error().code == core::Errc::conflict;
+}
+
 Result<void> uninstall(network::Router& router) {
   TRY_VOID(router.remove());
   std::error_code error;
@@ -40,6 +46,10 @@ Task<Result<ports::HostNetworkFacts>> LinuxNetwork::inspect(std::vector<std::str
 Task<Result<ports::HostNetworkStatus>> LinuxNetwork::apply(
     std::shared_ptr<const container::NetworkPlan> plan) {
   return worker_.run([this, plan = std::move(plan)] { return apply_plan(plan); });
+}
+
+Task<Result<std::string>> LinuxNetwork::probe_address(container::Ipv4 address) {
+  return floating_worker_.run([address] { return network::probe_address(address); });
 }
 
 Task<Result<void>> LinuxNetwork::hold_address(container::Ipv4 address, core::Time deadline) {
@@ -83,6 +93,11 @@ Result<ports::HostNetworkFacts> LinuxNetwork::inspect_host(const std::vector<std
   TRY_VOID(check_support());
   ports::HostNetworkFacts facts;
   facts.missing = *missing_;
+  if (facts.missing.empty() && !lock_ && is_locked()) {
+    facts.missing =
+        "another daemon on the host uses the cluster network; run one daemon on each host";
+    shares_host_ = true;
+  }
   std::set<container::HostRoute> routes;
   for (const network::KernelRoute& one : network::read_routes()) routes.insert(one.route);
   facts.routes.assign(routes.begin(), routes.end());
@@ -106,6 +121,7 @@ Result<ports::HostNetworkFacts> LinuxNetwork::inspect_host(const std::vector<std
 Result<ports::HostNetworkStatus> LinuxNetwork::apply_plan(const network::Router::PlanPtr& plan) {
   const bool is_empty = plan->subnets.empty() && plan->networks.empty();
   if (is_empty && !is_installed()) return ports::HostNetworkStatus();
+  if (is_empty && shares_host_ && !lock_) return ports::HostNetworkStatus();
   if (!lock_) {
     auto lock = DirectoryLock::take(network::kRunDirectory);
     if (!lock && is_empty) return ports::HostNetworkStatus();  // Another daemon's network.

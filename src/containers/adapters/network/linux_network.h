@@ -30,6 +30,7 @@ class LinuxNetwork final : public ports::HostNetwork {
       std::vector<std::string> peers) override;
   ports::Task<core::Result<ports::HostNetworkStatus>> apply(
       std::shared_ptr<const container::NetworkPlan> plan) override;
+  ports::Task<core::Result<std::string>> probe_address(container::Ipv4 address) override;
   ports::Task<core::Result<void>> hold_address(container::Ipv4 address,
                                                core::Time deadline) override;
   ports::Task<core::Result<void>> drop_address(container::Ipv4 address) override;
@@ -57,6 +58,7 @@ class LinuxNetwork final : public ports::HostNetwork {
   network::TunnelKey key_;
   network::TunnelKey previous_key_;  // In use until the cluster has committed the new public key.
   std::optional<DirectoryLock> lock_;
+  bool shares_host_ = false;  // Another daemon's network must survive while that daemon restarts.
   network::Router router_;
 
   network::FloatingAddress floating_;  // Used only on floating_worker_.

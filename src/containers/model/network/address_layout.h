@@ -5,6 +5,7 @@
 
 #include "base/core/ids.h"
 #include "containers/model/network/ipv4.h"
+#include "containers/model/network/network_state.h"
 
 namespace container {
 
@@ -47,13 +48,16 @@ inline constexpr const char* kTunnelInterface = "cld-tunnel";
 inline constexpr const char* kBridgePrefix = "cldb-";  // Docker's bridge.
 /// Docker's bridge for a network that has its compose name. Firewalls match Docker's by `br-*`.
 inline constexpr const char* kNamedBridgePrefix = "br-cld";
-inline constexpr const char* kPortPrefix = "cldp-";    // The router's port on that bridge.
-inline constexpr const char* kRouterPrefix = "net-";   // The other end of the port.
+inline constexpr const char* kPortPrefix = "cldp-";   // The router's port on that bridge.
+inline constexpr const char* kRouterPrefix = "net-";  // The other end of the port.
 
 std::string interface_name(const char* prefix, const Subnet& subnet);
 
-/// Docker's name of a cluster network. It differs from the name of the single-node network that the
-/// stack may have used before, so that both can exist during a rolling update.
-std::string docker_network_name(const std::string& name, const Subnet& subnet);
+/// The network's name followed by its subnet's address, such as `shop_default.0a540000`.
+std::string qualified_network_name(const std::string& name, const Subnet& subnet);
+
+/// Docker's name of a cluster network: the compose name, or else the qualified name. The latter
+/// lets a single-node network of the same name exist too, which a rolling update needs.
+std::string docker_network_name(const std::string& name, const NetworkRow& network);
 
 }  // namespace container

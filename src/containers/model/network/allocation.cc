@@ -9,6 +9,7 @@
 
 #include "base/core/check.h"
 #include "containers/model/network/address_layout.h"
+#include "containers/model/network/host_routes.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/names.h"
 
@@ -64,7 +65,7 @@ std::string no_subnet_reason(const State& state) {
   const Subnet& range = state.network.settings.range;
   for (const auto& [id, node] : state.nodes) {
     for (const HostRoute& route : node.facts.network.routes) {
-      if (!route.destination.overlaps(range)) continue;
+      if (!route.destination.overlaps(range) || is_overridden(state, node, route)) continue;
       return fmt::format(" outside the route to {} on node {}", text_of(route.destination),
                          node.name);
     }
@@ -72,18 +73,19 @@ std::string no_subnet_reason(const State& state) {
   return "";
 }
 
-/// Takes a subnet for at least `addresses` that overlaps no network and no route of any node.
+/// Takes a subnet for at least `addresses` that overlaps no network, and no route of any node
+/// unless that route is_overridden().
 core::Result<Subnet> take_subnet(const State& state, NetworkState& network, const std::string& name,
                                  std::uint64_t addresses) {
   std::vector<Subnet> taken;
   taken.reserve(network.networks.size());
   for (const auto& [other, row] : network.networks) taken.push_back(row.subnet);
   for (const auto& [id, node] : state.nodes) {
-    for (const HostRoute& route : node.facts.network.routes) taken.push_back(route.destination);
+    for (const HostRoute& route : node.facts.network.routes) {
+      if (!is_overridden(state, node, route)) taken.push_back(route.destination);
+    }
     // Some clouds give a machine a single address without a route to its subnet.
-    const std::string& address = node.facts.address;
-    if (const auto host = parse_ipv4(address.substr(0, address.rfind(':'))))
-      taken.push_back({*host, 32});
+    if (const auto host = ipv4_of_node(node)) taken.push_back({*host, 32});
   }
   const Subnet& range = network.settings.range;
   const auto bits = static_cast<std::uint32_t>(std::bit_width(addresses + kLocalAddresses));
@@ -104,11 +106,20 @@ core::Result<Subnet> take_subnet(const State& state, NetworkState& network, cons
       text_of(range), subnet.prefix, no_subnet_reason(state), name);
 }
 
+/// Whether Docker can know a new cluster network by this name. It cannot if it reserves the name,
+/// or if containers may still run on a single-node network of that name.
+bool is_free_in_docker(const State& state, const std::string& name) {
+  const bool is_reserved =
+      name == "host" || name == "bridge" || name == "none" || name == "default";
+  return !is_reserved && !has_single_node_network(state, name);
+}
+
 /// How a stack uses one cluster network.
 struct Demand {
   const NetworkSpec* spec = nullptr;
   std::set<std::string> balanced;  // The services that need a virtual IP.
   std::uint64_t addresses = 0;     // Leaves room for the runs that a failover leaves behind.
+  bool wants_compose_name = false;
 };
 
 std::map<std::string, Demand> demands_of(const State& state, const std::string& stack,
@@ -120,6 +131,7 @@ std::map<std::string, Demand> demands_of(const State& state, const std::string& 
       if (network == spec.networks.end() || !network->second.is_cluster) continue;
       Demand& demand = demands[network_name(spec, stack, use.network)];
       if (demand.spec == nullptr || demand.spec->is_external) demand.spec = &network->second;
+      demand.wants_compose_name = spec.has_compose_defaults;
       if (!service.is_dns_round_robin) demand.balanced.insert(name);
       demand.addresses += 1 + 2 * (service.is_global ? state.nodes.size() : service.replicas);
     }
@@ -142,7 +154,8 @@ core::Result<void> provide_network(const State& state, NetworkState& next, const
           name);
     }
     TRY(const Subnet subnet, take_subnet(state, next, name, demand.addresses));
-    next.networks.emplace(name, NetworkRow{.subnet = subnet});
+    const bool has_compose_name = demand.wants_compose_name && is_free_in_docker(state, name);
+    next.networks.emplace(name, NetworkRow{.subnet = subnet, .has_compose_name = has_compose_name});
   }
   NetworkRow& row = next.networks.at(name);
   if (wanted.is_external) return {};
@@ -203,6 +216,18 @@ Words stacks_on(const State& state, const std::string& network) {
     if (std::ranges::any_of(row.spec.services, uses_it)) stacks.push_back(name);
   }
   return stacks;
+}
+
+bool has_single_node_network(const State& state, const std::string& name) {
+  for (const auto& [stack, row] : state.stacks) {
+    for (const auto& [key, service] : row.spec.services) {
+      for (const NetworkUse& use : service.networks) {
+        if (is_cluster_network(row.spec, use)) continue;
+        if (network_name(row.spec, stack, use.network) == name) return true;
+      }
+    }
+  }
+  return false;
 }
 
 std::uint64_t free_addresses(const State& state, const NetworkRow& network) {
@@ -291,8 +316,12 @@ core::Result<NetworkState> networks_after_create(const State& state, const std::
   }
   NetworkState next = state.network;
   TRY(const Subnet subnet, take_subnet(state, next, name, 0));
-  next.networks.emplace(
-      name, NetworkRow{.subnet = subnet, .is_internal = is_internal, .is_standalone = true});
+  const bool has_compose_name =
+      state.cluster.supports(feature::kComposeParity) && is_free_in_docker(state, name);
+  next.networks.emplace(name, NetworkRow{.subnet = subnet,
+                                         .is_internal = is_internal,
+                                         .is_standalone = true,
+                                         .has_compose_name = has_compose_name});
   return next;
 }
 

@@ -19,6 +19,9 @@ Words cluster_networks_of(const StackSpec& stack, const std::string& stack_name,
 /// The stacks with a service on the network, in ascending order.
 Words stacks_on(const State& state, const std::string& network);
 
+/// Whether a service of any stack uses a single-node network of this name, external or not.
+bool has_single_node_network(const State& state, const std::string& name);
+
 /// How many addresses of the network can still be assigned.
 std::uint64_t free_addresses(const State& state, const NetworkRow& network);
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "containers/model/network/allocation.h"
+#include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
@@ -109,6 +110,30 @@ void keep_on_single_nodes(StackSpec& spec) {
     service.is_dns_round_robin = false;
     for (PublishedPort& port : service.ports) port.mode = PortMode::unspecified;
   }
+}
+
+/// Renames each single-node network whose name Docker has for a cluster network, so that both can
+/// exist during a rolling update. The new name stays while any stack uses it.
+void avoid_cluster_names(const State& state, const std::string& stack, StackSpec& spec) {
+  if (!state.cluster.supports(feature::kComposeParity)) return;
+  for (auto& [key, network] : spec.networks) {
+    if (network.is_cluster) continue;
+    const std::string name = network_name(spec, stack, key);
+    const std::string other = name + ".single-node";
+    const auto row = state.network.networks.find(name);
+    const bool is_taken =
+        !network.is_external && row != state.network.networks.end() && row->second.has_compose_name;
+    if (is_taken || has_single_node_network(state, other)) network.name = other;
+  }
+}
+
+/// Whether the deploy takes a new subnet.
+bool creates_network(const State& state, const std::string& stack, const StackSpec& spec) {
+  return std::ranges::any_of(spec.services, [&](const auto& service) {
+    return std::ranges::any_of(
+        cluster_networks_of(spec, stack, service.second),
+        [&](const std::string& name) { return !state.network.networks.contains(name); });
+  });
 }
 
 /// Docker's names of the networks that the stack's services use, with NetworkSpec::is_cluster.
@@ -277,7 +302,12 @@ NetworkChoice choose_network(const State& state, const std::string& stack, Stack
   }
   if (!choice.is_on_cluster_network) keep_on_single_nodes(spec);
   warn_of_split_networks(state, stack, spec, choice.warnings);
+  avoid_cluster_names(state, stack, spec);
   if (!choice.is_on_cluster_network) return choice;
+  if (const std::string shadowed = find_overridden_route(state);
+      !shadowed.empty() && creates_network(state, stack, spec)) {
+    choice.warnings.push_back("warning: " + shadowed);
+  }
   for (const auto& [key, network] : spec.networks) {
     if (network.is_cluster) continue;
     choice.warnings.push_back(

@@ -1,5 +1,7 @@
 #include "containers/model/network/floating_ip.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -76,6 +78,35 @@ FloatingIpStep plan_floating_ip_step(const State& state, core::NodeId self, cons
   if (!is_current) return {.kind = Kind::wait};
   return {.kind = Kind::renew,
           .deadline = *fence.deadline(core::from_ms(state.settings.fence_timeout_ms))};
+}
+
+std::string floating_ip_user(const State& state) {
+  const FloatingIpRow& row = state.network.floating;
+  const auto holder = state.nodes.find(row.holder);
+  if (holder == state.nodes.end()) return "";
+  const FloatingIpReport& report = holder->second.facts.network.floating;
+  return report.address == row.address ? report.user : "";
+}
+
+std::string floating_ip_conflict(Ipv4 address, const std::string& user) {
+  return fmt::format(
+      "the floating IP {} is not taken, because the machine with the hardware address {} uses it; "
+      "free the address or change network.floating_ip",
+      ipv4_text(address), user);
+}
+
+Ipv4 checked_floating_ip(const State& state, core::NodeId self, Ipv4 before) {
+  const Ipv4 address = state.network.settings.floating_ip;
+  const FloatingIpRow& row = state.network.floating;
+  if (before == address) return address;
+  const auto holder = state.nodes.find(row.holder);
+  if (holder == state.nodes.end() || row.address != address) return 0;
+  // Below this level holders report nothing, and those of earlier releases do not probe.
+  const bool is_checked =
+      state.cluster.supports(feature::kComposeParity)
+          ? holder->second.facts.network.floating == FloatingIpReport{.address = address}
+          : row.holder != self;
+  return is_checked ? address : 0;
 }
 
 std::uint32_t address_lifetime(core::Time remaining) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "containers/model/handover/handover.h"
 #include "containers/model/quorum/fence.h"
@@ -36,6 +37,18 @@ struct FloatingIpStep {
 };
 
 FloatingIpStep plan_floating_ip_step(const State& state, core::NodeId self, const Fence& fence);
+
+/// The hardware address of the machine that keeps the holder from taking the floating IP; empty:
+/// the holder has reported none.
+std::string floating_ip_user(const State& state);
+
+/// The message for such a conflict.
+std::string floating_ip_conflict(Ipv4 address, const std::string& user);
+
+/// The address that node `self` may take without an ARP probe; 0: none. `before` is the result for
+/// the previous view. An address that the cluster already has is handed over without a probe, which
+/// would delay the handover, and which a switch may answer for the failed holder.
+Ipv4 checked_floating_ip(const State& state, core::NodeId self, Ipv4 before);
 
 /// The address lifetime in seconds for a deadline that is `remaining` away; 0: too little time is
 /// left. The kernel's timers can be late by an eighth of their duration.

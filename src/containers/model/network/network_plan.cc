@@ -6,6 +6,7 @@
 
 #include "base/core/url.h"
 #include "containers/model/network/backends.h"
+#include "containers/model/network/host_routes.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/state/state.h"
@@ -25,10 +26,9 @@ class NetworkPlanner {
     plan_.tunnel_port = state_.network.settings.tunnel_port;
     plan_.mtu = tunnel_mtu(state_);
     for (const auto& [name, network] : state_.network.networks) {
-      const auto overlaps = [&subnet = network.subnet](const HostRoute& route) {
-        return route.destination.overlaps(subnet);
-      };
-      if (std::ranges::none_of(facts.routes, overlaps)) plan_.subnets.push_back(network.subnet);
+      if (find_conflicting_route(state_, state_.nodes.at(self_), network.subnet) != nullptr)
+        continue;
+      plan_.subnets.push_back(network.subnet);
     }
     for (const auto& [key, row] : state_.instances) add_run(row.node, row.addresses);
     for (const auto& [run, row] : state_.leaving) add_run(row.node, row.addresses);

@@ -70,7 +70,7 @@ struct NetworkPlan {
   std::string public_key;  // The key under which the other nodes currently know this node.
   std::uint16_t tunnel_port = 0;
   std::uint32_t mtu = 0;
-  std::vector<Subnet> subnets;  // Of all cluster networks, except those that overlap a host route.
+  std::vector<Subnet> subnets;  // Of all cluster networks, except those in conflict with a route.
   std::vector<TunnelPeer> peers;
   std::vector<LocalNetwork> networks;
   std::vector<VirtualIp> virtual_ips;  // Of `networks`.

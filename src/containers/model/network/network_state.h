@@ -45,7 +45,9 @@ struct NetworkRow {
   Texts driver_options = {};
   Ipv4 last_assigned = 0;  // The search for a free address starts after this one.
   std::map<ServiceKey, Ipv4> virtual_ips = {};
+  bool has_compose_name = false;  // See docker_network_name(). Fixed when the row is created.
   bool operator==(const NetworkRow&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
 /// The node that may have the floating IP on an interface.
@@ -78,6 +80,13 @@ struct HostRoute {
   auto operator<=>(const HostRoute&) const = default;
 };
 
+/// The result of the holder's check that no other machine uses the floating IP.
+struct FloatingIpReport {
+  Ipv4 address = 0;       // 0: this node is not the holder, or has no result yet.
+  std::string user = {};  // The hardware address of the other machine. Empty: there is none.
+  bool operator==(const FloatingIpReport&) const = default;
+};
+
 /// What a node reports about its part of the cluster network. All fields are empty until the node
 /// has checked its host.
 struct NodeNetwork {
@@ -87,8 +96,10 @@ struct NodeNetwork {
   std::uint32_t link_mtu = 0;   // The smallest MTU of the routes to the other nodes. 0: unknown.
   std::vector<HostRoute> routes = {};        // At most kMaxReportedRoutes.
   std::vector<core::NodeId> unreached = {};  // Nodes that do not respond through the tunnel.
-  Words blocked_ports = {};  // Ingress ports that a program on the host listens on: `80/tcp`.
+  Words blocked_ports = {};        // Ingress ports that a program on the host listens on: `80/tcp`.
+  FloatingIpReport floating = {};  // From feature::kComposeParity.
   bool operator==(const NodeNetwork&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
 inline constexpr std::size_t kMaxReportedRoutes = 256;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/network/floating_ip.h"
+#include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
 
 namespace container {
@@ -13,24 +14,24 @@ namespace {
 constexpr const char* kNotChecked = "the node has not yet checked its host for the cluster network";
 constexpr std::uint64_t kMinFenceTimeoutMs = 2000;  // For the floating IP.
 
-std::string find_route_conflict(const State& state, const NodeNetwork& facts) {
+std::string find_route_conflict(const State& state, const NodeRow& node) {
   for (const auto& [name, network] : state.network.networks) {
-    for (const HostRoute& route : facts.routes) {
-      if (!route.destination.overlaps(network.subnet)) continue;
-      return fmt::format(
-          "the host's route to {} overlaps network {} ({}); remove the route, or change "
-          "network.range and recreate the network",
-          text_of(route.destination), name, text_of(network.subnet));
-    }
+    const HostRoute* route = find_conflicting_route(state, node, network.subnet);
+    if (route == nullptr) continue;
+    return fmt::format(
+        "the host's route to {} overlaps network {} ({}); remove the route, or change "
+        "network.range and recreate the network",
+        text_of(route->destination), name, text_of(network.subnet));
   }
   return "";
 }
 
-std::string find_host_problem(const State& state, const NodeNetwork& facts) {
+std::string find_host_problem(const State& state, const NodeRow& node) {
+  const NodeNetwork& facts = node.facts.network;
   if (!facts.missing.empty()) return facts.missing;
   if (facts.public_key.empty()) return kNotChecked;
   if (!facts.problem.empty()) return facts.problem;
-  return find_route_conflict(state, facts);
+  return find_route_conflict(state, node);
 }
 
 }  // namespace
@@ -44,7 +45,7 @@ NetworkHealth::NetworkHealth(const State& state) : state_(state) {
     if (is_stale) stale_.insert(row.node);
   }
   for (const auto& [id, node] : state.nodes) {
-    std::string problem = find_host_problem(state, node.facts.network);
+    std::string problem = find_host_problem(state, node);
     if (!problem.empty()) problems_.emplace(id, std::move(problem));
   }
   find_broken_tunnels();
@@ -79,6 +80,7 @@ void NetworkHealth::find_broken_tunnels() {
                       fmt::format("the tunnel to the node is down, as seen from {}; check that UDP "
                                   "port {} is open between the nodes",
                                   fmt::join(names, ", "), state_.network.settings.tunnel_port));
+    cut_off_.insert(blamed);
     reporters.erase(blamed);
     for (auto& [id, others] : reporters) others.erase(blamed);
   }
@@ -126,7 +128,8 @@ std::vector<std::string> network_warnings(const State& state) {
       const Subnet& range = state.network.settings.range;
       const bool covers =
           route.destination.overlaps(range) && route.destination.prefix <= range.prefix;
-      if (!covers || !state.network.settings.is_enabled) continue;
+      if (!covers || !state.network.settings.is_enabled || is_overridden(state, node, route))
+        continue;
       warnings.push_back(
           fmt::format("no cluster network can be created, because the route to {} on node {} "
                       "covers network.range "
@@ -152,6 +155,9 @@ std::vector<std::string> network_warnings(const State& state) {
                     "in whole seconds; "
                     "set failover.fence_timeout to 2s or more",
                     ipv4_text(floating)));
+  }
+  if (const std::string user = floating_ip_user(state); !user.empty()) {
+    warnings.push_back(floating_ip_conflict(state.network.floating.address, user));
   }
   if (floating != 0 && !has_link) {
     warnings.push_back(fmt::format(

@@ -28,12 +28,16 @@ class NetworkHealth {
   /// Whether the node's instances get new connections only if their service has no others.
   bool is_doubtful(core::NodeId node) const;
 
+  /// Whether the node's problem is a broken tunnel.
+  bool is_cut_off(core::NodeId node) const { return cut_off_.contains(node); }
+
  private:
   void find_broken_tunnels();
 
   const State& state_;
   std::set<core::NodeId> stale_;  // Nodes with runs from before they became reachable again.
   std::map<core::NodeId, std::string> problems_;
+  std::set<core::NodeId> cut_off_;
 };
 
 /// Marks the nodes that missed two of this leader's probes, and clears the mark of those that have

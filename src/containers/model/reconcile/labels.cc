@@ -109,8 +109,13 @@ std::string project_of_volume(const Texts& labels) {
   return "";
 }
 
-Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name) {
-  return {{kClusterLabel, core::text_of(cluster)}, {kClusterNetwork, docker_name}};
+Texts cluster_network_labels(const core::ClusterIdentity& cluster,
+                             const std::string& qualified_name) {
+  return {{kClusterLabel, core::text_of(cluster)}, {kClusterNetwork, qualified_name}};
+}
+
+bool is_cluster_bridge(const Texts& labels) {
+  return labels.contains(kClusterNetwork);
 }
 
 std::string owner_of_network(const Texts& labels) {

@@ -55,10 +55,14 @@ Texts network_labels(const core::ClusterIdentity& cluster, const std::string& st
 std::string project_of_volume(const Texts& labels);
 
 /// The labels of a node's bridge for a cluster network, which belongs to no single stack.
-Texts cluster_network_labels(const core::ClusterIdentity& cluster, const std::string& docker_name);
+Texts cluster_network_labels(const core::ClusterIdentity& cluster,
+                             const std::string& qualified_name);
 
-/// The stack of a single-node network, or Docker's name of a cluster network. Empty: Clouduler did
-/// not create the network.
+/// Whether a Docker network is the bridge of a cluster network, of this or any other cluster.
+bool is_cluster_bridge(const Texts& labels);
+
+/// The stack of a single-node network, or the qualified name of a cluster network. Empty: Clouduler
+/// did not create the network.
 std::string owner_of_network(const Texts& labels);
 
 }  // namespace container

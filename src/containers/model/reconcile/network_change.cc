@@ -54,14 +54,15 @@ NetworkSpec labelled(NetworkSpec network, const core::ClusterIdentity& cluster,
 
 NetworkSpec cluster_bridge(const State& state, const std::string& name) {
   const NetworkRow& row = state.network.networks.at(name);
-  NetworkSpec bridge{.name = docker_network_name(name, row.subnet),
+  NetworkSpec bridge{.name = docker_network_name(name, row),
                      .is_internal = row.is_internal,
                      .labels = row.labels,
                      .driver_options = row.driver_options,
                      .is_cluster = true};
   bridge.driver_options["com.docker.network.bridge.name"] =
-      interface_name(kBridgePrefix, row.subnet);
-  Texts labels = cluster_network_labels(state.cluster.identity, bridge.name);
+      interface_name(row.has_compose_name ? kNamedBridgePrefix : kBridgePrefix, row.subnet);
+  Texts labels =
+      cluster_network_labels(state.cluster.identity, qualified_network_name(name, row.subnet));
   return with_labels(std::move(bridge), std::move(labels));
 }
 
@@ -69,6 +70,12 @@ NetworkFit fit_of(const NetworkSpec& existing, const NetworkSpec& wanted) {
   if (has_same_settings(existing, wanted)) return NetworkFit::same;
   const bool is_own = owner_of_network(existing.labels) == owner_of_network(wanted.labels);
   return is_own ? NetworkFit::outdated : NetworkFit::foreign;
+}
+
+bool is_usable_as(const Texts& labels, const std::string& subnet, const Texts& wanted_labels,
+                  const std::string& wanted_subnet) {
+  if (!is_cluster_bridge(wanted_labels)) return !is_cluster_bridge(labels);
+  return subnet == wanted_subnet && owner_of_network(labels) == owner_of_network(wanted_labels);
 }
 
 bool has_old_runs(const State& state, core::NodeId node, const std::string& stack) {

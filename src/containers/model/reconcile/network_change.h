@@ -26,6 +26,11 @@ enum class NetworkFit : std::uint8_t {
 /// Compares an existing network with the labelled() one that a stack asks for.
 NetworkFit fit_of(const NetworkSpec& existing, const NetworkSpec& wanted);
 
+/// Whether containers may join an existing Docker network that has the name of the wanted one. A
+/// cluster network needs its own bridge and subnet, and a single-node network must not be a bridge.
+bool is_usable_as(const Texts& labels, const std::string& subnet, const Texts& wanted_labels,
+                  const std::string& wanted_subnet);
+
 /// Whether containers of an earlier version of the stack are still to be stopped on `node`.
 bool has_old_runs(const State& state, core::NodeId node, const std::string& stack);
 

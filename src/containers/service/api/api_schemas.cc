@@ -81,12 +81,13 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"NodeStats", "{name:str, cpus:num, cpu_percent:num|null, memory_bytes:uint|null, "
     "memory_limit_bytes:uint, containers:uint|null, restarts:uint|null}"},
   {"NetworkStatus", "{enabled:bool, mtu:uint, floating_ip:{address:str, holder:str|null, "
-    "withdrawn:bool}|null, nodes:[{name:str, id:uint, state:str, problem:str|null, "
+    "withdrawn:bool, used_by?:str|null}|null, "
+    "nodes:[{name:str, id:uint, state:str, problem:str|null, "
     "public_key:str|null, link_mtu:uint|null, unreached:[str], blocked_ports:[str]}], "
     "warnings:[str]}"},
   {"Network", "{name:str, subnet:str, internal:bool, standalone:bool, stacks:[str], "
     "free_addresses:uint, services:[{id:str, virtual_ip:str|null, names:[str], healthy:uint, "
-    "backends:[{instance:str, node:str, address:str, state:str}]}]}"},
+    "backends:[{instance:str, node:str, address:str, state:str}]}], docker_name?:str}"},
   {"File", "{name:str, version:uint, changed_at:str|null, used_by:[str], base64?:str}"},
   {"FileResult", "{name:str, version?:uint, change?:Change, warnings?:[str]}"},
   {"Volume", "{name:str, node:str, stack:str, kind:str, in_use:bool, used_by:[str], "

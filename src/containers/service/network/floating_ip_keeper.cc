@@ -1,5 +1,6 @@
 #include "containers/service/network/floating_ip_keeper.h"
 
+#include <chrono>
 #include <utility>
 
 #include "base/core/encoding/duration.h"
@@ -22,8 +23,15 @@ Task<void> FloatingIpKeeper::run() {
     const container::StatePtr view = proposer_.view();
     const container::FloatingIpRow row = view->network.floating;
     const FloatingIpStep step = plan_floating_ip_step(*view, options_.node, options_.fence());
+    checked_ = checked_floating_ip(*view, options_.node, checked_);
+    if (row.holder != options_.node) conflict_ = {};
     if (held_ != 0 && (step.kind == Kind::drop || held_ != row.address)) {
       (void)co_await drop(held_);
+    } else if (step.kind == Kind::renew && held_ == 0 && checked_ != row.address) {
+      co_await probe(row.address);
+      const bool is_free =
+          checked_ == row.address && row.address == view->network.settings.floating_ip;
+      if (is_free) continue;  // The step may be stale by now.
     } else if (step.kind == Kind::renew) {
       co_await renew(row.address, step.deadline);
     } else if (step.kind == Kind::release) {
@@ -36,6 +44,27 @@ Task<void> FloatingIpKeeper::run() {
       co_await ports_.timers.sleep_until(ports_.timers.now() + container::kBeatInterval);
     }
   }
+}
+
+Task<void> FloatingIpKeeper::probe(Ipv4 address) {
+  constexpr core::Time kProbeInterval = std::chrono::seconds(2);  // Each probe is a broadcast.
+  if (conflict_.address == address && ports_.timers.now() < next_probe_) co_return;
+  const auto user = co_await ports_.network->probe_address(address);
+  conflict_ = {};
+  if (!user) {
+    report(tl::unexpected(user.error()));
+  } else if (user->empty()) {
+    checked_ = address;
+  } else {
+    conflict_ = {.address = address, .user = *user};
+    next_probe_ = ports_.timers.now() + kProbeInterval;
+    held_until_ = ports_.timers.now();  // No earlier process has left the address on this host.
+    report(core::fail(core::Errc::conflict, container::floating_ip_conflict(address, *user)));
+  }
+}
+
+container::FloatingIpReport FloatingIpKeeper::facts() const {
+  return held_ != 0 ? container::FloatingIpReport{.address = held_} : conflict_;
 }
 
 Task<void> FloatingIpKeeper::renew(Ipv4 address, core::Time deadline) {

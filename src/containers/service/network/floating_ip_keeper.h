@@ -32,10 +32,14 @@ class FloatingIpKeeper {
   /// acknowledge shorter timeouts only then.
   bool keeps_to_settings() const;
 
+  /// What the node reports in NodeNetwork::floating.
+  container::FloatingIpReport facts() const;
+
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
+  ports::Task<void> probe(container::Ipv4 address);
   ports::Task<void> renew(container::Ipv4 address, core::Time deadline);
   ports::Task<bool> drop(container::Ipv4 address);
   ports::Task<void> release(container::FloatingIpRow row);
@@ -47,6 +51,9 @@ class FloatingIpKeeper {
   container::Ipv4 held_ = 0;  // An address that this process may have added; 0: none.
   /// The deadline of the last renewal. None: an earlier process may have set a later one.
   std::optional<core::Time> held_until_;
+  container::Ipv4 checked_ = 0;           // No other machine uses this address; 0: none is known.
+  container::FloatingIpReport conflict_;  // From the last probe since this node became the holder.
+  core::Time next_probe_{};
   std::string error_;  // Logged only when it changes.
   ports::Signal woken_;
 };

@@ -63,16 +63,19 @@ void add_networks(const StackSpec& stack, const ServiceSpec& service, const Cont
   config.network_mode = owner.empty() ? service.network_mode : "container:" + owner;
   for (const container::NetworkUse& use : service.networks) {
     const std::string name = network_name(stack, place.labels.run.instance.stack, use.network);
-    if (is_cluster_network(stack, use)) continue;
+    // Docker's DNS server answers for the containers that `docker run` adds to a cluster network.
+    const auto endpoint = place.endpoints.find(name);
+    const bool has_names = !is_cluster_network(stack, use) ||
+                           (endpoint != place.endpoints.end() &&
+                            endpoint->second.docker_name == name && !service.runs_once);
+    if (!has_names) continue;
     container::Words aliases = use.aliases;
     aliases.push_back(service.name);  // As compose promises.
     config.networks[name] = std::move(aliases);
   }
-  // Docker gets no aliases here, so its DNS server forwards service names to the cluster's.
   for (const auto& [name, endpoint] : place.endpoints) {
-    const std::string bridge = docker_network_name(name, endpoint.subnet);
-    config.networks.try_emplace(bridge);
-    config.addresses[bridge] = container::ipv4_text(endpoint.address);
+    config.networks.try_emplace(endpoint.docker_name);
+    config.addresses[endpoint.docker_name] = container::ipv4_text(endpoint.address);
   }
   if (!place.endpoints.empty()) config.options.dns = {container::ipv4_text(dns_server(place))};
   if (place.resolv_conf.empty()) return;

@@ -16,6 +16,7 @@ namespace drivers {
 struct ClusterEndpoint {
   container::Subnet subnet;
   container::Ipv4 address = 0;
+  std::string docker_name;
 };
 
 /// What a node has prepared for one container.

@@ -143,10 +143,12 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.restarts = step.restarts;
   place.labels.network_owner = step.network_owner;
   place.labels.has_compose_grace = stack.has_compose_defaults && !service->stop_grace_ms;
-  CO_TRY(place.labels.networks, co_await ensure_networks(ports_.engine, view, instance, log_));
+  CO_TRY(place.labels.networks,
+         co_await ensure_networks(ports_.engine, removals_, view, instance, log_));
   CO_TRY_VOID(co_await network_.attach(row->second.addresses));
   for (const auto& [name, address] : row->second.addresses) {
-    place.endpoints[name] = {view->network.networks.at(name).subnet, address};
+    const container::NetworkRow& network = view->network.networks.at(name);
+    place.endpoints[name] = {network.subnet, address, docker_network_name(name, network)};
   }
   CO_TRY(place, co_await provide_storage(view, std::move(place)));
   CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));

@@ -1,6 +1,7 @@
 #include "containers/service/runtime/network_removals.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include "containers/model/network/address_layout.h"
 #include "containers/model/spec/parts.h"
@@ -11,8 +12,7 @@ namespace {
 bool needs_docker_network(const container::State& view, const container::InstanceKey& key,
                           const std::string& docker_name) {
   for (const auto& [name, address] : view.instances.at(key).addresses) {
-    const container::Subnet& subnet = view.network.networks.at(name).subnet;
-    if (container::docker_network_name(name, subnet) == docker_name) return true;
+    if (docker_network_name(name, view.network.networks.at(name)) == docker_name) return true;
   }
   const container::ServiceSpec* service = find_spec(view, key);
   if (service == nullptr) return false;
@@ -47,6 +47,14 @@ ports::Task<void> NetworkRemovals::await_pending() {
   // Removals of other names count too: a new network may have the subnet of an old one.
   const std::uint64_t last = begun_;
   while (!pending_.empty() && *pending_.begin() <= last) co_await ended_.wait();
+}
+
+ports::Task<std::shared_ptr<void>> NetworkRemovals::take_turn() {
+  constexpr core::Time kPause = std::chrono::milliseconds(50);
+  while (!turn_.expired()) co_await ports_.timers.sleep_until(ports_.timers.now() + kPause);
+  std::shared_ptr<void> turn = std::make_shared<bool>();
+  turn_ = turn;
+  co_return turn;
 }
 
 }  // namespace drivers

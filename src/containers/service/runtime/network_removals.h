@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,6 +31,10 @@ class NetworkRemovals {
   /// instance; later removals leave those networks alone.
   ports::Task<void> await_pending();
 
+  /// Waits until no other caller holds a turn, and returns one. A caller that replaces leftover
+  /// networks holds it, so that it does not remove the network that another has just created.
+  ports::Task<std::shared_ptr<void>> take_turn();
+
  private:
   const ContainerNodePorts& ports_;
   const core::NodeId self_;
@@ -37,6 +42,7 @@ class NetworkRemovals {
   std::uint64_t begun_ = 0;
   std::set<std::uint64_t> pending_;  // Each removal has the value of begun_ at its beginning.
   ports::Signal ended_;
+  std::weak_ptr<void> turn_;
 };
 
 }  // namespace drivers

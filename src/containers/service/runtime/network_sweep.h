@@ -15,8 +15,11 @@ namespace drivers {
 /// they were removed, or moved elsewhere.
 class NetworkSweep {
  public:
-  /// The owners (owner_of_network()) that have something here, or are about to.
+  /// The stacks, and the key_of_bridge() of the networks, that have something here or soon will.
   using Stacks = std::function<std::set<std::string>()>;
+
+  /// Differs from the name of every stack.
+  static std::string key_of_bridge(const std::string& docker_name) { return "/" + docker_name; }
 
   NetworkSweep(const ContainerNodePorts& ports, NetworkRemovals& removals, std::string cluster,
                Stacks stacks)

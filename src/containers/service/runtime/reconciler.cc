@@ -212,15 +212,13 @@ std::set<std::string> Reconciler::stacks_here() const {
     if (row.node != self_) continue;
     stacks.insert(key.stack);
     for (const auto& [name, address] : row.addresses) {
-      stacks.insert(container::docker_network_name(name, view->network.networks.at(name).subnet));
+      stacks.insert(
+          NetworkSweep::key_of_bridge(docker_network_name(name, view->network.networks.at(name))));
     }
   }
   for (const container::Found& found : found_) {
     stacks.insert(found.run.instance.stack);
-    // A stack's name has no dot, and Docker's name of a cluster network always has one.
-    for (const std::string& name : found.networks) {
-      if (name.find('.') != std::string::npos) stacks.insert(name);
-    }
+    for (const std::string& name : found.networks) stacks.insert(NetworkSweep::key_of_bridge(name));
   }
   for (const auto& [run, work] : work_) stacks.insert(run.instance.stack);
   return stacks;

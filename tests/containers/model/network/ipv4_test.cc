@@ -63,7 +63,7 @@ TEST(AddressLayoutTest, FixedAddressesAndNamesDoNotChange) {
   EXPECT_EQ(tunnel_address(core::NodeId{258}), ip("240.0.1.2"));
   EXPECT_EQ(interface_name(kBridgePrefix, block), "cldb-0a540400");
   EXPECT_EQ(interface_name(kPortPrefix, block), "cldp-0a540400");
-  EXPECT_EQ(docker_network_name("shop_default", block), "shop_default.0a540400");
+  EXPECT_EQ(qualified_network_name("shop_default", block), "shop_default.0a540400");
 }
 
 TEST(AddressLayoutTest, TheHostOfANodeHasNeitherPortNorBrackets) {

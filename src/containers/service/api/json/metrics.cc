@@ -69,7 +69,7 @@ void add_network_samples(const container::State& state, std::vector<Sample>& sam
           gauge("service_backends", "Number of the service's placed instances", backends.size()));
       healthy.push_back(gauge("service_healthy_backends",
                               "Number of the service's instances that get new connections",
-                              count_serving(backends)));
+                              count_serving(health, backends)));
       samples.back().labels = healthy.back().labels = {{"stack", stack}, {"service", name}};
     }
   }

@@ -61,6 +61,10 @@ container::Explanation Reasons::explain(const container::InstanceKey& key) {
   }
   if (row.seen.state == container::RunState::running) {
     const container::NodeRow* node = find_node(*moment_.view, row.node);
+    if (!health_) health_.emplace(*moment_.view);
+    if (!row.addresses.empty() && health_->is_cut_off(row.node)) {
+      return {"other nodes cannot reach the instance: " + health_->problem(row.node)};
+    }
     if (node == nullptr || row.is_outdated) return {find_update_hold(*moment_.view, key, row)};
     const std::string* lost = find_missing_drive(*node, *find_spec(*moment_.view, key));
     if (lost == nullptr) return {""};

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "containers/model/network/node_health.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/service/api/moment.h"
 
@@ -26,6 +27,7 @@ class Reasons {
 
   const ApiMoment& moment_;
   std::optional<container::Board> board_;  // Made when it is first needed: most instances run.
+  std::optional<container::NetworkHealth> health_;
 };
 
 }  // namespace drivers

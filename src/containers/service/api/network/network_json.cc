@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/network/address_layout.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/network/floating_ip.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/model/spec/parts.h"
@@ -28,7 +30,8 @@ ApiJson floating_ip_json(const State& state) {
   if (address == 0) return nullptr;
   return {{"address", ipv4_text(address)},
           {"holder", is_held ? ApiJson(node_name(state, row.holder)) : ApiJson(nullptr)},
-          {"withdrawn", row.is_withdrawn}};
+          {"withdrawn", row.is_withdrawn},
+          {"used_by", text_or_null(floating_ip_user(state))}};
 }
 
 ApiJson tunnel_node_json(const State& state, const NetworkHealth& health, core::NodeId id) {
@@ -67,7 +70,7 @@ ApiJson network_member_json(const State& state, const NetworkHealth& health,
   return {{"id", service.stack + "." + service.service},
           {"virtual_ip", virtual_ip_json(state.network.networks.at(network), service)},
           {"names", service_names(state.stacks.at(service.stack).spec, service, network)},
-          {"healthy", count_serving(backends)},
+          {"healthy", count_serving(health, backends)},
           {"backends", std::move(list)}};
 }
 
@@ -88,7 +91,8 @@ ApiJson network_row_json(const State& state, const NetworkHealth& health, const 
           {"standalone", row.is_standalone},
           {"stacks", stacks},
           {"free_addresses", free_addresses(state, row)},
-          {"services", std::move(services)}};
+          {"services", std::move(services)},
+          {"docker_name", docker_network_name(name, row)}};
 }
 
 /// The rows of a service's instances, ordered by slot.
@@ -136,7 +140,7 @@ ApiJson service_row_json(const State& state, const NetworkHealth& health, const 
           {"endpoint_mode", service.is_dns_round_robin ? "dnsrr" : "vip"},
           {"replicas",
            service.is_global ? ApiJson(std::distance(first, last)) : ApiJson(service.replicas)},
-          {"healthy", count_serving(backends)},
+          {"healthy", count_serving(health, backends)},
           {"networks", std::move(networks)},
           {"ports", service_ports_json(service)},
           {"backends", std::move(list)}};
@@ -238,9 +242,11 @@ std::vector<Backend> service_backends(const State& state, const NetworkHealth& h
   return backends;
 }
 
-std::size_t count_serving(const std::vector<Backend>& backends) {
-  return static_cast<std::size_t>(
-      std::ranges::count(backends, BackendState::serving, &Backend::state));
+std::size_t count_serving(const NetworkHealth& health, const std::vector<Backend>& backends) {
+  return static_cast<std::size_t>(std::ranges::count_if(backends, [&health](const Backend& one) {
+    return one.state == BackendState::serving &&
+           (one.addresses->empty() || !health.is_cut_off(one.node));
+  }));
 }
 
 ApiJson addresses_json(const container::Addresses& addresses) {

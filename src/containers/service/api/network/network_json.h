@@ -43,7 +43,9 @@ std::vector<container::Backend> service_backends(const container::State& state,
                                                  const container::NetworkHealth& health,
                                                  const container::ServiceKey& service);
 
-std::size_t count_serving(const std::vector<container::Backend>& backends);
+/// Leaves out backends behind a broken tunnel, which only their own node can reach.
+std::size_t count_serving(const container::NetworkHealth& health,
+                          const std::vector<container::Backend>& backends);
 
 /// `{NETWORK: ADDRESS}`.
 ApiJson addresses_json(const container::Addresses& addresses);

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/core/encoding/number.h"
+#include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
 #include "containers/service/api/asked.h"
 
@@ -154,10 +155,14 @@ std::vector<std::string> range_warnings(const container::State& state) {
   const NetworkSettings& settings = state.network.settings;
   std::vector<std::string> warnings;
   if (!settings.is_enabled) return warnings;
+  if (std::string route = find_overridden_route(state); !route.empty()) {
+    warnings.push_back(std::move(route));
+  }
   for (const auto& [id, node] : state.nodes) {
     const auto& routes = node.facts.network.routes;
-    const auto route = std::ranges::find_if(
-        routes, [&](const auto& one) { return one.destination.overlaps(settings.range); });
+    const auto route = std::ranges::find_if(routes, [&, &node = node](const auto& one) {
+      return one.destination.overlaps(settings.range) && !is_overridden(state, node, one);
+    });
     if (route == routes.end()) continue;
     warnings.push_back(fmt::format(
         "network.range ({}) overlaps the route to {} on node {}, and new networks cannot use those "
