@@ -18,7 +18,7 @@ struct InstanceWait {
   std::chrono::steady_clock::time_point deadline;
   std::string timeout_message;  // Begins the error if the deadline passes.
   std::uint64_t version = 0;    // Of the awaited change: a later automatic rollback fails the wait.
-  bool is_release = false;      // The change is a deploy or a rollback; see DeployProgress.
+  bool is_release = false;      // A deploy, a rollback or a start; see DeployProgress.
 };
 
 /// Waits until the instances are up, and prints their progress on stderr. If one cannot come up,

@@ -37,8 +37,7 @@ bool runs_as_specified(const ApiJson& instance) {
 std::string find_interruption(const ApiJson& stack, std::uint64_t version) {
   const std::uint64_t newest = json_field::number(stack, "requested_version");
   if (newest <= version) return "";
-  return fmt::format("another deploy or rollback has replaced version {} with version {}; ",
-                     version, newest);
+  return fmt::format("another deploy or rollback has meanwhile created version {}; ", newest);
 }
 
 /// `running on a`, `pending: no node has the drive 'fast'`.

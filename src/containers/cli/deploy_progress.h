@@ -30,8 +30,8 @@ class DeployProgress {
   };
 
   /// `version`: that of the awaited change; 0: that of the first response.
-  /// `is_release`: the change is a deploy or a rollback, so the stack must run as that version
-  /// specifies. A server that has exited and a later deploy then fail the wait.
+  /// `is_release`: the change is a deploy, a rollback or a start, so the stack must run as that
+  /// version specifies. A server that has exited and a later deploy then fail the wait.
   explicit DeployProgress(std::uint64_t version = 0, bool is_release = false)
       : version_(version), is_release_(is_release) {}
 

@@ -68,6 +68,61 @@ TEST(DeployProgressTest, ARunningContainerIsUpOnlyWhenItsNodeReportsItStable) {
   EXPECT_EQ(end_after(progress, stack({web("running", {{"stable", true}})}), 61), End::up);
 }
 
+TEST(DeployProgressTest, AnExitedServerFailsOnlyADeploy) {
+  const ApiJson response = stack({web("completed", {{"exited_server", true}})});
+  DeployProgress drain;
+  EXPECT_EQ(end_after(drain, response, 0), End::up);
+  DeployProgress deploy(7, true);
+  EXPECT_EQ(end_after(deploy, response, 0), End::failed);
+  EXPECT_TRUE(deploy.missing().starts_with("0 of 1 instances are up"));
+}
+
+TEST(DeployProgressTest, ADeployThatAnotherHasReplacedIsNotUp) {
+  ApiJson response = stack({web("running", ApiJson::object())});
+  response.update({{"version", 9}, {"requested_version", 7}});
+  DeployProgress progress(7, true);
+  EXPECT_EQ(end_after(progress, response, 0), End::up) << "version 9 only scaled a service";
+  response["requested_version"] = 9;
+  EXPECT_EQ(end_after(progress, response, 0), End::failed);
+  EXPECT_TRUE(
+      progress.missing().starts_with("another deploy or rollback has meanwhile created version 9"));
+}
+
+TEST(DeployProgressTest, ADeployIsNotUpWhileAnOldContainerServesOrADriveIsLost) {
+  DeployProgress progress(7, true);
+  ApiJson response = stack({web("running", ApiJson::object())});
+  response["leaving"] = ApiJson::array({{{"id", "shop.web.1"}, {"serving", true}}});
+  EXPECT_EQ(end_after(progress, response, 0), End::open);
+  response["leaving"][0]["serving"] = false;
+  EXPECT_EQ(end_after(progress, response, 0), End::up);
+  response["instances"][0]["why"] = "the node has lost drive shared";
+  EXPECT_EQ(end_after(progress, response, 0), End::open);
+}
+
+TEST(DeployProgressTest, AJobThatCompletedBeforeItsStackWasStoppedIsNotAwaited) {
+  DeployProgress progress;
+  EXPECT_EQ(end_after(progress, stack({web("pending", {{"desired", "completed"}})}), 0), End::up);
+}
+
+TEST(DeployProgressTest, TheSummaryNamesWhatDoesNotRun) {
+  ApiJson response = ApiJson::parse(R"({"name": "shop",
+    "services": [{"name": "agent", "replicas": "global"}, {"name": "db", "replicas": 1},
+                 {"name": "idle", "replicas": 0}, {"name": "job", "replicas": 1},
+                 {"name": "web", "replicas": 1}],
+    "instances": [{"service": "job", "desired": "completed"}, {"service": "db", "desired": "stopped"},
+                  {"service": "web", "desired": "running"}]})");
+  EXPECT_EQ(summarize_deploy(response).notes,
+            "warning: shop.agent does not run: no node meets its constraints\n"
+            "note: shop.db stays stopped; run `clouduler service start shop.db` to start it\n"
+            "note: shop.idle has 0 replicas\n"
+            "note: shop.job has completed\n");
+  EXPECT_EQ(summarize_deploy(response).verdict, "shop is up\n");
+  response["instances"].erase(2);
+  EXPECT_EQ(summarize_deploy(response).verdict, "shop is deployed, and no container runs\n");
+  response["instances"].erase(1);
+  EXPECT_EQ(summarize_deploy(response).verdict, "shop has completed\n");
+}
+
 TEST(DeployProgressTest, ACrashLoopFailsAtAnExitAndNotWhileARestartMayBeRunning) {
   DeployProgress progress;
   for (int exits = 1; exits <= 3; ++exits) {

@@ -173,6 +173,37 @@ def test_deploying_again_runs_a_failed_job_again(cluster):
     assert [one["state"] for one in cluster.instances()] == ["running", "completed"]
 
 
+def test_a_failed_migration_leaves_the_old_container_running(cluster):
+    def version(code):
+        return {"migrate": LOCAL | {"command": ["sh", "-c", f"exit {code}"]},
+                "app": LOCAL | {"environment": {"CODE": str(code)}, "deploy": {"update_config": {"failure_action": "rollback"}},
+                                "depends_on": {"migrate": {"condition": "service_completed_successfully"}}}}
+    assert f"note: {cluster.stack}.migrate has completed" in cluster.up(version(0))
+    before = cluster.running()
+    assert "migrate.1 exited with code 1" in cluster.fails(version(1))
+    wait_for("the rollback", lambda: cluster.first.get(f"/v1/stacks/{cluster.stack}")["updates"][0]["phase"] == "rolled_back", PATIENCE_SEC)
+    assert cluster.running() == before and len(before) == 1
+
+
+def test_a_deploy_starts_a_server_that_has_exited(cluster):
+    exits_once = "[ -e /data/tried ] && exec sleep 100000; touch /data/tried"
+    services = {"web": LOCAL | {"command": ["sh", "-c", exits_once], "ports": ["8097:80"], "volumes": [f"drive:shared/{cluster.stack}:/data"]}}
+    assert "web.1 exited with code 0" in cluster.fails(services)
+    cluster.up(services)
+    assert len(cluster.running()) == 1
+
+
+def test_a_stack_stops_dependents_first_across_nodes(cluster):
+    def service(name, node, delay):
+        script = f"trap 'sleep {delay}; touch /data/$$(ls /data | wc -l)-{name}; exit 0' TERM; sleep 100000 & wait"
+        return LOCAL | {"command": ["sh", "-c", script], "stop_grace_period": "30s", "network_mode": "none",
+                        "volumes": [f"drive:shared/{cluster.stack}:/data"], "x-clouduler": {"shared_writers": True},
+                        "deploy": {"placement": {"constraints": [f"node.hostname == {node}"]}}}
+    cluster.up({"db": service("db", "a", 0), "app": service("app", "b", 2) | {"depends_on": ["db"]}})
+    assert cluster.cli("stack", "rm", cluster.stack, "--wait").returncode == 0
+    assert sorted(path.name for path in (cluster.shared / cluster.stack).iterdir()) == ["0-app", "1-db"]
+
+
 def test_a_dependency_with_no_replicas_is_not_waited_for(cluster):
     cluster.up({"setup": LOCAL | {"deploy": {"replicas": 0}}, "app": LOCAL | {"depends_on": ["setup"]}})
     assert len(cluster.running()) == 1

@@ -34,6 +34,7 @@ AdminTask set_stopped(AdminCall& call, StopScope scope, bool stops) {
   if (stops) {
     CO_TRY_VOID(co_await await_stopped(call.client, std::move(wait)));
   } else {
+    wait.is_release = true;
     CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
   }
   co_return call.show(response, name + (stops ? " is stopped\n" : " is up\n"));

@@ -127,6 +127,11 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
       step.difference = "  the stack's variables, files or network modes differ\n";
     }
   }
+  const bool has_defaults = json_field::flag(step.body, "compose_defaults");
+  if (present && json_field::flag(*present, "compose_defaults") != has_defaults) {
+    step.difference += fmt::format("  the compose defaults will be {}, as in the backup\n",
+                                   has_defaults ? "on" : "off");
+  }
   describe_stops(response, step);
   co_return core::Result<void>();
 }

@@ -60,6 +60,20 @@ TEST(VolumeBackupTest, RowsAliasesAndStopsAreReadBack) {
             R"("users":["logs.agent.0"]})");
 }
 
+TEST(VolumeBackupTest, TheComposeDefaultsAreReadBack) {
+  tests::ContainerWorld world;
+  world.upgrade();
+  StackSpec spec = tests::stack({tests::service("db")});
+  world.deploy("old", spec);
+  spec.has_compose_defaults = true;
+  world.deploy("new", spec);
+  Backup backup = backup_with_volumes();
+  backup.stacks = backup_of(world.state()).stacks;
+  const Backup read = read_backup(files_of(backup)).value();
+  EXPECT_TRUE(read.stacks.at("new").state.has_compose_defaults);
+  EXPECT_FALSE(read.stacks.at("old").state.has_compose_defaults);
+}
+
 TEST(VolumeBackupTest, ARestartOfAWriterOrTheLossOfItsNodeChangesNothing) {
   tests::ContainerWorld world;
   world.upgrade();

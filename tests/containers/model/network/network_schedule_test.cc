@@ -145,6 +145,36 @@ TEST_F(NetworkScheduleTest, AServingRunGivesUpTheAddressThatAnotherServiceWaitsF
       planned, [](const Command& one) { return std::holds_alternative<ReleaseRun>(one); }));
 }
 
+// Seed 2481 of the container simulation.
+TEST_F(NetworkScheduleTest, OneServingRunGivesUpTheAddressThatItsOwnReplacementWaitsFor) {
+  world_.use_small_subnets();
+  world_.deploy("shop", cluster_stack({networked("web")}));
+  ServiceSpec web = networked("web", 14);
+  web.update.is_start_first = true;
+  world_.deploy("shop", cluster_stack({web}));
+  settle();
+  const container::Run first = world_.run_of("shop.web.1");
+  for (const char* id : {"shop.web.1", "shop.web.2"}) {
+    world_.report(id, RunState::running);
+    const container::Run old = world_.run_of(id);
+    world_.apply(WithdrawInstance{world_.lead(), old.instance, old.epoch, 0, true});
+  }
+  const auto release = [this] {
+    std::vector<container::Run> released;
+    for (const Command& command : Updates().plan(world_.state(), core::Time{}, 0)) {
+      if (!std::holds_alternative<ReleaseRun>(command)) continue;
+      released.push_back(std::get<ReleaseRun>(command).run);
+      world_.apply(command);
+    }
+    return released;
+  };
+  EXPECT_THAT(release(), ElementsAre(first));
+  EXPECT_THAT(release(), ElementsAre());
+  world_.confirm(first);
+  settle();
+  EXPECT_EQ(nodes_of("shop").count(0), 1U);
+}
+
 TEST_F(NetworkScheduleTest, AnInstanceWaitsForAFreeAddress) {
   world_.use_small_subnets();
   world_.deploy("shop", cluster_stack({networked("web")}));

@@ -372,10 +372,13 @@ class Proposer {
 
   Command withdraw() {
     const auto [key, row] = one_of(state_.instances);
-    return container::WithdrawInstance{.lead = lead(),
-                                       .instance = key,
-                                       .epoch = row.epoch - (random_.chance(3) ? 1 : 0),
-                                       .keeps_serving = has_operations() && random_.chance(60)};
+    return container::WithdrawInstance{
+        .lead = lead(),
+        .instance = key,
+        .epoch = row.epoch - (random_.chance(3) ? 1 : 0),
+        .keeps_serving = has_operations() && random_.chance(60),
+        .runs_again =
+            state_.cluster.supports(container::feature::kComposeParity) && random_.chance(30)};
   }
 
   Command report() {

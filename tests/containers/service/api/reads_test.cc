@@ -86,7 +86,7 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
       R"("desired":"running","state":"running","ports":[],"outdated":false,"container":"c0ffee",)"
       R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z",)"
       R"("stable":true,"start_failures":0,"unschedulable":false,"addresses":{},)"
-      R"("image":"busybox","placed_at":null})");
+      R"("image":"busybox","placed_at":null,"exited_server":false})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);

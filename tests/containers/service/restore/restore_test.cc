@@ -86,18 +86,21 @@ TEST(RestoreTest, AStackThatWasNotKeptWholeIsNotRestoredInPart) {
 TEST(RestoreTest, VolumeRecordsComeBeforeTheStacksAndStopsAreSent) {
   container::Backup backup = some_backup();
   backup.volumes.rows[{"web_data", "a"}] = {.storage = {"", "web_data"}, .stack = "web"};
-  backup.stacks["web"].state = {.is_stopped = true, .follows_sources = true};
+  backup.stacks["web"].state = {
+      .is_stopped = true, .follows_sources = true, .has_compose_defaults = true};
   const auto steps = restore_steps(backup, {"web"});
   EXPECT_THAT(names_of(steps),
               ElementsAre("config motd", "secret db", "the record of volumes", "stack web"));
   EXPECT_EQ(steps->back().body.at("stopped"), true);
   EXPECT_EQ(steps->back().body.at("follows_sources"), true);
+  EXPECT_EQ(steps->back().body.at("compose_defaults"), true);
 
   const auto others = restore_steps(backup, {"job"});
   EXPECT_THAT(names_of(others), ElementsAre("stack job"));
   EXPECT_FALSE(others->back().body.contains("stopped"));
   EXPECT_EQ(others->back().body.at("stop_if_volumes_missing"), true);
   EXPECT_EQ(others->back().body.at("follows_sources"), false);
+  EXPECT_EQ(others->back().body.at("compose_defaults"), false);
 }
 
 /// Stack `app` joins the network of stack `proxy`, and no stack uses the standalone network.
