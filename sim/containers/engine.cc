@@ -186,6 +186,15 @@ Task<Result<bool>> SimEngine::has_image(std::string image) {
   co_return co_await ask(std::move(look), ports::kLookLimit);
 }
 
+Task<Result<std::string>> SimEngine::image_id(std::string image) {
+  std::function<Result<std::string>()> look = [&machine = machine_, image] {
+    return machine.images.contains(image)
+               ? Result<std::string>(machine.image_id(image))
+               : Result<std::string>(fail(Errc::not_found, "no such image: " + image));
+  };
+  co_return co_await ask(std::move(look), ports::kLookLimit);
+}
+
 Task<Result<std::string>> SimEngine::digest(std::string image) {
   std::function<Result<std::string>()> look = [&machine = machine_, image] {
     const auto known = machine.digests.find(image);

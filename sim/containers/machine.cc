@@ -126,6 +126,7 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   made.seen.id = id;
   made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
   made.seen.labels = config.labels;
+  made.seen.image_id = image_id(config.image);
   mount_volumes(made);
   return id;
 }

@@ -40,6 +40,10 @@ class SimMachine {
   std::set<std::string> images;                // That are here.
   std::set<std::string> registry;              // That can be fetched.
   std::map<std::string, std::string> digests;  // What it says of some names.
+  std::map<std::string, int> retags;  // How often each image name was given to another image.
+  std::string image_id(const std::string& image) const {
+    return image + "#" + std::to_string(retags.contains(image) ? retags.at(image) : 0);
+  }
   std::map<std::string, ports::VolumeConfig> volumes;
   std::optional<core::Error> copy_error;  // The result of copying an image's files into a view.
   std::set<std::string> missing_paths;    // Binds of them are refused.

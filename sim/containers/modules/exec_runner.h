@@ -81,6 +81,13 @@ class FakeExecRunner final : public ports::ExecRunner {
         std::make_unique<FakeExecProcess>(commands.back()));
   }
 
+  ports::Task<core::Result<std::unique_ptr<ports::ExecProcess>>> attach(
+      std::string container, ports::ExecOptions options,
+      std::function<void()> on_attached) override {
+    on_attached();
+    return start(std::move(container), std::move(options));
+  }
+
   std::vector<std::shared_ptr<FakeCommand>> commands;
 
  private:

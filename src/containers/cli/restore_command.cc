@@ -98,7 +98,11 @@ core::Result<container::Backup> read_source(const AdminCall& call) {
 AdminTask restore(AdminCall& call) {
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const bool is_confirmed, call.flags.on("yes"));
-  CO_TRY(const container::Backup backup, read_source(call));
+  CO_TRY(const bool pulls, call.flags.on("pull"));
+  CO_TRY(container::Backup backup, read_source(call));
+  if (pulls) {
+    for (auto& [name, stack] : backup.stacks) stack.images.clear();
+  }
   const std::vector<std::string> stacks = call.flags.list("stack");
   CO_TRY(auto steps, drivers::restore_steps(backup, {stacks.begin(), stacks.end()}));
   drivers::ClusterRestorer restorer(call.client, adapters::text_patch,
@@ -136,6 +140,9 @@ CommandSpec restore_command() {
             .help =
                 "Restore only this stack and the configs, secrets and volume records that it uses",
             .repeats = true},
+           without_variable(
+               {"pull", "", "",
+                "Resolve image tags in their registries, instead of using the backup's digests"}),
            {"dry-run", "", "", "Show the changes without applying them"},
            yes_flag("Apply the changes without asking for confirmation")})),
       .examples =

@@ -98,15 +98,8 @@ InstanceWait wait_for_stack(const std::string& name, const ApiJson& accepted,
           .is_release = true};
 }
 
-/// Builds nothing: the node reports that a service with `build` restarts if its image changes.
 AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
   deploying.body["dry_run"] = true;
-  deploying.body["unbuilt"] = ApiJson::array();
-  const bool builds_all = deploying.images->flags.on("build").value_or(false);
-  for (const auto& [service, build] : deploying.images->builds) {
-    if (build.has_image && !build.is_forced && !builds_all) continue;
-    deploying.body["unbuilt"].push_back(service);
-  }
   const std::string target = stack_target(deploying.name);
   CO_TRY(const ApiJson answer,
          co_await call.client.change(HttpMethod::put, target, deploying.body));
@@ -128,8 +121,10 @@ AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
 }
 
 AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
+  CO_TRY(const ApiJson images,
+         co_await provide_images(call.client, *deploying.images, deploying.is_dry_run));
+  deploying.body.update(images);
   if (deploying.is_dry_run) co_return co_await run_dry_deploy(call, deploying);
-  CO_TRY(deploying.body["image_ids"], co_await provide_images(call.client, *deploying.images));
   const Clock::time_point deadline = deploying.wait.deadline();
   CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));
   print_volume_changes(accepted);

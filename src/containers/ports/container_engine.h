@@ -69,6 +69,7 @@ struct ContainerConfig {
   bool has_init = false;
   bool has_tty = false;
   bool has_stdin = false;
+  bool closes_stdin = false;  // Stdin ends when the first attached client ends its input.
   bool is_read_only = false;
   bool is_privileged = false;
   std::uint64_t nano_cpus = 0;
@@ -94,6 +95,7 @@ struct ContainerSeen {
   std::int64_t exit_code = 0;  // If it has exited.
   core::Time ran_for{};        // Until now or until it ended; at least, as far as the engine tells.
   std::map<std::string, std::string> volumes = {};  // Volume names by path in the container.
+  std::string image_id = {};  // Of the image that it was created from; see image_id().
   bool operator==(const ContainerSeen&) const = default;
 };
 
@@ -192,6 +194,9 @@ class ContainerEngine : public ContainerLogs {
 
   /// Whether the image is on this machine. Contacts no registry.
   virtual Task<core::Result<bool>> has_image(std::string image) = 0;
+
+  /// The engine's ID of the local image with that name. not_found: there is none.
+  virtual Task<core::Result<std::string>> image_id(std::string image) = 0;
 
   /// Makes sure that the image is here; fetches it if it is not, or if `always`.
   virtual Task<core::Result<void>> pull(std::string image, bool always) = 0;

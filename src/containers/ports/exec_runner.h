@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -39,7 +40,9 @@ class ExecProcess {
   /// Call it after the output has ended. An error means that the status is unknown.
   virtual Task<core::Result<std::int64_t>> exit_code() = 0;
 
-  /// Sends SIGHUP to the command if it still runs, and ends a read() or write() in progress.
+  /// Ends a read() or write() in progress. A command from start() gets SIGHUP. A container from
+  /// attach() continues, unless its stdin is still open: then it is killed, so that it neither
+  /// waits for ever nor takes a part of its input for the whole.
   virtual void hang_up() = 0;
 };
 
@@ -54,6 +57,13 @@ class ExecRunner {
   /// unknown: the command may have started. After any other error it has not.
   virtual Task<core::Result<std::unique_ptr<ExecProcess>>> start(std::string container,
                                                                  ExecOptions options) = 0;
+
+  /// Connects to the streams of a container that has never started, calls `on_attached`, and
+  /// returns once the container has started. Of `options`, only those of stdin and the terminal
+  /// apply, and they must match the container's. conflict: the container had started, or has not
+  /// started.
+  virtual Task<core::Result<std::unique_ptr<ExecProcess>>> attach(
+      std::string container, ExecOptions options, std::function<void()> on_attached) = 0;
 };
 
 }  // namespace ports

@@ -12,6 +12,7 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
+#include "containers/service/runtime/retagged_images.h"
 #include "containers/service/uploads/deploy_uploads.h"
 
 namespace drivers {
@@ -30,6 +31,7 @@ namespace {
 
 constexpr core::Time kAskEngineAgain = seconds(1);
 constexpr core::Time kPullPollTimeout = seconds(5);
+constexpr core::Time kRetagCheckTimeout = seconds(10);
 constexpr core::Time kReportAgain = milliseconds(500);
 
 // A machine that goes off waits for so long for a leader, and beyond the graces of what runs on it.
@@ -133,6 +135,9 @@ void ContainerNode::wire() {
   requests_.handle(NodeRequest::pull, [this](core::NodeId, std::string message) {
     return on_pull(std::move(message));
   });
+  requests_.handle(NodeRequest::retagged_images, [this](core::NodeId, std::string stack) {
+    return on_retag_check(std::move(stack));
+  });
 }
 
 Task<Result<void>> ContainerNode::start() {
@@ -169,7 +174,8 @@ ModuleContext ContainerNode::module_context() {
           .secrets = ports_.secrets,
           .containers = [this] { return std::cref(reconciler_.found()); },
           .log_line = [this](const std::string& line) { log_line(line); },
-          .log_warning = [this](const std::string& line) { log_warning(line); }};
+          .log_warning = [this](const std::string& line) { log_warning(line); },
+          .set_attached = std::bind_front(&Reconciler::set_attached, &reconciler_)};
 }
 
 Task<void> ContainerNode::stop() {
@@ -383,6 +389,19 @@ Task<Result<std::string>> ContainerNode::on_pull(std::string message) {
   CO_TRY(auto request, core::decoded<container::ImageRequest>(message));
   const PullStatus status = co_await prefetch_.poll(std::move(request));
   co_return core::encoded(status);
+}
+
+Task<Result<container::Words>> ContainerNode::retagged_services(core::NodeId node,
+                                                                std::string stack) {
+  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::retagged_images,
+                                                             std::move(stack), kRetagCheckTimeout));
+  co_return core::decoded<container::Words>(response);
+}
+
+Task<Result<std::string>> ContainerNode::on_retag_check(std::string stack) {
+  CO_TRY(const container::Words services,
+         co_await find_retagged_services(ports_.engine, view(), std::move(stack)));
+  co_return core::encoded(services);
 }
 
 Task<void> ContainerNode::report(std::vector<container::InstanceReport> reports,

@@ -71,6 +71,8 @@ class ContainerNode final : public ContainerService {
   }
   ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                              container::ImageRequest request) override;
+  ports::Task<core::Result<container::Words>> retagged_services(core::NodeId node,
+                                                                std::string stack) override;
   ports::Task<core::Result<StorageStates>> inspect_volumes(
       core::NodeId node, std::vector<container::Storage> storages) override {
     return volumes_.inspect(node, std::move(storages));
@@ -120,6 +122,7 @@ class ContainerNode final : public ContainerService {
   std::string foreign_drive() const;
   std::string problem() const;
   ports::Task<core::Result<std::string>> on_pull(std::string message);
+  ports::Task<core::Result<std::string>> on_retag_check(std::string stack);
   ports::Task<core::Result<std::string>> on_probe();
   ports::Task<void> report(std::vector<container::InstanceReport> reports,
                            std::vector<container::StoppedRun> stopped);

@@ -28,6 +28,7 @@ enum class NodeRequest : std::uint8_t {
   volume_archives = 13,
   uploads = 14,
   project_survey = 15,
+  retagged_images = 16,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

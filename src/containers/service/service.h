@@ -79,6 +79,11 @@ class ContainerService {
   virtual ports::Task<core::Result<PullStatus>> pull(core::NodeId node,
                                                      container::ImageRequest request) = 0;
 
+  /// Returns the stack's services that have a container on `node` whose image name now refers to
+  /// another local image. Ignores containers that are already being replaced.
+  virtual ports::Task<core::Result<container::Words>> retagged_services(core::NodeId node,
+                                                                        std::string stack) = 0;
+
   /// Returns what `node` has at those storages, except for drives that it cannot read.
   virtual ports::Task<core::Result<StorageStates>> inspect_volumes(
       core::NodeId node, std::vector<container::Storage> storages) = 0;

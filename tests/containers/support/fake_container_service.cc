@@ -40,4 +40,9 @@ ports::Task<core::Result<drivers::PullStatus>> FakeContainerService::pull(
   co_return status;
 }
 
+ports::Task<core::Result<container::Words>> FakeContainerService::retagged_services(
+    core::NodeId node, std::string /*stack*/) {
+  co_return retagged[node];
+}
+
 }  // namespace tests

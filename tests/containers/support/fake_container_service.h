@@ -25,6 +25,8 @@ class FakeContainerService final : public drivers::ContainerService {
   ports::Task<core::Result<cmdlog::Outcome>> propose(container::Command command) override;
   ports::Task<void> changed(core::Index after) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
+  ports::Task<core::Result<container::Words>> retagged_services(core::NodeId node,
+                                                                std::string stack) override;
   ports::Task<core::Result<drivers::PullStatus>> pull(core::NodeId node,
                                                       container::ImageRequest request) override;
   ports::Task<core::Result<drivers::StorageStates>> inspect_volumes(
@@ -44,6 +46,7 @@ class FakeContainerService final : public drivers::ContainerService {
   bool has_leader = true;                          // Else proposals are refused as unavailable.
   std::map<std::string, std::string> digests;      // What registries say, by image.
   /// What pull() returns, by node. Other nodes have every image.
+  std::map<core::NodeId, core::Result<container::Words>> retagged;
   std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
   std::map<core::NodeId, drivers::StorageStates> stored;  // The storages that exist.
   std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().

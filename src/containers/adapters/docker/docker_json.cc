@@ -144,6 +144,8 @@ ContainerSeen container_of(const simdjson::dom::element& json, core::WallMs now)
       seen.volumes.emplace(std::string_view(mount["Destination"]), volume);
     }
   }
+  std::string_view image_id;
+  if (json["ImageID"].get(image_id) == simdjson::SUCCESS) seen.image_id = image_id;
   seen.state = state_named(text("State"));
   seen.health = health_in(text("Status"));
   seen.exit_code = exit_code_in(text("Status"));
@@ -167,6 +169,7 @@ std::string create_body(const ContainerConfig& config) {
             {"Env", Json::array()},
             {"ExposedPorts", Json::object()},
             {"HostConfig", host_config_of(config)}};
+  if (config.closes_stdin) json["StdinOnce"] = true;
   if (config.command) json["Cmd"] = *config.command;
   if (config.entrypoint) json["Entrypoint"] = *config.entrypoint;
   if (!config.stop_signal.empty()) json["StopSignal"] = config.stop_signal;

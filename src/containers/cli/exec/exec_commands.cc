@@ -1,5 +1,3 @@
-#include <unistd.h>
-
 #include <cstdlib>
 
 #include "containers/cli/commands.h"
@@ -28,22 +26,13 @@ core::Result<ExecJob> exec_job(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
   ExecJob job;
   container::ExecOptions& options = job.options;
-  TRY(options.has_stdin, flags.on("interactive"));
-  TRY(options.has_terminal, flags.on("tty"));
-  if (options.has_stdin) TRY_VOID(keep_stdin(flags));
+  TRY_VOID(read_stream_flags(flags, options));
   TRY(job.api, admin_options(invocation, kContainerApi));
-  if (options.has_terminal && job.api.json) {
-    return flags.refuse("tty", "cannot be combined with --json");
-  }
-  if (options.has_terminal && options.has_stdin && ::isatty(STDIN_FILENO) == 0) {
-    return flags.refuse("tty", "stdin is not a terminal; use -i without -t for piped input");
-  }
   job.instance = invocation.arguments.at(0);
   options.command.assign(invocation.arguments.begin() + 1, invocation.arguments.end());
   options.env = exec_environment(flags);
   options.user = flags.text("user");
   options.workdir = flags.text("workdir");
-  if (options.has_terminal) options.size = local_terminal_size();
   TRY_VOID(container::check_exec_options(options));
   return job;
 }

@@ -38,7 +38,7 @@ adapters::HttpCall exec_call(std::string target, const std::string& token, std::
 
 }  // namespace
 
-ports::Task<core::Result<void>> ExecConnection::open(Endpoints nodes, std::string instance,
+ports::Task<core::Result<void>> ExecConnection::open(Endpoints nodes, std::string target,
                                                      std::string body) {
   core::Result<void> result = core::fail(core::Errc::invalid, "--api names no node");
   for (const HttpUrl& url : nodes.urls) {
@@ -52,8 +52,7 @@ ports::Task<core::Result<void>> ExecConnection::open(Endpoints nodes, std::strin
     if (url.is_secure) options.tls = nodes.trust;
     client_ = std::make_unique<adapters::HttpClient>(executor_, url.host, std::to_string(url.port),
                                                      options);
-    adapters::HttpCall call =
-        exec_call(url.path + "/v1/instances/" + escaped(instance) + "/exec", nodes.token, body);
+    adapters::HttpCall call = exec_call(url.path + target, nodes.token, body);
     result = co_await upgrade(std::move(call));
     if (result || result.error().code != core::Errc::unavailable) break;
   }

@@ -18,7 +18,10 @@ class ExecConnection {
 
   /// Starts the command through the first node that accepts it. It tries another node only if the
   /// command cannot have started. unknown: the command may have started.
-  ports::Task<core::Result<void>> open(Endpoints nodes, std::string instance, std::string body);
+  ports::Task<core::Result<void>> open(Endpoints nodes, std::string target, std::string body);
+
+  /// Makes receive() fail.
+  void close() { client_->close(); }
 
   /// The node that runs the container.
   const std::string& node() const { return node_; }

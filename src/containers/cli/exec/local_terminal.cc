@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "base/cli/client/endpoints.h"
+
 namespace app {
 namespace {
 
@@ -40,6 +42,25 @@ container::TerminalSize local_terminal_size() {
     if (::ioctl(descriptor, TIOCGWINSZ, &size) == 0) return {size.ws_row, size.ws_col};
   }
   return {};
+}
+
+core::Result<void> read_stream_flags(const Flags& flags, container::ExecOptions& options) {
+  TRY(options.has_stdin, flags.on("interactive"));
+  TRY(options.has_terminal, flags.on("tty"));
+  if (options.has_stdin) TRY_VOID(keep_stdin(flags));
+  if (!options.has_terminal) return {};
+  TRY(const bool is_json, flags.on("json"));
+  if (is_json) return flags.refuse("tty", "cannot be combined with --json");
+  if (options.has_stdin && ::isatty(STDIN_FILENO) == 0) {
+    return flags.refuse("tty", "stdin is not a terminal; use -i without -t for piped input");
+  }
+  options.size = local_terminal_size();
+  return {};
+}
+
+bool has_redirected_input() {
+  int bytes = 0;
+  return ::isatty(STDIN_FILENO) == 0 && ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes != 0;
 }
 
 core::Result<std::string> read_stdin_blocking(std::size_t max_bytes) {

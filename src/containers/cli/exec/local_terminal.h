@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/cli/flags.h"
 #include "base/core/result.h"
 #include "containers/model/exec/exec_options.h"
 
@@ -28,6 +29,12 @@ class RawTerminal {
 
 /// Zeros if no standard stream is a terminal.
 container::TerminalSize local_terminal_size();
+
+/// Sets the options of stdin and the terminal from the flags --interactive and --tty.
+core::Result<void> read_stream_flags(const Flags& flags, container::ExecOptions& options);
+
+/// Whether stdin is a file or a pipe with unread data.
+bool has_redirected_input();
 
 /// Blocks until stdin has data. Empty at its end.
 core::Result<std::string> read_stdin_blocking(std::size_t max_bytes);

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cctype>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/cli/tell.h"
 #include "base/core/encoding/base64.h"
 #include "containers/cli/images/local_docker.h"
 #include "containers/model/images/sent_image.h"
+#include "containers/model/spec/parts.h"
 
 namespace app {
 namespace {
@@ -26,6 +28,7 @@ struct ImageOptions {
   bool builds_all = false;
   bool builds_none = false;
   bool sends_local = false;
+  bool pulls = false;
 };
 
 Result<ImageOptions> image_options(const Flags& flags) {
@@ -33,57 +36,113 @@ Result<ImageOptions> image_options(const Flags& flags) {
   TRY(options.builds_all, flags.on("build"));
   TRY(options.builds_none, flags.on("no-build"));
   TRY(options.sends_local, flags.on("send-images"));
+  TRY(options.pulls, flags.on("pull"));
   if (options.builds_all && options.builds_none) {
     return core::fail(Errc::invalid, "--build and --no-build cannot be used together");
   }
   return options;
 }
 
-/// Builds the service's image if necessary, and returns the local Docker's ID for it. None: the
-/// nodes pull the image.
-Result<std::optional<std::string>> local_image_for(const DeployImages& images,
-                                                   const ImageOptions& options,
-                                                   const std::string& service) {
-  std::string name = images.spec.services.at(service).image;
-  const auto found = images.builds.find(service);
-  const container::compose::BuildSpec* build =
-      found == images.builds.end() ? nullptr : &found->second;
-  if (build == nullptr || (build->has_image && !build->is_forced && !options.builds_all)) {
-    if (!options.sends_local || name.find('@') != std::string::npos) return std::nullopt;
-    TRY(auto id, find_local_image(name));
-    if (!id) tell("image {} is not in the local Docker, so the nodes pull it\n", name);
-    return id;
+/// Finds or builds the images that a deploy sends.
+class LocalImageSet {
+ public:
+  LocalImageSet(const DeployImages& images, ImageOptions options, bool is_dry_run)
+      : images_(images), options_(options), is_dry_run_(is_dry_run) {}
+
+  /// Builds first, because a build changes the image that a name refers to.
+  Result<void> prepare() {
+    for (const bool builds : {true, false}) {
+      for (const auto& [name, service] : images_.spec.services) {
+        if (is_built(name) != builds) continue;
+        const auto done = builds ? build(name) : find(service);
+        if (done) continue;
+        return core::fail(done.error(), fmt::format("service {}: {}", name, done.error().context));
+      }
+    }
+    return {};
   }
-  if (!build->has_image) {
-    name = images.stack + "-" + service;
+
+  /// Docker's IDs by service. The nodes get the images of the other services.
+  const container::Texts& ids() const { return ids_; }
+  /// The services for which a dry run may have another image than the deploy.
+  const std::set<std::string>& uncertain() const { return uncertain_; }
+
+ private:
+  bool is_built(const std::string& service) const {
+    const auto build = images_.builds.find(service);
+    return build != images_.builds.end() &&
+           (!build->second.has_image || build->second.is_forced || options_.builds_all);
+  }
+
+  std::string tag_of(const std::string& service) const {
+    if (images_.builds.at(service).has_image) return images_.spec.services.at(service).image;
+    std::string name = images_.stack + "-" + service;
     std::ranges::transform(name, name.begin(),
                            [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    return name;
   }
-  if (!options.builds_none) {
-    tell("building image {} for service {}\n", name, service);
-    TRY(std::string id, build_local_image(*build, name, images.project_directory));
-    return id;
-  }
-  TRY(auto id, find_local_image(name));
-  if (id || build->has_image) return id;
-  return core::fail(
-      Errc::not_found,
-      fmt::format("the local Docker has no image {}; deploy without --no-build", name));
-}
 
-/// Docker's IDs of the images to send, by service.
-Result<container::Texts> prepare_local_images(const DeployImages& images) {
-  TRY(const ImageOptions options, image_options(images.flags));
-  container::Texts ids;
-  for (const auto& [name, service] : images.spec.services) {
-    const auto id = local_image_for(images, options, name);
-    if (!id) {
-      return core::fail(id.error().code, fmt::format("service {}: {}", name, id.error().context));
+  Result<void> build(const std::string& service) {
+    const container::compose::BuildSpec& spec = images_.builds.at(service);
+    const std::string tag = tag_of(service);
+    if (is_dry_run_ && !options_.builds_none) return build_for_dry_run(service, tag);
+    if (!options_.builds_none) {
+      tell("building image {} for service {}\n", tag, service);
+      TRY(ids_[service], build_local_image(spec, tag, images_.project_directory));
+      return {};
     }
-    if (*id) ids[name] = **id;
+    TRY(const auto id, look_up(service, tag));
+    if (id) ids_[service] = *id;
+    if (id || spec.has_image || uncertain_.contains(service)) return {};
+    return core::fail(
+        Errc::not_found,
+        fmt::format("the local Docker has no image {}; deploy without --no-build", tag));
   }
-  return ids;
-}
+
+  /// A Dockerfile may start from the tag of an earlier build, which a dry run does not move.
+  Result<void> build_for_dry_run(const std::string& service, const std::string& tag) {
+    TRY(const auto tagged, look_up(service, tag));
+    if (uncertain_.contains(service)) return {};
+    tell("building the image of service {} for comparison\n", service);
+    const auto id = build_local_image(images_.builds.at(service), "", images_.project_directory);
+    if (!id && !has_unmoved_tag_) return tl::unexpected(id.error());
+    if (id) ids_[service] = *id;
+    if (has_unmoved_tag_) uncertain_.insert(service);
+    has_unmoved_tag_ = has_unmoved_tag_ || tagged != *id;
+    return {};
+  }
+
+  Result<void> find(const container::ServiceSpec& service) {
+    for (const auto& [builder, spec] : images_.spec.services) {
+      if (!is_built(builder) || !container::is_same_image_name(spec.image, service.image)) continue;
+      if (uncertain_.contains(builder)) uncertain_.insert(service.name);
+      if (ids_.contains(builder)) ids_[service.name] = ids_.at(builder);
+      return {};
+    }
+    if (!options_.sends_local || service.image.find('@') != std::string::npos) return {};
+    TRY(const auto id, look_up(service.name, service.image));
+    if (id) ids_[service.name] = *id;
+    if (id || uncertain_.contains(service.name)) return {};
+    tell("image {} is not in the local Docker, so it is not sent\n", service.image);
+    return {};
+  }
+
+  /// A dry run also works on a machine without Docker, such as a step of CI that checks a change.
+  Result<std::optional<std::string>> look_up(const std::string& service, const std::string& name) {
+    auto id = find_local_image(name);
+    if (id || !is_dry_run_) return id;
+    tell("warning: cannot check the image of service {}: {}\n", service, id.error().context);
+    uncertain_.insert(service);
+    return std::nullopt;
+  }
+
+  const DeployImages& images_;
+  const ImageOptions options_;
+  const bool is_dry_run_;
+  container::Texts ids_;
+  std::set<std::string> uncertain_;
+  bool has_unmoved_tag_ = false;
+};
 
 Task<Result<bool>> cluster_has_image(AdminClient& client, std::string id) {
   const auto image = co_await client.get("/v1/images/" + escaped(id));
@@ -139,7 +198,7 @@ Task<Result<void>> distribute_image(AdminClient& client, std::string id, std::st
 
 /// Returns the cluster's ID for the image.
 Task<Result<std::string>> send_image(AdminClient& client, std::string docker_id,
-                                     std::string service) {
+                                     std::string service, bool is_dry_run) {
   std::string id = docker_id;
   std::string upload;
   // Docker's classic store uses the cluster's ID, so an unchanged image need not be saved.
@@ -148,10 +207,11 @@ Task<Result<std::string>> send_image(AdminClient& client, std::string docker_id,
     CO_TRY(SavedImage saved, save_local_image(docker_id));
     id = saved.id;
     CO_TRY(const bool is_present, co_await cluster_has_image(client, id));
-    if (!is_present) {
+    if (!is_present && !is_dry_run) {
       CO_TRY(upload, co_await upload_image(client, std::move(saved), service));
     }
   }
+  if (is_dry_run) co_return id;
   CO_TRY_VOID(co_await distribute_image(client, id, upload, service));
   co_return id;
 }
@@ -162,21 +222,31 @@ std::vector<FlagSpec> image_flags() {
   return {{"build", "", "", "Also build the services that have both `build` and `image`"},
           {"no-build", "", "", "Do not build; send the images that the local Docker built earlier"},
           {"send-images", "", "",
-           "Send the images that the local Docker has, instead of pulling them from a registry"}};
+           "Send the images that the local Docker has, instead of pulling them from a registry"},
+          without_variable(
+              {"pull", "", "",
+               "Stop using the images that earlier deploys sent, so that the nodes pull them"})};
 }
 
-Task<Result<container::Texts>> provide_images(AdminClient& client, DeployImages images) {
-  CO_TRY(container::Texts ids, prepare_local_images(images));
+Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, bool is_dry_run) {
+  CO_TRY(const ImageOptions options, image_options(images.flags));
+  LocalImageSet local(images, options, is_dry_run);
+  CO_TRY_VOID(local.prepare());
+  container::Texts ids = local.ids();
   container::Texts sent;  // The cluster's IDs by Docker's, for services that share an image.
   for (auto& entry : ids) {
     const std::string docker_id = entry.second;
     if (!sent.contains(docker_id)) {
-      CO_TRY(const std::string id, co_await send_image(client, docker_id, entry.first));
+      CO_TRY(const std::string id, co_await send_image(client, docker_id, entry.first, is_dry_run));
       sent[docker_id] = id;
     }
     entry.second = sent.at(docker_id);
   }
-  co_return ids;
+  ApiJson fields = ApiJson::object();
+  fields["image_ids"] = ids;
+  if (options.pulls) fields["pull"] = true;
+  if (is_dry_run) fields["unbuilt"] = local.uncertain();
+  co_return fields;
 }
 
 }  // namespace app

@@ -10,7 +10,7 @@
 
 namespace app {
 
-/// The flags of `stack deploy` that provide_images() reads: --build, --no-build and --send-images.
+/// The flags of `stack deploy` that provide_images() reads: --build, --send-images and others.
 std::vector<FlagSpec> image_flags();
 
 struct DeployImages {
@@ -22,9 +22,12 @@ struct DeployImages {
 };
 
 /// Builds the stack's images with the local Docker, uploads those that the cluster lacks, and waits
-/// until two nodes have each of them. Progress goes to stderr. Returns the values for
-/// ServiceSpec::image_id by service; services that use a registry are absent.
-ports::Task<core::Result<container::Texts>> provide_images(AdminClient& client,
-                                                           DeployImages images);
+/// until two nodes have each of them. Progress goes to stderr. Returns the fields of the deploy
+/// request that name the images.
+///
+/// A dry run takes the same steps, but it uploads nothing and gives no name to the images that it
+/// builds. It lists the services whose image it cannot determine in `unbuilt`.
+ports::Task<core::Result<ApiJson>> provide_images(AdminClient& client, DeployImages images,
+                                                  bool is_dry_run);
 
 }  // namespace app

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 
 #include "base/adapters/process/process.h"
@@ -45,6 +46,22 @@ Result<void> run_docker(std::vector<std::string> arguments, const std::string& i
                     fmt::format("`docker {}` failed; see its output above", arguments[1]));
 }
 
+/// Returns the ID that `docker build` reports. Docker replaces the file, so it needs a directory.
+Result<std::string> build_unnamed(std::vector<std::string> arguments, const std::string& input) {
+  std::string directory = process_variable("TMPDIR").value_or("/var/tmp") + "/clouduler-XXXXXX";
+  if (::mkdtemp(directory.data()) == nullptr) {
+    return adapters::disk_failure("cannot create", directory, errno);
+  }
+  arguments.insert(arguments.begin() + 1, "--iidfile=" + directory + "/id");
+  const auto built = run_docker(std::move(arguments), input, STDERR_FILENO);
+  std::string id;
+  std::ifstream(directory + "/id") >> id;
+  std::error_code ignored;
+  std::filesystem::remove_all(directory, ignored);
+  TRY_VOID(built);
+  return id;
+}
+
 bool is_remote_context(const std::string& context) {
   return context.find("://") != std::string::npos || context.starts_with("git@");
 }
@@ -64,7 +81,8 @@ std::vector<std::string> build_arguments(const container::compose::BuildSpec& bu
     if (!dockerfile.empty()) dockerfile = (directory / dockerfile).string();
   }
   if (!build.dockerfile_inline.empty()) dockerfile = "-";
-  std::vector<std::string> arguments{"build", "--tag=" + tag};
+  std::vector<std::string> arguments{"build"};
+  if (!tag.empty()) arguments.push_back("--tag=" + tag);
   if (!dockerfile.empty()) arguments.push_back("--file=" + dockerfile);
   if (!build.target.empty()) arguments.push_back("--target=" + build.target);
   if (!build.network.empty()) arguments.push_back("--network=" + build.network);
@@ -85,14 +103,19 @@ Result<std::string> build_local_image(const container::compose::BuildSpec& build
                                       const std::string& tag,
                                       const std::string& project_directory) {
   const std::string home = process_variable("HOME").value_or("~");
-  TRY_VOID(run_docker(build_arguments(build, tag, project_directory, home), build.dockerfile_inline,
-                      STDERR_FILENO));
-  TRY(const auto id, find_local_image(tag));
+  std::vector<std::string> arguments = build_arguments(build, tag, project_directory, home);
+  std::string name = tag;
+  if (tag.empty()) {
+    TRY(name, build_unnamed(std::move(arguments), build.dockerfile_inline));
+  } else {
+    TRY_VOID(run_docker(std::move(arguments), build.dockerfile_inline, STDERR_FILENO));
+  }
+  TRY(const auto id, find_local_image(name));
   if (id) return *id;
   return core::fail(Errc::unavailable,
                     fmt::format("`docker build` did not store image {}; select a builder that "
                                 "loads its result, such as with `docker buildx use default`",
-                                tag));
+                                name));
 }
 
 Result<std::optional<std::string>> find_local_image(const std::string& name) {

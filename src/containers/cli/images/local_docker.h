@@ -21,7 +21,8 @@ std::vector<std::string> build_arguments(const container::compose::BuildSpec& bu
                                          const std::string& project_directory,
                                          const std::string& home);
 
-/// Builds and tags an image, and returns Docker's ID for it. The output goes to stderr.
+/// Builds an image, and returns Docker's ID for it. The output goes to stderr. If `tag` is empty,
+/// the image gets no name.
 core::Result<std::string> build_local_image(const container::compose::BuildSpec& build,
                                             const std::string& tag,
                                             const std::string& project_directory);

@@ -1,14 +1,19 @@
 #include "containers/cli/run/attached_run.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <chrono>
+#include <csignal>
+#include <system_error>
 #include <utility>
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
+#include "base/ports/concurrency.h"
 #include "containers/cli/await_instances.h"
+#include "containers/model/logs/log_record.h"
 
 namespace app {
 
@@ -22,7 +27,12 @@ constexpr auto kRunPollPause = std::chrono::milliseconds(100);
 constexpr auto kRunRetryPause = std::chrono::seconds(1);
 constexpr int kMaxRunRetries = 30;  // Outlasts a restart of the daemon or an election.
 constexpr auto kRunStopTimeout = std::chrono::minutes(2);
-constexpr int kInterruptedStatusBase = 128;
+constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
+
+std::string run_time_now() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return container::log_time_text(std::chrono::nanoseconds(now).count());
+}
 
 int run_exit_code(const ApiJson& instance) {
   const ApiJson code = instance.value("exit_code", ApiJson());
@@ -33,21 +43,26 @@ int run_exit_code(const ApiJson& instance) {
 }  // namespace
 
 AttachedRun::AttachedRun(const ports::asio::any_io_executor& executor, AdminOptions wish,
-                         std::string id, std::string stack)
-    : wish_(std::move(wish)),
-      id_(std::move(id)),
-      stack_(std::move(stack)),
+                         const ApiJson& started, const container::ExecOptions& options)
+    : executor_(executor),
+      wish_(std::move(wish)),
+      id_(json_field::text(started, "id")),
+      stack_(json_field::text(started, "stack")),
+      attaches_(json_field::flag(started, "awaits_client")),
+      size_(options.size),
       client_(http_channel(executor, wish_.nodes), wish_.api.name),
+      streams_(executor, options, {SIGHUP, SIGQUIT}),
+      changed_(executor),
       reader_(executor, wish_.nodes) {}
 
 void AttachedRun::interrupt(int signal) {
   signal_ = signal;
   reader_.stop();
+  changed_.notify_all();
 }
 
 Task<Result<ApiJson>> AttachedRun::await_state(Until until) {
   const std::string target = "/v1/instances/" + escaped(id_);
-  std::string last_why;
   for (int failures = 0; signal_ == 0;) {
     auto instance = co_await client_.get(target);
     if (!instance) {
@@ -60,24 +75,88 @@ Task<Result<ApiJson>> AttachedRun::await_state(Until until) {
     failures = 0;
     const std::string state = json_field::text(*instance, "state");
     if (state == "completed" || state == "failed") co_return instance;
-    if (until == Until::started && (state == "running" || state == "starting")) co_return instance;
+    if (until != Until::ended && (state == "running" || state == "starting")) co_return instance;
     const std::string why = json_field::text(*instance, "why");
-    if (until == Until::started && instance->value("unschedulable", false)) {
+    if (until != Until::ended && instance->value("unschedulable", false)) {
       co_return core::fail(Errc::conflict, "cannot start the run: " + why);
     }
     // Only the node knows whether a retry starts the command, so the node ends a run that fails.
     const bool is_delayed = !why.empty() && (state == "waiting" || state == "preparing");
-    if (is_delayed && why != last_why) tell("the run has not started yet: {}\n", why);
-    last_why = why;
+    if (is_delayed && why != last_why_) tell("the run has not started yet: {}\n", why);
+    last_why_ = why;
+    if (until == Until::created && !json_field::text(*instance, "container").empty()) {
+      co_return instance;
+    }
     co_await pause_for(kRunPollPause);
   }
   co_return ApiJson();
+}
+
+Task<void> AttachedRun::write(int descriptor, std::string bytes) {
+  if (bytes.empty()) co_return;
+  // A reader that goes away is no reason to interrupt a migration.
+  const int error = co_await streams_.write(descriptor, std::move(bytes));
+  if (error == 0) co_return;
+  loss_ = fmt::format("cannot write to {}: {}", descriptor == STDOUT_FILENO ? "stdout" : "stderr",
+                      std::generic_category().message(error));
+}
+
+Task<Result<void>> AttachedRun::print_frame(container::ExecFrame frame) {
+  const bool is_stderr = frame.kind == container::ExecFrame::Kind::error_output;
+  if (wish_.json) frame.payload = json_lines_.add(is_stderr, frame.payload, run_time_now());
+  co_await write(is_stderr && !wish_.json ? STDERR_FILENO : STDOUT_FILENO,
+                 std::move(frame.payload));
+  co_return Result<void>();
+}
+
+Task<void> AttachedRun::receive_session() {
+  const ExecStreams::Sink sink = std::bind_front(&AttachedRun::print_frame, this);
+  const Result<int> status = co_await streams_.copy(sink);
+  std::string rest = json_lines_.finish(run_time_now());
+  co_await write(STDOUT_FILENO, std::move(rest));
+  if (!status && signal_ == 0) {
+    loss_ = status.error().context;
+    keeps_log_ = true;
+    tell("warning: the output ends here: {}; waiting for the end of the run\n", loss_);
+  }
+  is_receiving_ = false;
+  changed_.notify_all();
+}
+
+Task<Result<void>> AttachedRun::copy_session() {
+  const std::string target = fmt::format("/v1/instances/{}/attach", escaped(id_));
+  const std::string body = ApiJson{{"rows", size_.rows}, {"columns", size_.columns}}.dump();
+  loss_ = "the command started without this connection";
+  // The node ends a run to which no client attaches, which limits the attempts.
+  for (bool is_first = true;; is_first = false) {
+    CO_TRY(const ApiJson instance, co_await await_state(Until::created));
+    const std::string state = signal_ == 0 ? json_field::text(instance, "state") : "";
+    keeps_log_ = state != "preparing" && state != "waiting";
+    if (keeps_log_) co_return Result<void>();
+    const auto opened = co_await streams_.connection().open(wish_.nodes, target, body);
+    if (opened) break;
+    if (is_first && opened.error().code == Errc::invalid) {
+      refused_upgrade_ = opened.error();
+      co_return opened;
+    }
+    loss_ = "cannot attach to the container: " + opened.error().context;
+    co_await pause_for(kRunPollPause);
+  }
+  loss_.clear();
+  // After an interruption, the copy continues while the container stops.
+  is_receiving_ = true;
+  ports::spawn(executor_, receive_session());
+  while (is_receiving_ && signal_ == 0) co_await changed_.wait();
+  co_return Result<void>();
 }
 
 bool AttachedRun::print_entries(const std::vector<LogEntry>& entries) {
   for (const LogEntry& entry : entries) {
     if (entry.stream == "notice" || ++received_ <= printed_) continue;
     printed_ = received_;
+    if (entry.text.find(kReplacementCharacter) != std::string::npos) {
+      loss_ = "it was read from the container's log, which replaces bytes that are not UTF-8";
+    }
     std::string text = entry.is_partial ? entry.text : entry.text + "\n";
     if (wish_.json) {
       const ApiJson json{{"time", entry.time}, {"stream", entry.stream}, {"text", text}};
@@ -86,12 +165,13 @@ bool AttachedRun::print_entries(const std::vector<LogEntry>& entries) {
       tell_raw(text);
       continue;
     }
-    is_stdout_closed_ = is_stdout_closed_ || !print(text);
+    if (!print(text)) loss_ = "cannot write to stdout";
   }
   return signal_ == 0;
 }
 
-Task<Result<void>> AttachedRun::copy_output() {
+Task<Result<void>> AttachedRun::copy_log() {
+  CO_TRY_VOID(co_await await_state(Until::started));
   const std::string target =
       fmt::format("/v1/instances/{}/logs?format=ndjson&follow=1&until_done=1", escaped(id_));
   const LogReader::Consumer consume = [this](const std::vector<LogEntry>& entries) {
@@ -109,8 +189,8 @@ Task<Result<void>> AttachedRun::copy_output() {
 }
 
 Task<Result<ApiJson>> AttachedRun::await_result() {
-  CO_TRY_VOID(co_await await_state(Until::started));
-  CO_TRY_VOID(co_await copy_output());
+  auto copying = attaches_ ? copy_session() : copy_log();
+  CO_TRY_VOID(co_await std::move(copying));
   co_return co_await await_state(Until::ended);
 }
 
@@ -132,12 +212,21 @@ Task<void> AttachedRun::remove_stack() {
   if (!stopped) tell("warning: {}\n", stopped.error().context);
 }
 
-Task<int> AttachedRun::follow() {
-  const Result<ApiJson> result = co_await await_result();
+Task<core::Error> AttachedRun::follow() {
+  Result<ApiJson> result = co_await await_result();
+  if (refused_upgrade_ && signal_ == 0) {
+    co_await remove_stack();
+    if (signal_ == 0) co_return *refused_upgrade_;
+  }
+  const int status = co_await conclude(std::move(result));
+  streams_.leave(status);
+}
+
+Task<int> AttachedRun::conclude(Result<ApiJson> result) {
   if (signal_ != 0) {
     tell("stopping {}\n", id_);
     co_await remove_stack();
-    co_return kInterruptedStatusBase + signal_;
+    co_return kSignalStatusBase + signal_;
   }
   if (!result && result.error().code == Errc::not_found) {
     co_return complain(wish_.command, id_ + " was removed before its result was read", kRunFailed);
@@ -155,15 +244,18 @@ Task<int> AttachedRun::follow() {
     co_await remove_stack();
     co_return kRunFailed;
   }
-  const int status = run_exit_code(*result);
+  int status = run_exit_code(*result);
   const std::string why = json_field::text(*result, "why");
   if (status == kRunFailed && !why.empty()) complain(wish_.command, why, status);
-  if (wish_.json) (void)print(ApiJson{{"id", id_}, {"exit_code", status}}.dump() + "\n");
-  co_await remove_stack();
-  if (is_stdout_closed_ && status == 0) {
-    co_return complain(wish_.command, "the command succeeded, but stdout did not take all output",
-                       kRunFailed);
+  const bool is_incomplete = !loss_.empty() && status != kRunFailed;
+  if (is_incomplete) {
+    std::string line = fmt::format(
+        "the command exited with status {}, but its output is incomplete: {}", status, loss_);
+    if (keeps_log_) line += fmt::format("; see `clouduler stack logs {}`", stack_);
+    status = complain(wish_.command, line, status == 0 ? kRunFailed : status);
   }
+  if (wish_.json) (void)print(ApiJson{{"id", id_}, {"exit_code", status}}.dump() + "\n");
+  if (!is_incomplete || !keeps_log_) co_await remove_stack();
   co_return status;
 }
 

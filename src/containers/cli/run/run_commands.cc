@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/cli/client/client_loop.h"
+#include "base/cli/tell.h"
 #include "base/cli/wait_flags.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/run/attached_run.h"
@@ -19,7 +20,7 @@ constexpr const char* kRunCommand = "service run";
 
 core::Result<ApiJson> run_request_body(const AdminCall& call) {
   const Flags& flags = call.flags;
-  ApiJson body{{"key", fmt::format("{:08x}", std::random_device()())}};
+  ApiJson body = ApiJson::object();
   const std::vector<std::string> command(call.arguments.begin() + 1, call.arguments.end());
   if (!command.empty()) body["command"] = command;
   if (flags.is_set("entrypoint")) {
@@ -37,42 +38,92 @@ core::Result<ApiJson> run_request_body(const AdminCall& call) {
       body["environment"][variable] = *value;
     }
   }
-  const auto dump = [&body](ApiJson::error_handler_t handler) {
-    return body.dump(-1, ' ', false, handler);
-  };
-  if (dump(ApiJson::error_handler_t::replace) != dump(ApiJson::error_handler_t::ignore)) {
+  if (!is_valid_utf8(body)) {
     return core::fail(core::Errc::invalid, "the command and its options must be valid UTF-8");
   }
   return body;
 }
 
-AdminTask run_one_off(AdminCall& call) {
-  CO_TRY(const bool waits, should_wait(call.flags));
-  CO_TRY(ApiJson body, run_request_body(call));
+ports::Task<core::Result<ApiJson>> create_run(AdminCall& call, ApiJson body) {
+  body["key"] = fmt::format("{:08x}", std::random_device()());
+  const std::string target = fmt::format("/v1/services/{}/run", escaped(call.arguments.at(0)));
+  auto started = co_await call.client.post(target, body);
+  const bool may_be_old_node = !started && started.error().code == core::Errc::invalid &&
+                               body.contains("output") && !body.contains("stdin");
+  if (!may_be_old_node) co_return started;
+  body.erase("output");
+  started = co_await call.client.post(target, body);
+  if (started) {
+    tell(
+        "warning: the node runs an earlier release, so output is missing if the service's log "
+        "rotates or cannot be read; upgrade the cluster\n");
+  }
+  co_return started;
+}
+
+/// Returns only if the run was refused, or if the client could not attach to it.
+ports::Task<core::Result<core::Error>> create_and_follow(AdminCall& call, ApiJson body,
+                                                         container::ExecOptions options) {
   // A signal that arrives during the request stays queued, and then stops the run.
   const auto signals = std::make_shared<ports::asio::signal_set>(call.executor, SIGINT, SIGTERM);
-  const std::string target = fmt::format("/v1/services/{}/run", escaped(call.arguments.at(0)));
-  const auto started = co_await call.client.post(target, std::move(body));
-  if (!started) co_return complain(call.command, started.error().context, kRunFailed);
-  const std::string id = started->value("id", "");
-  if (!waits) co_return call.show(*started, id + "\n");
-
-  const auto run =
-      std::make_shared<AttachedRun>(call.executor, call, id, started->value("stack", ""));
+  CO_TRY(const ApiJson started, co_await create_run(call, std::move(body)));
+  const auto run = std::make_shared<AttachedRun>(call.executor, call, started, options);
   signals->async_wait([run, signals](const boost::system::error_code& error, int signal) {
     if (error) return;
     signals->clear();  // A second signal ends this process.
     run->interrupt(signal);
   });
-  const int status = co_await run->follow();
+  core::Result<core::Error> refusal = co_await run->follow();
   signals->cancel();
-  co_return status;
+  co_return refusal;
+}
+
+AdminTask run_one_off(AdminCall& call, container::ExecOptions options) {
+  CO_TRY(const bool waits, should_wait(call.flags));
+  CO_TRY(ApiJson body, run_request_body(call));
+  const bool needs_session = options.has_stdin || options.has_terminal;
+  if (!waits && needs_session) {
+    co_return call.flags.refuse(options.has_stdin ? "interactive" : "tty",
+                                "cannot be combined with --detach");
+  }
+  if (!waits) {
+    const auto started = co_await create_run(call, std::move(body));
+    if (!started) co_return complain(call.command, started.error().context, kRunFailed);
+    co_return call.show(*started, started->value("id", "") + "\n");
+  }
+  if (!options.has_stdin && has_redirected_input()) {
+    tell("warning: the command does not get this stdin; to send it, add -i\n");
+  }
+  body["output"] = "attach";
+  if (needs_session) {
+    body["stdin"] = options.has_stdin;
+    body["tty"] = options.has_terminal;
+  }
+  auto refusal = co_await create_and_follow(call, body, options);
+  if (refusal && !needs_session) {
+    tell("warning: {}; reading the container's log instead\n", refusal->context);
+    body["output"] = "log";
+    refusal = co_await create_and_follow(call, body, options);
+  }
+  co_return complain(call.command, refusal ? refusal->context : refusal.error().context,
+                     kRunFailed);
+}
+
+int run_service_command(const Invocation& invocation) {
+  container::ExecOptions options;
+  // Before the access token is read, which could come from stdin.
+  const auto read = read_stream_flags(invocation.flags, options);
+  if (!read) return complain(kRunCommand, read.error());
+  return run_admin(invocation, admin_options(invocation, kContainerApi),
+                   [&options](AdminCall& call) { return run_one_off(call, options); });
 }
 
 }  // namespace
 
 std::vector<CommandSpec> run_commands() {
   std::vector<FlagSpec> flags{
+      without_variable({"interactive", "", "", "Send stdin to the command", false, 'i'}),
+      without_variable({"tty", "", "", "Run the command in a terminal", false, 't'}),
       repeatable({"env", "NAME=VALUE", "",
                   "Set an environment variable; a NAME alone takes its value from this shell",
                   false, 'e'}),
@@ -85,10 +136,13 @@ std::vector<CommandSpec> run_commands() {
            .flags = api_flags(
                with_waiting(kWaitsUnlessDetached, "the command has ended", std::move(flags))),
            .examples = "  # Migrate the database with the image and secrets of shop.web\n"
-                       "  clouduler service run shop.web -- ./manage.py migrate\n",
-           .run = calls(kContainerApi, run_one_off),
+                       "  clouduler service run shop.web -- ./manage.py migrate\n"
+                       "  # Send a file to the command\n"
+                       "  clouduler service run -i shop.web -- ./manage.py import < orders.csv\n",
+           .run = run_service_command,
            .details = "Prints the command's output and exits with its status, or with 125 if the "
-                      "command did not run or its result is unknown. The command gets no traffic "
+                      "command did not run, its result is unknown, or it succeeded but output was "
+                      "lost. The command gets no traffic "
                       "and is never run twice. Ctrl-C stops it. With --detach, only the instance "
                       "ID is printed."}};
 }

@@ -8,6 +8,7 @@
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
+#include "containers/model/spec/parts.h"
 
 namespace container {
 namespace {
@@ -67,6 +68,9 @@ Backup backup_of(const State& state) {
         .source = row.source,
         .inputs = row.inputs,
         .state = {row.is_stopped, row.stopped, row.follows_sources, row.spec.has_compose_defaults}};
+    for (const auto& [key, service] : row.spec.services) {
+      if (!service.digest.empty()) backup.stacks[name].images[key] = image_of(service);
+    }
   }
   add_networks_to_backup(state, backup);
   backup.volumes = saved_volumes(state.volumes);

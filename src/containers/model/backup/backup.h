@@ -57,6 +57,7 @@ struct StackBackup {
       inputs;  // None: an earlier version deployed it, and did not keep them.
   std::optional<StackNetworkBackup> network = {};  // None: it has single-node networks.
   StackStateBackup state = {};
+  Texts images = {};  // NAME@DIGEST by service, for the images that a registry resolved.
   bool operator==(const StackBackup&) const = default;
 };
 

@@ -92,6 +92,7 @@ core::FileTree files_of(const Backup& backup) {
     const StackFolder folder(name);
     files[folder.compose()] = {.content = stack.source};
     if (stack.inputs) add_inputs(files, folder, *stack.inputs);
+    if (!stack.images.empty()) files[folder.images()] = {.content = json_file(Json(stack.images))};
   }
   write_network_files(backup, files);
   write_volume_files(backup, files);

@@ -29,6 +29,7 @@ class StackFolder {
   std::string compose() const { return path_ + "compose.yaml"; }
   std::string variables() const { return path_ + "variables.json"; }
   std::string replicas() const { return path_ + "replicas.json"; }
+  std::string images() const { return path_ + "images.json"; }
   std::string network() const { return path_ + "network.json"; }
   std::string state() const { return path_ + "state.json"; }
   /// Of a file that lay at `path` beside the compose file.

@@ -137,6 +137,10 @@ class BackupReader {
       return take_variables(path, file.content, inputs_of(stack));
     } else if (rest == "replicas.json") {
       return take_replicas(path, file.content, inputs_of(stack));
+    } else if (rest == "images.json") {
+      const Json json = core::json_or_null<Json>(file.content);
+      if (!json.is_object()) return refuse_file(path, "the file must contain a JSON object");
+      TRY(stack.images, read_texts(json, path));
     } else if (drop(rest, "files/")) {
       return take_file(path, rest, file, false, inputs_of(stack));
     } else if (drop(rest, "sealed/")) {

@@ -24,6 +24,8 @@ constexpr std::uint32_t kRestartsReported = 2;
 constexpr std::uint32_t kOneOffAttempts = 3;
 // The same for a reason that may pass, such as a restart of Docker. The back-offs add up to 51 s.
 constexpr std::uint32_t kTransientOneOffAttempts = 9;
+// How long the container of a one-off run waits for its client. It covers a restart of a daemon.
+constexpr std::chrono::seconds kClientWait{60};
 // Docker's default interval plus its default timeout of a health check.
 constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
 // The default of stop_grace_period under docker compose and Swarm.
@@ -209,9 +211,25 @@ class Planner {
       if (tried.failed_start == found.start) report(run, row, lost_run(row.seen, tried.why));
     } else if (!has_attempts_left(tried)) {
       report(run, row, lost_run(row.seen, tried.why));
-    } else if (!waits(run)) {
+    } else if (!waits(run) && !waits_for_client(run, row, found)) {
       plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id});
     }
+  }
+
+  /// Ends a run whose client does not come, because the run may hold the service's data.
+  bool waits_for_client(const Run& run, const InstanceRow& row, const Found& found) {
+    if (!find_spec(facts_.state, run.instance)->awaits_client) return false;
+    if (facts_.attached != nullptr && facts_.attached->contains(found.id)) return false;
+    const core::Time waited = core::from_ms(facts_.at_ms) - core::from_ms(row.seen.at_ms);
+    if (waited < kClientWait) {
+      look_again(facts_.now + (kClientWait - waited));
+    } else {
+      report(run, row,
+             lost_run(row.seen, fmt::format("no client attached within {} s, so the command was "
+                                            "not started",
+                                            kClientWait.count())));
+    }
+    return true;
   }
 
   bool is_broken(const Found& found) const {

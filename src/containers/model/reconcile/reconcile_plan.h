@@ -101,6 +101,8 @@ struct ReconcileFacts {
   /// Why this node lacks the upload of a mount; empty: it has the upload. Unset: it has all.
   std::function<std::string(const Mount&)> upload_obstacle = {};
   const StopOrder* stop_order = nullptr;  // It has looked at `state`. Null: no run waits.
+  /// The IDs of the containers that a client is attached to. Null: none.
+  const std::set<std::string>* attached = nullptr;
 };
 
 /// Makes the engine have exactly the runs that the view gives to this node. Everything of an

@@ -52,7 +52,8 @@ std::string image_change(const ServiceSpec& before, const ServiceSpec& after) {
     return fmt::format("image ({} -> {})", before.image, after.image);
   }
   if (before.image_id != after.image_id) return "image (new image ID)";
-  return before.digest == after.digest ? "" : "image (new digest)";
+  if (before.digest != after.digest) return "image (new digest)";
+  return before.image_revision == after.image_revision ? "" : "image (new local image)";
 }
 
 /// Empty if the environment is the same.

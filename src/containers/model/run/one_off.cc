@@ -24,7 +24,15 @@ ServiceSpec one_off_service(ServiceSpec service, const OneOffRequest& request) {
   service.restart = {};
   service.replicas = 1;
   service.is_global = service.is_job = service.replaces_unhealthy = false;
-  service.has_tty = service.has_stdin = false;
+  service.has_tty = request.has_terminal;
+  service.has_stdin = request.has_stdin;
+  service.awaits_client = request.output == OneOffOutput::attach;
+  // Docker discards the end of the output if a logging driver blocks while the container exits.
+  if (service.awaits_client) service.logging.options["mode"] = "non-blocking";
+  if (request.output == OneOffOutput::log) {
+    // Without a size, the defaults of Docker's configuration would apply.
+    service.logging = {.driver = "json-file", .options = {{"max-size", "1000t"}}};
+  }
   service.update = {};
   service.rollback.reset();
   service.stop_delay_ms = 0;

@@ -14,6 +14,13 @@ namespace container {
 
 // `service run`: a one-off run is a temporary stack with one service that runs once.
 
+/// How the client gets the command's output.
+enum class OneOffOutput : std::uint8_t {
+  unspecified,  // The container logs as the service does.
+  log,          // The client reads the container's log, which is therefore never rotated.
+  attach,       // The client attaches before the start. Needs feature::kComposeParity.
+};
+
 struct OneOffRequest {
   std::string stack;
   std::string service;
@@ -23,6 +30,9 @@ struct OneOffRequest {
   Texts environment = {};  // Added to the service's.
   std::optional<std::string> user = std::nullopt;
   std::optional<std::string> working_dir = std::nullopt;
+  OneOffOutput output = OneOffOutput::unspecified;
+  bool has_stdin = false;  // Both need OneOffOutput::attach.
+  bool has_terminal = false;
 };
 
 /// The only instance of the temporary stack.

@@ -79,6 +79,23 @@ std::string image_of(const ServiceSpec& spec) {
   return spec.digest.empty() ? spec.image : spec.image + "@" + spec.digest;
 }
 
+bool is_pinned_image(const ServiceSpec& spec) {
+  return !spec.image_id.empty() || !spec.digest.empty() ||
+         spec.image.find('@') != std::string::npos;
+}
+
+bool is_same_image_name(std::string_view left, std::string_view right) {
+  const auto shortest = [](std::string_view name) {
+    for (const std::string_view prefix : {"index.docker.io/", "docker.io/", "library/"}) {
+      if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
+    }
+    constexpr std::string_view kDefaultTag = ":latest";
+    if (name.ends_with(kDefaultTag)) name.remove_suffix(kDefaultTag.size());
+    return name;
+  };
+  return shortest(left) == shortest(right);
+}
+
 bool is_tied(const ServiceSpec& spec) {
   return !spec.is_global && std::any_of(spec.mounts.begin(), spec.mounts.end(), is_local);
 }

@@ -26,6 +26,12 @@ bool makes_same_containers(const ServiceSpec& left, const ServiceSpec& right);
 /// No registry can have such a name, because the top-level domain is reserved.
 inline constexpr const char* kSentImagePrefix = "clouduler.invalid/image:";
 
+/// Whether image_of() names the image by its content, so that it is the same on every node.
+bool is_pinned_image(const ServiceSpec& spec);
+
+/// Whether Docker takes both names for the same tag, as it does `app` and `docker.io/app:latest`.
+bool is_same_image_name(std::string_view left, std::string_view right);
+
 /// The name under which nodes keep the image with this ServiceSpec::image_id.
 std::string sent_image_name(const std::string& image_id);
 

@@ -76,6 +76,7 @@ constexpr void describe_service(Row row) {
   row(&S::image, {"", "image"});
   row(&S::digest, {"", "", kReplace, feature::kImagePins.level});
   row(&S::image_id, {"", "", kReplace, kOperations});
+  row(&S::image_revision, {"", "", kReplace, feature::kComposeParity.level});
   row(&S::environment, {"", "environment"});
   row(&S::sealed_environment, {"", "", kReplace, feature::kSealedEnvironments.level});
   row(&S::command, {"command", "command"});
@@ -112,6 +113,7 @@ constexpr void describe_service(Row row) {
   row(&S::is_global, {"deploy.mode", "global"});
   row(&S::is_job, {"deploy.mode", "job", kReplace, kOperations});
   row(&S::runs_once, {"", "", kReplace, kOperations});
+  row(&S::awaits_client, {"", "", kReplace, feature::kComposeParity.level});
   row(&S::replicas, {"", "instances", kKeep});
   row(&S::is_dns_round_robin,
       {"deploy.endpoint_mode", "dnsrr", kKeep, feature::kClusterNetwork.level});

@@ -206,6 +206,9 @@ struct ServiceSpec {
   bool has_placeholders = false;  // Nodes expand Swarm's placeholders, such as {{.Task.Slot}}.
   /// `sha256:...`: the image was sent to the cluster, and nodes get it from each other.
   std::string image_id = {};
+  bool awaits_client = false;  // With `runs_once`: it starts only after a client has attached.
+  /// A deploy raises it to replace containers whose image name now refers to another local image.
+  std::uint32_t image_revision = 0;
   static constexpr std::size_t kFieldsAtFirst = 42;
   bool operator==(const ServiceSpec&) const = default;
 };

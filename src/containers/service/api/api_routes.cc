@@ -209,8 +209,8 @@ Section service_section() {
      "Starts a one-off run, and returns its instance and its temporary stack. A repeated "
      "request with the same `key` (up to 16 digits and lowercase letters) starts no second run.",
      {.request = "{command?:[str], entrypoint?:[str], environment?:{*:str}, user?:str, "
-                 "workdir?:str, key?:str}",
-      .response = "{id:str, stack:str}"}},
+                 "workdir?:str, key?:str, output?:'attach'|'log', stdin?:bool, tty?:bool}",
+      .response = "{id:str, stack:str, awaits_client:bool}"}},
     {kRead, "/v1/discovery/traefik", kViewer, kNoBody, with<show_traefik_config>,
      "Returns the configuration for Traefik's HTTP provider. A fenced node returns 503.",
      {.query = "{network?:str}", .response = "{}"}},
@@ -240,6 +240,10 @@ Section instance_section() {
                  "rows?:0..65535, columns?:0..65535}",
       .statuses = "101"}},
     {kAnyMethod, "/v1/instances/{id}/exec", kOperator, kNoBody, with<serve_exec>},
+    {kPost, "/v1/instances/{id}/attach", kOperator, kListenerLimit, with<serve_attach>,
+     "Starts a one-off run that awaits a client, and connects to its streams. The request must "
+     "upgrade the connection to the exec protocol.",
+     {.request = "{rows?:0..65535, columns?:0..65535}", .statuses = "101"}},
     {kRead, "/v1/rebalance", kViewer, kNoBody, from_view<rebalance_json>,
      "Plans the moves that would balance the nodes.",
      {.response = "{moves:[Move], truncated:bool, nodes:[{name:str, before:uint, after:uint}], "

@@ -25,6 +25,7 @@
 #include "containers/service/api/deploy/compose_defaults.h"
 #include "containers/service/api/deploy/deploy_options.h"
 #include "containers/service/api/deploy/request_inputs.h"
+#include "containers/service/api/deploy/requested_images.h"
 #include "containers/service/api/discovery/discovery.h"
 #include "containers/service/api/redeploy.h"
 
@@ -348,7 +349,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   TRY_VOID(set_requested_replicas(asked, parsed.spec, scaled));
   TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed, diagnostics));
   request.warnings.insert(request.warnings.end(), inputs.warnings.begin(), inputs.warnings.end());
-  TRY_VOID(set_image_ids(asked, inputs.settings, before, parsed, request.warnings));
+  TRY_VOID(set_requested_images(asked, inputs.settings, before, parsed, request.warnings));
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.supports(container::feature::kDefaultDrive);
   TRY_VOID(check_network_changes(state, stack, parsed.spec));

@@ -20,7 +20,7 @@ namespace drivers {
 //
 // `clouduler restore` adds two optional fields, which replace the cluster's settings for this one
 // deploy: `cluster_network` (a boolean), and `ingress_ports` (such as ["80/tcp"]; all other ports
-// are in host mode). deploy/deploy_options.h reads `image_ids`, `unbuilt` and `replicas`.
+// are in host mode). The headers in deploy/ describe the other optional fields.
 
 struct DeployRequest {
   container::DeployStack command;       // Its time is missing.

@@ -32,6 +32,7 @@ std::optional<ServiceSpec> stored_service(const std::string& stack, const StackR
   service.environment = std::move(*environment);
   service.sealed_environment.clear();
   service.digest.clear();
+  service.image_revision = 0;
   return service;
 }
 

@@ -29,6 +29,8 @@ struct ModuleContext {
   std::function<const std::vector<container::Found>&()> containers;
   std::function<void(const std::string&)> log_line;
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
+  /// As Reconciler::set_attached().
+  std::function<void(const std::string&, bool)> set_attached = {};
 };
 
 /// A group of operator commands, such as exec or logs: its handlers, its requests between nodes

@@ -96,6 +96,16 @@ void describe_stops(const ApiJson& response, RestoreStep& step) {
   }
 }
 
+void describe_images(const ApiJson& response, RestoreStep& step) {
+  for (const ApiJson& service : json_field::list(response, "services")) {
+    for (const std::string& setting : service.value("settings", container::Words())) {
+      if (!setting.starts_with("image")) continue;
+      step.difference +=
+          fmt::format("  service {} gets another image\n", json_field::text(service, "name"));
+    }
+  }
+}
+
 /// The text that the cluster has now; empty for a secret.
 std::string present_text(const ApiJson& response) {
   if (response.contains("compose")) return response["compose"].get<std::string>();
@@ -123,6 +133,7 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
   if (step.change == "none") co_return co_await compare_joined_networks(client, step);
   if (step.change == "changed" && !step.text.empty()) {
     step.difference = diff(step.what, present_text(present.value_or(ApiJson())), step.text);
+    describe_images(response, step);
     if (step.difference.empty()) {
       step.difference = "  the stack's variables, files or network modes differ\n";
     }

@@ -36,6 +36,8 @@ ApiJson stack_body(const StackBackup& stack) {
   body["cluster_network"] = stack.network.has_value();  // As it was, whatever the settings are.
   if (stack.network) body["ingress_ports"] = stack.network->ingress_ports;
   if (!stack.inputs->replicas.empty()) body["replicas"] = stack.inputs->replicas;
+  if (!stack.images.empty()) body["images"] = stack.images;
+  body["pull"] = true;  // An image that was sent after the backup does not stay.
   body["stop_if_volumes_missing"] = true;
   if (stack.state.is_stopped) body["stopped"] = true;
   if (!stack.state.stopped_services.empty())

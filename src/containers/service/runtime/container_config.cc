@@ -165,6 +165,7 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   config.has_init = service.has_init;
   config.has_tty = service.has_tty;
   config.has_stdin = service.has_stdin;
+  config.closes_stdin = service.awaits_client && service.has_stdin;
   config.is_read_only = service.is_read_only;
   config.is_privileged = service.is_privileged;
   add_limits(service, config);

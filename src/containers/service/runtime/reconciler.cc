@@ -86,6 +86,15 @@ void Reconciler::give_up(std::string why) {
   woken_.notify_all();
 }
 
+void Reconciler::set_attached(const std::string& container, bool is_attached) {
+  if (is_attached) {
+    attached_.insert(container);
+  } else {
+    attached_.erase(container);
+  }
+  wake();
+}
+
 void Reconciler::see(const container::Quorum& quorum) {
   fence_.see(quorum);
   if (fence_.state() != FenceState::open) woken_.notify_all();  // C07: at once.
@@ -137,7 +146,8 @@ void Reconciler::plan(const StatePtr& view) {
       .has_left_balancing = has_left_balancing,
       .last_stalls = &drives_.last_stalls(),
       .upload_obstacle = upload_obstacle,
-      .stop_order = &stop_order_};
+      .stop_order = &stop_order_,
+      .attached = &attached_};
   container::ReconcilePlan plan = plan_reconcile(facts, tries_);
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {

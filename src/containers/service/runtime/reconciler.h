@@ -58,6 +58,8 @@ class Reconciler {
   void wake();
   /// Closes the fence for good.
   void give_up(std::string why);
+  /// The container of a run with ServiceSpec::awaits_client starts only while this is set for it.
+  void set_attached(const std::string& container, bool is_attached);
 
   MountSources& sources() { return steps_.sources(); }
   VolumeRegistry& volumes() { return steps_.volumes(); }
@@ -139,6 +141,7 @@ class Reconciler {
   MountKeeper& mounts_;
   StopFlusher flusher_;
   std::vector<container::Found> found_;
+  std::set<std::string> attached_;  // Container IDs.
   std::map<container::Run, Work> work_;
   std::uint64_t lists_begun_ = 0;
   std::uint64_t lists_done_ = 0;

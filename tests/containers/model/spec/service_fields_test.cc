@@ -74,7 +74,7 @@ TEST(ServiceFieldsTest, TheFieldsThatKeepContainersAreThoseOfEarlierReleases) {
 
 TEST(ServiceFieldsTest, EachAppendedFieldNeedsTheLevelThatAddedIt) {
   std::vector<std::uint32_t> expected(ServiceSpec::kFieldsAtFirst, 1);
-  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7});
+  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7, 10, 10});
   std::vector<std::uint32_t> levels;
   for (const ServiceSpec& service : single_changes()) levels.push_back(level_with(service));
   EXPECT_EQ(levels, expected);
@@ -92,11 +92,13 @@ TEST(ServiceFieldsTest, EachChangeIsListedOnceAndShown) {
   const SecretBox secrets("key");
   for (const ServiceSpec& service : single_changes()) {
     const StackSpec spec = stack_with(service);
-    const bool is_listed = service.name.empty() && service.replicas == 1 && !service.runs_once;
+    const bool is_listed = service.name.empty() && service.replicas == 1 && !service.runs_once &&
+                           !service.awaits_client;
     EXPECT_EQ(changed_settings(secrets, "s", stack_with({}), spec, "a").size(), is_listed ? 1U : 0U)
         << text_of(spec);
     const bool is_parsed = service.digest.empty() && service.image_id.empty() &&
-                           service.sealed_environment.empty() && !service.runs_once;
+                           service.sealed_environment.empty() && !service.runs_once &&
+                           !service.awaits_client && service.image_revision == 0;
     EXPECT_EQ(text_of(spec) != text_of(stack_with({})), is_parsed) << text_of(spec);
   }
   ServiceSpec two;

@@ -12,17 +12,10 @@
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/exec/container_process.h"
+#include "containers/adapters/docker/exec/docker_streams.h"
 
 namespace adapters {
 namespace {
-
-constexpr core::Time kExecStepTimeout = std::chrono::seconds(10);
-constexpr core::Time kExecPollInterval = std::chrono::milliseconds(20);
-/// A command may be silent for any time.
-constexpr core::Time kExecLifetime = std::chrono::hours(24 * 3650);
-constexpr std::size_t kDockerFrameHeader = 8;
-/// Docker cannot turn off detaching, and its default sequence would hold back every Ctrl-P.
-constexpr const char* kUnusedDetachKeys = "ctrl-^,ctrl-],ctrl-^,ctrl-_,ctrl-^,ctrl-],ctrl-_";
 
 std::string exec_create_body(const ports::ExecOptions& options) {
   nlohmann::json body{{"Cmd", options.command},
@@ -65,25 +58,11 @@ class DockerExecProcess final : public ports::ExecProcess {
         timers_(timers),
         path_("/exec/" + docker::encoded(id)),
         has_terminal_(has_terminal),
-        client_(
-            api.executor(), "docker", "",
-            {.socket_path = api.socket_path(), .server_name = "Docker at " + api.socket_path()}) {}
+        streams_(api, has_terminal) {}
 
   ports::Task<core::Result<void>> start(std::string container) {
-    CO_TRY(const std::string version, co_await api_.version());
-    HttpCall call;
-    call.method = core::HttpMethod::post;
-    call.target = version + path_ + "/start";
-    call.headers.add_lines(
-        "Upgrade: tcp\r\nConnection: Upgrade\r\nContent-Type: application/json\r\n");
-    call.body = has_terminal_ ? R"({"Tty":true})" : R"({"Tty":false})";
-    client_.finish_within(kExecStepTimeout);
-    CO_TRY(HttpAnswer answer, co_await client_.begin(std::move(call)));
-    if (answer.status != 101) {
-      CO_TRY(answer.body, co_await client_.read_some());
-      co_return tl::unexpected(docker::error_of(answer));
-    }
-    client_.finish_within(kExecLifetime);
+    std::string body = has_terminal_ ? R"({"Tty":true})" : R"({"Tty":false})";
+    CO_TRY_VOID(co_await streams_.open(path_ + "/start", std::move(body)));
     // Docker upgrades the connection before it starts the process.
     CO_TRY(const ExecStatus status, co_await await_status(false));
     has_started_ = status.pid != 0;
@@ -92,25 +71,14 @@ class DockerExecProcess final : public ports::ExecProcess {
   }
 
   ports::Task<core::Result<ports::ExecOutput>> read() override {
-    for (;;) {
-      ports::ExecOutput output = take_output();
-      // If the command could not start, Docker writes the reason to stdout.
-      output.is_stderr = output.is_stderr || !has_started_;
-      if (!output.bytes.empty()) co_return output;
-      CO_TRY(const std::string bytes, co_await client_.read_some());
-      if (bytes.empty() && (frame_left_ != 0 || !received_.empty())) {
-        co_return core::fail(core::Errc::unknown, "Docker cut off the command's output");
-      }
-      if (bytes.empty()) co_return output;
-      received_ += bytes;
-    }
+    auto output = co_await streams_.read();
+    // If the command could not start, Docker writes the reason to stdout.
+    if (output && !has_started_) output->is_stderr = true;
+    co_return output;
   }
 
   ports::Task<core::Result<void>> write(std::string bytes) override {
-    if (!bytes.empty()) co_return co_await client_.write(std::move(bytes));
-    // With a terminal, Docker would close the output instead of stdin.
-    if (!has_terminal_) client_.shutdown_send();
-    co_return core::Result<void>();
+    return streams_.write(std::move(bytes));
   }
 
   ports::Task<core::Result<void>> resize(ports::TerminalSize size) override {
@@ -128,7 +96,7 @@ class DockerExecProcess final : public ports::ExecProcess {
 
   void hang_up() override {
     process_.signal(SIGHUP);
-    client_.close();
+    streams_.close();
   }
 
  private:
@@ -147,33 +115,13 @@ class DockerExecProcess final : public ports::ExecProcess {
                                                   : "Docker did not start the command in time");
   }
 
-  /// Without a terminal, each piece of output has a header with its stream and length.
-  ports::ExecOutput take_output() {
-    if (has_terminal_) return {.bytes = std::exchange(received_, std::string())};
-    while (frame_left_ == 0 && received_.size() >= kDockerFrameHeader) {
-      frame_is_stderr_ = received_[0] != 1;
-      for (std::size_t i = 4; i < kDockerFrameHeader; ++i) {
-        frame_left_ = (frame_left_ << 8) | static_cast<unsigned char>(received_[i]);
-      }
-      received_.erase(0, kDockerFrameHeader);
-    }
-    ports::ExecOutput output{.is_stderr = frame_is_stderr_,
-                             .bytes = received_.substr(0, frame_left_)};
-    received_.erase(0, output.bytes.size());
-    frame_left_ -= output.bytes.size();
-    return output;
-  }
-
   DockerApi& api_;
   ports::Timers& timers_;
   const std::string path_;
   const bool has_terminal_;
-  HttpClient client_;
+  DockerStreams streams_;
   ContainerProcess process_;
   bool has_started_ = false;
-  std::string received_;
-  std::size_t frame_left_ = 0;
-  bool frame_is_stderr_ = false;
 };
 
 }  // namespace

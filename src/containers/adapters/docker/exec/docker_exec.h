@@ -6,13 +6,16 @@
 
 namespace adapters {
 
-/// Runs commands with Docker's exec API.
+/// Runs commands with Docker's exec API, and attaches to containers (docker_attach.cc).
 class DockerExec final : public ports::ExecRunner {
  public:
   DockerExec(DockerApi& api, ports::Timers& timers) : api_(api), timers_(timers) {}
 
   ports::Task<core::Result<std::unique_ptr<ports::ExecProcess>>> start(
       std::string container, ports::ExecOptions options) override;
+  ports::Task<core::Result<std::unique_ptr<ports::ExecProcess>>> attach(
+      std::string container, ports::ExecOptions options,
+      std::function<void()> on_attached) override;
 
  private:
   DockerApi& api_;

@@ -6,7 +6,6 @@
 #include <set>
 
 #include "containers/model/compose/limits.h"
-#include "containers/model/images/sent_image.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/service/api/asked.h"
 
@@ -15,75 +14,7 @@ namespace {
 
 using container::compose::shown;
 
-core::Result<container::Texts> requested_image_ids(
-    const ApiJson& asked, const container::compose::StackSettings& settings) {
-  const auto given = asked.find("image_ids");
-  if (given == asked.end()) return settings.image_ids;
-  if (!given->is_object()) {
-    return core::fail(core::Errc::invalid,
-                      "'image_ids' must be an object with a service's name as each key");
-  }
-  container::Texts ids;
-  for (const auto& [service, id] : given->items()) {
-    ids[service] = id.is_string() ? id.get<std::string>() : "";
-  }
-  return ids;
-}
-
-std::string deployed_image_id(const container::StackRow* before,
-                              const container::ServiceSpec& service) {
-  if (before == nullptr) return "";
-  const auto found = before->spec.services.find(service.name);
-  const bool is_same = found != before->spec.services.end() && found->second.image == service.image;
-  return is_same ? found->second.image_id : "";
-}
-
 }  // namespace
-
-core::Result<void> set_image_ids(const ApiJson& asked,
-                                 const container::compose::StackSettings& settings,
-                                 const container::StackRow* before,
-                                 container::compose::ParsedStack& parsed,
-                                 std::vector<std::string>& warnings) {
-  TRY(const container::Texts ids, requested_image_ids(asked, settings));
-  for (const auto& [name, id] : ids) {
-    const auto service = parsed.spec.services.find(name);
-    if (service == parsed.spec.services.end() || !container::check_image_id(id)) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("invalid entry {} in 'image_ids': map a service of the stack "
-                                    "to sha256: and 64 hexadecimal digits",
-                                    shown(name)));
-    }
-    service->second.image_id = id;
-  }
-  const ApiJson unbuilt = asked.value("unbuilt", ApiJson::array());
-  auto stored = container::compose::decode_settings(parsed.variables);
-  stored.image_ids.clear();
-  for (auto& [name, service] : parsed.spec.services) {
-    const auto build = parsed.builds.find(name);
-    const bool has_build = build != parsed.builds.end();
-    if (service.image_id.empty() && (has_build || !asked.contains("image_ids"))) {
-      service.image_id = deployed_image_id(before, service);
-    }
-    const bool is_pending = std::find(unbuilt.begin(), unbuilt.end(), name) != unbuilt.end();
-    if (!service.image_id.empty()) {
-      stored.image_ids[name] = service.image_id;
-    } else if (has_build && !is_pending && build->second.has_image) {
-      warnings.push_back(
-          fmt::format("warning: services.{}.build: the nodes pull the image {}; to "
-                      "build it instead, run `clouduler stack deploy --build`",
-                      name, service.image));
-    } else if (has_build && !is_pending) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("services.{}.build: the cluster has no image for this service, "
-                                    "and nodes do not build images: run `clouduler stack deploy` "
-                                    "in the project directory, or set `image`",
-                                    name));
-    }
-  }
-  encode_settings(stored, parsed.variables);
-  return {};
-}
 
 core::Result<void> set_requested_replicas(const ApiJson& asked, container::StackSpec& spec,
                                           container::StackInputs& inputs) {

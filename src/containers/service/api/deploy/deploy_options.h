@@ -13,16 +13,6 @@ namespace drivers {
 
 // The optional fields of a deploy request that change the parsed stack.
 
-/// Sets ServiceSpec::image_id from the request's `image_ids`, or else from `settings`. A service
-/// that neither names keeps its deployed ID if it has `build`, or if the request has no
-/// `image_ids`. The IDs are stored with the stack's settings, so that a restored stack uses the
-/// same images. `before` is the deployed stack, or null.
-core::Result<void> set_image_ids(const ApiJson& asked,
-                                 const container::compose::StackSettings& settings,
-                                 const container::StackRow* before,
-                                 container::compose::ParsedStack& parsed,
-                                 std::vector<std::string>& warnings);
-
 /// Applies the request's `replicas` to the spec and records them in `inputs`.
 core::Result<void> set_requested_replicas(const ApiJson& asked, container::StackSpec& spec,
                                           container::StackInputs& inputs);

@@ -1,22 +1,24 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
-#include "containers/model/spec/service_spec.h"
+#include "containers/service/api/deploy_request.h"
 #include "containers/service/service.h"
 
 namespace drivers {
 
-struct PinnedStack {
-  container::StackSpec spec;
-  std::vector<std::string> warnings;  // One for each service whose image was not resolved.
-};
+/// Decides which image each service of the deploy runs, and adds warnings to `draft`. It changes
+/// nothing in the cluster.
+///
+/// A name gets its registry's present digest, so that all nodes run the same image and no failover
+/// changes the version (rule Q15). If the registry has none, the deployed digest stays. Without
+/// either, each node uses its local image, and containers of an earlier local image are replaced.
+/// The services `skipped` keep their deployed images.
+ports::Task<DeployRequest> resolve_images(ContainerService& service, DeployRequest draft,
+                                          container::Words skipped);
 
-/// Notes which image each name means now, as the registries say, so that all nodes run the same one
-/// and no failover changes a version (rule Q15). What a registry does not tell stays as it was in
-/// `before` for the same name; otherwise each node takes what the name means to it.
-ports::Task<PinnedStack> pin_images(ContainerService& service, container::StackSpec spec,
-                                    container::StackSpec before);
+/// Warns about each service for which a rollback to `spec` does not restore the image.
+container::Words lost_image_warnings(const container::StackSpec& deployed,
+                                     const container::StackSpec& spec);
 
 }  // namespace drivers

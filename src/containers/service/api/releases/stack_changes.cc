@@ -37,35 +37,19 @@ constexpr int kMaxScaleAttempts = 5;  // Concurrent changes of the stack make on
 // Below the request timeouts of the web UI and of earlier clients.
 constexpr core::Time kDefaultPullWait = std::chrono::seconds(40);
 
-container::StackSpec deployed_spec(const container::State& state, const std::string& stack) {
-  const auto found = state.stacks.find(stack);
-  return found == state.stacks.end() ? container::StackSpec() : found->second.spec;
-}
-
-/// `new`, `changed` or `none`. Ignores digests, so `command` must not have any.
+/// `new`, `changed` or `none`. `requested` has its images resolved.
 const char* definition_change(const container::State& state, const DeployStack& requested,
                               const container::SecretBox& secrets) {
   const DeployStack command = with_upload_refs(requested.name, requested, secrets);
   const auto found = state.stacks.find(command.name);
   if (found == state.stacks.end()) return "new";
   const container::StackRow row = with_upload_refs(command.name, found->second, secrets);
-  container::StackSpec spec = row.spec;
-  for (auto& [name, service] : spec.services) service.digest.clear();
   // The specs show whether a scaled service differs.
   std::optional<container::StackInputs> inputs = row.inputs;
   if (inputs && command.inputs) inputs->replicas = command.inputs->replicas;
   const bool is_same =
-      spec == command.spec && row.source == command.source && inputs == command.inputs;
+      row.spec == command.spec && row.source == command.source && inputs == command.inputs;
   return is_same ? "none" : "changed";
-}
-
-/// Assumes that the image of the service stays the same if its name does.
-void keep_deployed_image(const container::StackSpec& deployed, const std::string& name,
-                         container::ServiceSpec& service) {
-  const auto found = deployed.services.find(name);
-  if (found == deployed.services.end() || found->second.image != service.image) return;
-  service.digest = found->second.digest;
-  if (service.image_id.empty()) service.image_id = found->second.image_id;
 }
 
 void encrypt_environments(const ApiCall& call, DeployStack& command) {
@@ -74,27 +58,6 @@ void encrypt_environments(const ApiCall& call, DeployStack& command) {
   const auto before = view->stacks.find(command.name);
   seal_environments(call.options.secrets, before == view->stacks.end() ? nullptr : &before->second,
                     command);
-}
-
-/// Resolves image names to digests. The services `skipped` keep their deployed images.
-ports::Task<DeployRequest> resolve_images(const ApiCall& call, DeployRequest draft, Words skipped) {
-  DeployStack& command = draft.command;
-  const container::StatePtr view = call.service.view();
-  if (!view->cluster.supports(container::feature::kImagePins)) {
-    if (command.inputs) command.variables = std::move(command.inputs->variables);
-    command.inputs.reset();
-    co_return draft;
-  }
-  container::StackSpec deployed = deployed_spec(*view, command.name);
-  container::StackSpec kept;
-  for (const std::string& name : skipped) kept.services.insert(command.spec.services.extract(name));
-  for (auto& [name, service] : kept.services) keep_deployed_image(deployed, name, service);
-  auto pinning = pin_images(call.service, std::move(command.spec), std::move(deployed));
-  PinnedStack pinned = co_await std::move(pinning);
-  command.spec = std::move(pinned.spec);
-  command.spec.services.merge(kept.services);
-  draft.warnings.insert(draft.warnings.end(), pinned.warnings.begin(), pinned.warnings.end());
-  co_return draft;
 }
 
 void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
@@ -140,36 +103,68 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   co_return core::Result<void>();
 }
 
+struct DeployPlan {
+  DeployRequest draft;
+  core::Result<void> settled;  // The reason why the volumes refuse the deploy.
+};
+
+/// Makes all decisions of a deploy, and changes nothing. A dry run shows the result, and a deploy
+/// proposes it. The services `skipped` are assumed to keep their images.
+ports::Task<DeployPlan> plan_deploy(const ApiCall& call, DeployRequest requested, bool is_preview,
+                                    Words skipped) {
+  DeployPlan plan;
+  plan.draft = co_await resolve_images(call.service, std::move(requested), std::move(skipped));
+  plan.settled = co_await settle_volumes(call, plan.draft, is_preview);
+  compare_with_scale(call, plan.draft);
+  co_return plan;
+}
+
+/// What pull_and_propose() would do with `draft`, as the `services` of a dry run. It pulls nothing,
+/// so only a missing image with `pull_policy: never` is an error.
+ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuilt) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY(const auto forecasts, forecast_deploy(*view, draft.command, call.options.secrets));
+  container::StackSpec local = draft.command.spec;
+  std::erase_if(local.services, [&unbuilt](const auto& one) {
+    return image_request(one.second).mode != container::PullMode::never ||
+           std::ranges::count(unbuilt, one.first) > 0;
+  });
+  auto checking =
+      pull_images(call.service, call.timers, images_needed(*view, draft.command.name, local),
+                  call.timers.now() + kDefaultPullWait);
+  CO_TRY(const PullOutcome checked, co_await std::move(checking));
+  draft.warnings.insert(draft.warnings.end(), checked.warnings.begin(), checked.warnings.end());
+  co_return forecast_json(forecasts, unbuilt);
+}
+
 /// The reason why a deploy would fail is in the response's `refusal`, because `restore` compares
 /// stacks before their external secrets and networks exist.
 ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   CO_TRY(const DryRunOptions options, read_dry_run_options(call.body));
-  const auto settled = co_await settle_volumes(call, requested, true);
-  if (!settled && settled.error().code != core::Errc::conflict) {
-    co_return tl::unexpected(settled.error());
-  }
-  const DeployStack& command = requested.command;
-  ApiJson response{
-      {"name", command.name},
-      {"change", definition_change(*call.service.view(), command, call.options.secrets)}};
   Words skipped = options.unbuilt;
   if (!options.resolves_images) {
-    for (const auto& [name, service] : command.spec.services) skipped.push_back(name);
+    for (const auto& [name, service] : requested.command.spec.services) skipped.push_back(name);
   }
-  auto resolving = resolve_images(call, std::move(requested), std::move(skipped));
-  DeployRequest draft = co_await std::move(resolving);
-  compare_with_scale(call, draft);
-  response["warnings"] = draft.warnings;
+  DeployPlan plan = co_await plan_deploy(call, std::move(requested), true, std::move(skipped));
+  if (!plan.settled && plan.settled.error().code != core::Errc::conflict) {
+    co_return tl::unexpected(plan.settled.error());
+  }
+  DeployRequest& draft = plan.draft;
+  ApiJson response{
+      {"name", draft.command.name},
+      {"change", definition_change(*call.service.view(), draft.command, call.options.secrets)},
+      {"warnings", draft.warnings}};
   response.update(draft.volumes);
-  if (!settled) {
-    response["refusal"] = settled.error().context;
+  if (!plan.settled) {
+    response["refusal"] = plan.settled.error().context;
     co_return response;
   }
-  const auto forecasts = forecast_deploy(*call.service.view(), draft.command, call.options.secrets);
-  if (forecasts) {
-    response["services"] = forecast_json(*forecasts, options.unbuilt);
+  const auto services = co_await preview_services(call, draft, options.unbuilt);
+  response["warnings"] = draft.warnings;
+  if (services) {
+    response["services"] = *services;
   } else {
-    response["refusal"] = forecasts.error().context;
+    response["refusal"] = services.error().context;
   }
   co_return response;
 }
@@ -276,10 +271,9 @@ ApiTask run_deploy(ApiCall& call, bool is_dry) {
   if (call.body.contains("saved_volumes")) {
     co_return core::fail(core::Errc::invalid, "'saved_volumes' is valid only in a dry run");
   }
-  auto resolving = resolve_images(call, std::move(requested), Words());
-  DeployRequest draft = co_await std::move(resolving);
-  CO_TRY_VOID(co_await settle_volumes(call, draft));
-  compare_with_scale(call, draft);
+  DeployPlan plan = co_await plan_deploy(call, std::move(requested), false, Words());
+  CO_TRY_VOID(plan.settled);
+  DeployRequest& draft = plan.draft;
   // A verdict has no reason, so the reason for a refusal is found here.
   CO_TRY_VOID(check(*call.service.view(), draft.command.name, draft.command.spec));
   co_return co_await pull_and_propose(call, std::move(draft), pull_wait);
@@ -333,15 +327,16 @@ ApiTask roll_back_stack(ApiCall& call) {
   draft.warnings = rollback_warnings(view->stacks.at(request.stack), draft.command);
   const Words homes = home_warnings(*view, request.stack, draft.command.spec);
   draft.warnings.insert(draft.warnings.end(), homes.begin(), homes.end());
+  const Words lost = lost_image_warnings(view->stacks.at(request.stack).spec, draft.command.spec);
+  draft.warnings.insert(draft.warnings.end(), lost.begin(), lost.end());
   CO_TRY_VOID(co_await settle_volumes(call, draft, request.is_dry_run));
   CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
   if (request.is_dry_run) {
-    CO_TRY(const auto services,
-           forecast_deploy(*call.service.view(), draft.command, call.options.secrets));
+    CO_TRY(const ApiJson services, co_await preview_services(call, draft, Words()));
     ApiJson preview{{"name", request.stack},
                     {"restores", core::raw(restores)},
                     {"warnings", draft.warnings},
-                    {"services", forecast_json(services, {})}};
+                    {"services", services}};
     preview.update(draft.volumes);
     co_return preview;
   }

@@ -52,14 +52,40 @@ ports::Task<core::Result<std::string>> ExecHost::open(core::NodeId from, ExecOpe
   starting_ += 1;
   const OnExit started(alive_, [this] { starting_ -= 1; });
   CO_TRY(auto process, co_await runner_.start(std::move(id), request.options));
-  const auto session = std::make_shared<ExecSession>(context_.logic, context_.timers,
-                                                     std::move(process), request.options);
+  co_return add_session(from, std::move(process), request.options);
+}
+
+ports::Task<core::Result<std::string>> ExecHost::attach(core::NodeId from, ExecAttach request) {
+  CO_TRY_VOID(check_exec_allowed(context_.service));
+  std::string id;
+  for (const container::Found& found : context_.containers()) {
+    if (found.run == request.run && found.state == container::Found::State::created) id = found.id;
+  }
+  if (id.empty() || !attaching_.insert(request.run).second) {
+    co_return core::fail(
+        core::Errc::conflict,
+        fmt::format("{} has no container on node {} that awaits a client",
+                    text_of(request.run.instance), own_node_name(context_.service)));
+  }
+  const OnExit ended(alive_, [this, id, run = request.run] {
+    attaching_.erase(run);
+    context_.set_attached(id, false);
+  });
+  const std::function<void()> allow_start = [this, id] { context_.set_attached(id, true); };
+  CO_TRY(auto process, co_await runner_.attach(id, request.options, allow_start));
+  co_return add_session(from, std::move(process), request.options);
+}
+
+std::string ExecHost::add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
+                                  const container::ExecOptions& options) {
+  const auto session =
+      std::make_shared<ExecSession>(context_.logic, context_.timers, std::move(process), options);
   // Random, so that a request from before a restart of this node matches no session.
   const std::uint64_t number = context_.random.next();
   sessions_.emplace(Key(from, number), session);
   session->start();
   opened_.notify_all();
-  co_return core::encoded(number);
+  return core::encoded(number);
 }
 
 core::Result<std::shared_ptr<ExecSession>> ExecHost::find(core::NodeId from,
@@ -73,6 +99,9 @@ ports::Task<core::Result<std::string>> ExecHost::receive(core::NodeId from, std:
   CO_TRY(ExecMessage request, core::decoded<ExecMessage>(message));
   if (auto* opening = std::get_if<ExecOpen>(&request)) {
     co_return co_await open(from, std::move(*opening));
+  }
+  if (auto* attaching = std::get_if<ExecAttach>(&request)) {
+    co_return co_await attach(from, std::move(*attaching));
   }
   if (const auto* reading = std::get_if<ExecRead>(&request)) {
     CO_TRY(const auto session, find(from, reading->session));

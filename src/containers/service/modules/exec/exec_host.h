@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -13,7 +14,8 @@ namespace drivers {
 /// The exec sessions in this node's containers. Use it on the logic thread.
 class ExecHost {
  public:
-  /// Bounds the memory of their buffers and the connections to Docker.
+  /// Bounds the memory of their buffers and the connections to Docker. It refuses no one-off run,
+  /// because each of those has a container of its own and at most one session.
   static constexpr std::size_t kMaxSessions = 32;
 
   /// As in ModuleContext.
@@ -23,6 +25,7 @@ class ExecHost {
     core::Random& random;
     const ContainerService& service;
     std::function<const std::vector<container::Found>&()> containers;
+    std::function<void(const std::string&, bool)> set_attached = {};
   };
 
   ExecHost(Context context, ports::ExecRunner& runner);
@@ -39,6 +42,10 @@ class ExecHost {
   using Key = std::pair<core::NodeId, std::uint64_t>;
 
   ports::Task<core::Result<std::string>> open(core::NodeId from, ExecOpen request);
+  ports::Task<core::Result<std::string>> attach(core::NodeId from, ExecAttach request);
+  /// Returns the encoded ID of the new session.
+  std::string add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
+                          const container::ExecOptions& options);
   core::Result<std::string> container_of(const container::Run& run) const;
   core::Result<std::shared_ptr<ExecSession>> find(core::NodeId from, std::uint64_t id) const;
   void tick();
@@ -47,6 +54,7 @@ class ExecHost {
   ports::ExecRunner& runner_;
   std::map<Key, std::shared_ptr<ExecSession>> sessions_;
   std::size_t starting_ = 0;
+  std::set<container::Run> attaching_;
   ports::Signal opened_;
   std::shared_ptr<void> alive_ = std::make_shared<int>();
 };

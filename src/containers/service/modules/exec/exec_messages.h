@@ -37,7 +37,13 @@ struct ExecClose {
   std::uint64_t session = 0;
 };
 
-using ExecMessage = std::variant<ExecOpen, ExecRead, ExecSend, ExecClose>;
+/// Like ExecOpen, for the container of a one-off run that awaits a client.
+struct ExecAttach {
+  container::Run run;
+  container::ExecOptions options;
+};
+
+using ExecMessage = std::variant<ExecOpen, ExecRead, ExecSend, ExecClose, ExecAttach>;
 
 struct ExecFrames {
   std::string bytes;  // Whole frames for the client.

@@ -13,6 +13,7 @@
 namespace drivers {
 
 /// POST /v1/instances/ID/exec: runs a command in an instance's container on any node.
+/// POST /v1/instances/ID/attach: connects to the container of a one-off run in the same way.
 ///
 ///     client <─ frames ─> ExecRelay <─ long polls ─> ExecHost ─> ExecSession ─> ExecProcess
 class ExecModule final : public Module {
@@ -20,15 +21,24 @@ class ExecModule final : public Module {
   ExecModule(ModuleContext context, std::unique_ptr<ports::ExecRunner> runner,
              IsOwnName is_own_name);
 
-  /// Runs on the connection's thread.
+  /// Both run on the connection's thread.
   ports::Task<void> serve(ports::HttpExchange& exchange, std::string instance);
+  ports::Task<void> serve_attach(ports::HttpExchange& exchange, std::string instance);
   ports::Task<void> run() override { return host_.run(); }
   std::vector<Sample> samples() const override;
 
  private:
-  /// Runs on the logic thread.
+  /// Runs `opening` on the logic thread, upgrades the connection and relays the session.
+  ports::Task<void> relay(ports::HttpExchange& exchange,
+                          ports::Task<core::Result<RemoteExec>> opening);
+
+  /// These run on the logic thread.
   ports::Task<core::Result<RemoteExec>> open(std::string caller, std::string instance,
                                              container::ExecOptions options);
+  ports::Task<core::Result<RemoteExec>> attach(std::string caller, std::string instance,
+                                               container::TerminalSize size);
+  ports::Task<core::Result<RemoteExec>> request_session(container::StatePtr view,
+                                                        container::Run run, ExecMessage message);
 
   const ModuleContext context_;
   const std::unique_ptr<ports::ExecRunner> runner_;
@@ -38,6 +48,10 @@ class ExecModule final : public Module {
 
 inline ports::Task<void> serve_exec(ApiCall& call) {
   return call.options.modules.exec->serve(call.exchange, call.name);
+}
+
+inline ports::Task<void> serve_attach(ApiCall& call) {
+  return call.options.modules.exec->serve_attach(call.exchange, call.name);
 }
 
 }  // namespace drivers

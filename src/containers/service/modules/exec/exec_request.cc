@@ -96,6 +96,15 @@ core::Result<container::ExecOptions> parse_exec_body(const std::string& body) {
   return options;
 }
 
+core::Result<container::TerminalSize> parse_attach_body(const std::string& body) {
+  TRY(const ApiJson json, body_object(body));
+  TRY_VOID(check_names(json, {"rows", "columns"}));
+  container::TerminalSize size;
+  TRY(size.rows, exec_dimension(json, "rows"));
+  TRY(size.columns, exec_dimension(json, "columns"));
+  return size;
+}
+
 std::string exec_audit_line(const std::string& caller, const std::string& instance,
                             const container::ExecOptions& options) {
   ApiJson details{{"instance", instance}, {"command", options.command}};

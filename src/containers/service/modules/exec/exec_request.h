@@ -21,6 +21,9 @@ std::optional<core::HttpResponse> refuse_exec_upgrade(const core::HttpRequest& r
 /// Parses and checks the request's JSON body.
 core::Result<container::ExecOptions> parse_exec_body(const std::string& body);
 
+/// Parses the JSON body of a request to attach.
+core::Result<container::TerminalSize> parse_attach_body(const std::string& body);
+
 /// One line of printable ASCII. It omits the values of variables, which may be secrets.
 std::string exec_audit_line(const std::string& caller, const std::string& instance,
                             const container::ExecOptions& options);

@@ -5,10 +5,12 @@
 #include <algorithm>
 #include <chrono>
 
+#include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
 
 namespace drivers {
 
+using container::OneOffOutput;
 using container::OneOffRequest;
 using core::Errc;
 using core::Result;
@@ -49,13 +51,37 @@ Result<container::Texts> run_environment_in(const ApiJson& body) {
   return environment;
 }
 
+Result<void> read_run_streams(const ApiJson& body, OneOffRequest& request) {
+  TRY(const auto output, text_in(body, "output"));
+  if (output && output != "attach" && output != "log") {
+    return core::fail(Errc::invalid, "'output' must be \"attach\" or \"log\"");
+  }
+  if (output) request.output = output == "log" ? OneOffOutput::log : OneOffOutput::attach;
+  TRY(request.has_stdin, flag_in(body, "stdin", false));
+  TRY(request.has_terminal, flag_in(body, "tty", false));
+  if ((request.has_stdin || request.has_terminal) && request.output != OneOffOutput::attach) {
+    return core::fail(Errc::invalid, "'stdin' and 'tty' require that 'output' is \"attach\"");
+  }
+  return {};
+}
+
+/// Below the format level of attached runs, the client reads the log instead.
+Result<void> fit_run_to_level(const container::State& state, OneOffRequest& request) {
+  const auto feature = container::feature::kComposeParity.named("stdin or a terminal for a run");
+  if (request.output != OneOffOutput::attach || state.cluster.supports(feature)) return {};
+  if (request.has_stdin || request.has_terminal) return state.cluster.require(feature);
+  request.output = OneOffOutput::log;
+  return {};
+}
+
 Result<OneOffRequest> read_run_request(const std::string& id, const std::string& text) {
   const std::size_t dot = id.find('.');
   if (dot == std::string::npos) {
     return core::fail(Errc::invalid, fmt::format("'{}' must have the form STACK.SERVICE", id));
   }
   TRY(const ApiJson body, body_object(text));
-  TRY_VOID(check_names(body, {"command", "entrypoint", "environment", "user", "workdir", "key"}));
+  TRY_VOID(check_names(body, {"command", "entrypoint", "environment", "user", "workdir", "key",
+                              "output", "stdin", "tty"}));
   TRY(const auto key, text_in(body, "key"));
   OneOffRequest request{
       .stack = id.substr(0, dot), .service = id.substr(dot + 1), .key = key.value_or("")};
@@ -74,6 +100,7 @@ Result<OneOffRequest> read_run_request(const std::string& id, const std::string&
     return core::fail(Errc::invalid, fmt::format("the working directory '{}' must be absolute",
                                                  *request.working_dir));
   }
+  TRY_VOID(read_run_streams(body, request));
   return request;
 }
 
@@ -87,12 +114,17 @@ Result<ApiTask> start_one_off_run(ApiCall& call) {
 Task<Result<ApiJson>> RunModule::start(OneOffRequest request) {
   if (request.key.empty()) request.key = fmt::format("{:08x}", context_.random.next() >> 32);
   const container::InstanceKey instance = one_off_instance(request);
-  const ApiJson response{{"id", text_of(instance)}, {"stack", instance.stack}};
+  CO_TRY_VOID(fit_run_to_level(*context_.service.view(), request));
+  ApiJson response{{"id", text_of(instance)},
+                   {"stack", instance.stack},
+                   {"awaits_client", request.output == OneOffOutput::attach}};
   // A client that repeats its request after a timeout must not start a second run.
-  const auto exists = [this, &instance] {
+  const auto exists = [this, &instance, &response] {
     const container::StatePtr view = context_.service.view();
     const container::ServiceSpec* service = find_spec(*view, instance);
-    return service != nullptr && service->runs_once;
+    if (service == nullptr || !service->runs_once) return false;
+    response["awaits_client"] = service->awaits_client;
+    return true;
   };
   if (exists()) co_return response;
 
