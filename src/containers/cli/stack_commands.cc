@@ -121,9 +121,8 @@ AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
 }
 
 AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
-  CO_TRY(const ApiJson images,
-         co_await provide_images(call.client, *deploying.images, deploying.is_dry_run));
-  deploying.body.update(images);
+  CO_TRY(deploying.body, co_await provide_images(call.client, *deploying.images, deploying.body,
+                                                 deploying.is_dry_run));
   if (deploying.is_dry_run) co_return co_await run_dry_deploy(call, deploying);
   const Clock::time_point deadline = deploying.wait.deadline();
   CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));

@@ -29,6 +29,8 @@ struct ImageOptions {
   bool builds_none = false;
   bool sends_local = false;
   bool pulls = false;
+  /// Services with `build` and `image` whose image is neither in a registry nor in the cluster.
+  std::set<std::string> unresolved;
 };
 
 Result<ImageOptions> image_options(const Flags& flags) {
@@ -43,11 +45,37 @@ Result<ImageOptions> image_options(const Flags& flags) {
   return options;
 }
 
+bool is_always_built(const container::compose::BuildSpec& build, const ImageOptions& options) {
+  return !build.has_image || build.is_forced || options.builds_all;
+}
+
+/// Sends a dry run to find ImageOptions::unresolved. The deploy itself reports any error.
+Task<std::set<std::string>> find_unresolved(AdminClient& client, const DeployImages& images,
+                                            ImageOptions options, ApiJson request) {
+  std::set<std::string> unresolved;
+  request["unbuilt"] = ApiJson::array();
+  for (const auto& [service, build] : images.builds) {
+    if (is_always_built(build, options)) request["unbuilt"].push_back(service);
+  }
+  if (options.builds_none || request["unbuilt"].size() == images.builds.size())
+    co_return unresolved;
+  request["dry_run"] = true;
+  const std::string target = "/v1/stacks/" + escaped(images.stack);
+  const auto response = co_await client.change(HttpMethod::put, target, std::move(request));
+  if (!response) co_return unresolved;
+  for (const std::string& service : response->value("unresolved", container::Words())) {
+    const auto build = images.builds.find(service);
+    if (build == images.builds.end() || is_always_built(build->second, options)) continue;
+    unresolved.insert(service);
+  }
+  co_return unresolved;
+}
+
 /// Finds or builds the images that a deploy sends.
 class LocalImageSet {
  public:
   LocalImageSet(const DeployImages& images, ImageOptions options, bool is_dry_run)
-      : images_(images), options_(options), is_dry_run_(is_dry_run) {}
+      : images_(images), options_(std::move(options)), is_dry_run_(is_dry_run) {}
 
   /// Builds first, because a build changes the image that a name refers to.
   Result<void> prepare() {
@@ -71,7 +99,7 @@ class LocalImageSet {
   bool is_built(const std::string& service) const {
     const auto build = images_.builds.find(service);
     return build != images_.builds.end() &&
-           (!build->second.has_image || build->second.is_forced || options_.builds_all);
+           (is_always_built(build->second, options_) || options_.unresolved.contains(service));
   }
 
   std::string tag_of(const std::string& service) const {
@@ -85,6 +113,17 @@ class LocalImageSet {
   Result<void> build(const std::string& service) {
     const container::compose::BuildSpec& spec = images_.builds.at(service);
     const std::string tag = tag_of(service);
+    if (options_.unresolved.contains(service)) {
+      const auto present = find_local_image(tag);
+      if (!present) {
+        tell("warning: cannot build service {}: {}\n", service, present.error().context);
+        return {};
+      }
+      if (*present) {
+        ids_[service] = **present;
+        return {};
+      }
+    }
     if (is_dry_run_ && !options_.builds_none) return build_for_dry_run(service, tag);
     if (!options_.builds_none) {
       tell("building image {} for service {}\n", tag, service);
@@ -228,8 +267,11 @@ std::vector<FlagSpec> image_flags() {
                "Stop using the images that earlier deploys sent, so that the nodes pull them"})};
 }
 
-Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, bool is_dry_run) {
-  CO_TRY(const ImageOptions options, image_options(images.flags));
+Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, ApiJson request,
+                                     bool is_dry_run) {
+  CO_TRY(ImageOptions options, image_options(images.flags));
+  if (options.pulls) request["pull"] = true;
+  options.unresolved = co_await find_unresolved(client, images, options, request);
   LocalImageSet local(images, options, is_dry_run);
   CO_TRY_VOID(local.prepare());
   container::Texts ids = local.ids();
@@ -242,11 +284,9 @@ Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, b
     }
     entry.second = sent.at(docker_id);
   }
-  ApiJson fields = ApiJson::object();
-  fields["image_ids"] = ids;
-  if (options.pulls) fields["pull"] = true;
-  if (is_dry_run) fields["unbuilt"] = local.uncertain();
-  co_return fields;
+  request["image_ids"] = ids;
+  if (is_dry_run) request["unbuilt"] = local.uncertain();
+  co_return request;
 }
 
 }  // namespace app

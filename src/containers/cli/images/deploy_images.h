@@ -22,12 +22,12 @@ struct DeployImages {
 };
 
 /// Builds the stack's images with the local Docker, uploads those that the cluster lacks, and waits
-/// until two nodes have each of them. Progress goes to stderr. Returns the fields of the deploy
-/// request that name the images.
+/// until two nodes have each of them. Progress goes to stderr. Returns the deploy `request` with
+/// the fields that name the images.
 ///
 /// A dry run takes the same steps, but it uploads nothing and gives no name to the images that it
 /// builds. It lists the services whose image it cannot determine in `unbuilt`.
 ports::Task<core::Result<ApiJson>> provide_images(AdminClient& client, DeployImages images,
-                                                  bool is_dry_run);
+                                                  ApiJson request, bool is_dry_run);
 
 }  // namespace app

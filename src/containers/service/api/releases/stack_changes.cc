@@ -15,6 +15,7 @@
 #include "containers/model/release/scale.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/secret/environment.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
 #include "containers/model/uploads/upload_refs.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -119,6 +120,16 @@ ports::Task<DeployPlan> plan_deploy(const ApiCall& call, DeployRequest requested
   co_return plan;
 }
 
+/// The services that a client should build if it can, as docker compose does after a failed pull.
+Words unresolved_services(const container::StackSpec& spec) {
+  Words names;
+  for (const auto& [name, service] : spec.services) {
+    if (spec.has_compose_defaults && !spec.is_swarm && !is_pinned_image(service))
+      names.push_back(name);
+  }
+  return names;
+}
+
 /// What pull_and_propose() would do with `draft`, as the `services` of a dry run. It pulls nothing,
 /// so only a missing image with `pull_policy: never` is an error.
 ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuilt) {
@@ -153,7 +164,8 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   ApiJson response{
       {"name", draft.command.name},
       {"change", definition_change(*call.service.view(), draft.command, call.options.secrets)},
-      {"warnings", draft.warnings}};
+      {"warnings", draft.warnings},
+      {"unresolved", unresolved_services(draft.command.spec)}};
   response.update(draft.volumes);
   if (!plan.settled) {
     response["refusal"] = plan.settled.error().context;
