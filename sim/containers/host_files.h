@@ -79,6 +79,16 @@ class SimHostFiles final : public ports::HostFiles {
     co_return found->second.path + "/" + path;
   }
 
+  ports::Task<core::Result<ports::Subpath>> find_subpath(std::string root,
+                                                         std::string path) override {
+    co_await world_.pass(std::chrono::milliseconds(1));
+    const std::string whole = root + "/" + path;
+    if (missing_paths_.contains(whole)) {
+      co_return core::fail(core::Errc::invalid, "it does not exist");
+    }
+    co_return ports::Subpath{whole};
+  }
+
   ports::Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,
                                                                    std::string path,
                                                                    std::string token) override {

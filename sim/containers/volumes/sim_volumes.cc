@@ -136,7 +136,13 @@ std::vector<container::StorageUser> SimVolumes::users_of(const Storage& storage)
 }
 
 ports::StoredVolume SimVolumes::stored(const std::string& name) const {
-  return {name, machine_.volumes.at(name).labels, std::string(kVolumeRoot) + name};
+  const ports::VolumeConfig& config = machine_.volumes.at(name);
+  return {.name = name,
+          .labels = config.labels,
+          .path = std::string(kVolumeRoot) + name,
+          .is_plain = config.driver.empty(),
+          .driver = config.driver,
+          .driver_options = config.driver_options};
 }
 
 Task<Result<void>> SimVolumes::call_docker() {
@@ -188,7 +194,10 @@ Task<Result<std::vector<container::StorageState>>> SimVolumes::inspect(
     state.exists = true;
     state.is_empty = data->empty();
     state.users = users_of(storage);
-    if (storage.drive.empty()) state.labels = machine_.volumes.at(storage.path).labels;
+    if (!storage.drive.empty()) continue;
+    state.labels = machine_.volumes.at(storage.path).labels;
+    state.has_driver = !stored(storage.path).is_plain;
+    if (state.has_driver) state.is_empty = false;
   }
   co_return states;
 }

@@ -25,6 +25,9 @@ struct ContainerConfig {
     bool read_only = false;
     std::uint64_t tmpfs_bytes = 0;
     bool is_uncopied = false;  // A new volume does not get what the image has there.
+    std::string subpath = {};  // Of a volume. It needs EngineFacts::has_subpaths.
+    std::string tmpfs_options = {};
+    std::string propagation = {};
     bool operator==(const Mount&) const = default;
   };
   struct Port {
@@ -128,6 +131,8 @@ struct VolumeConfig {
   std::map<std::string, std::string> labels;
   /// An absolute path. If it is set, the volume is a view of that directory and stores nothing.
   std::string directory = {};
+  std::string driver = {};  // Empty: `local`.
+  std::map<std::string, std::string> driver_options = {};
   bool operator==(const VolumeConfig&) const = default;
 };
 
@@ -138,6 +143,7 @@ struct EngineFacts {
   std::uint64_t memory_bytes = 0;
   bool has_systemd_cgroups = false;  // Cgroup parents are then names of slices.
   bool keeps_containers = false;     // They go on while it is restarted (live-restore, rule Q37).
+  bool has_subpaths = false;         // It can mount a path inside a volume.
   bool operator==(const EngineFacts&) const = default;
 };
 

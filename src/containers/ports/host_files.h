@@ -28,6 +28,12 @@ struct HostDrive {
   bool operator==(const HostDrive&) const = default;
 };
 
+/// An existing file or directory inside a volume.
+struct Subpath {
+  std::string absolute;   // It contains no symbolic link.
+  bool is_empty = false;  // It is a directory without entries.
+};
+
 /// What a node prepares on its own file system before it makes a container.
 ///
 /// Called from one thread. Storage that hangs holds up nobody but who asks for it.
@@ -45,6 +51,10 @@ class HostFiles {
   /// Makes sure that there is a folder (or a file) at `path` on the drive; returns its absolute
   /// path. unavailable: the drive cannot be used now. unknown: it hangs.
   virtual Task<core::Result<std::string>> prepare(std::string drive, std::string path) = 0;
+
+  /// Resolves `path` inside the absolute directory `root`, and creates nothing. invalid: the path
+  /// does not exist, or a symbolic link leads out of `root`.
+  virtual Task<core::Result<Subpath>> find_subpath(std::string root, std::string path) = 0;
 
   /// Starts to seed the directory at `path` on the drive. Returns the absolute path of an empty,
   /// private directory for the caller to fill, or none if `path` needs no seeding. `token` must be

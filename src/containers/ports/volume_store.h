@@ -18,6 +18,8 @@ struct StoredVolume {
   /// False: it has another driver than `local`, or driver options, so `path` may not hold its
   /// files.
   bool is_plain = true;
+  std::string driver = {};  // Empty if the volume is plain.
+  std::map<std::string, std::string> driver_options = {};
   bool operator==(const StoredVolume&) const = default;
 };
 

@@ -55,6 +55,12 @@ Task<Result<std::string>> DockerApi::version() {
 Task<Result<DockerAnswer>> DockerApi::ask(HttpMethod method, std::string target, std::string body,
                                           core::Time limit) {
   CO_TRY(const std::string prefix, co_await version());
+  co_return co_await ask_in(prefix, method, std::move(target), std::move(body), limit);
+}
+
+Task<Result<DockerAnswer>> DockerApi::ask_in(std::string prefix, HttpMethod method,
+                                             std::string target, std::string body,
+                                             core::Time limit) {
   DockerCall call(executor_, path_);
   const auto begun = co_await call.begin(method, prefix + target, std::move(body), limit);
   if (!begun) {

@@ -17,6 +17,10 @@ class DockerApi {
   /// Sends a request and reads the whole response, whatever its status. `target` has no version.
   ports::Task<core::Result<DockerAnswer>> ask(core::HttpMethod method, std::string target,
                                               std::string body, core::Time limit);
+  /// Like ask(), in the version that `prefix` names.
+  ports::Task<core::Result<DockerAnswer>> ask_in(std::string prefix, core::HttpMethod method,
+                                                 std::string target, std::string body,
+                                                 core::Time limit);
   /// Like ask(), but fails unless the status is a success or `also_fine`.
   ports::Task<core::Result<void>> tell(core::HttpMethod method, std::string target,
                                        std::string body, unsigned also_fine, core::Time limit);

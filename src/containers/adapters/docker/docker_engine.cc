@@ -148,8 +148,13 @@ Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
   std::string target = "/containers/create";
   if (!config.name.empty()) target += "?name=" + encoded(config.name);
   std::string body = create_body(config);
-  CO_TRY(const DockerAnswer answer, co_await api_.ask(HttpMethod::post, std::move(target),
-                                                      std::move(body), ports::kChangeLimit));
+  CO_TRY(std::string version, co_await api_.version());
+  const auto has_subpath = [](const auto& mount) { return !mount.subpath.empty(); };
+  // In an earlier version, Docker may ignore the field and mount the whole volume.
+  if (std::ranges::any_of(config.mounts, has_subpath)) version = "/v1.45";
+  CO_TRY(const DockerAnswer answer,
+         co_await api_.ask_in(version, HttpMethod::post, std::move(target), std::move(body),
+                              ports::kChangeLimit));
   if (answer.status != 201) co_return tl::unexpected(error_of(answer));
   std::string id = text_in(answer.body, "Id");
   for (const std::string& warning : create_warnings(answer.body)) {

@@ -33,11 +33,13 @@ Json mount_of(const ContainerConfig::Mount& mount) {
       // Unlike `Binds`, this refuses a source that is not there instead of making it.
       json["Type"] = "bind";
       json["Source"] = mount.source;
+      if (!mount.propagation.empty()) json["BindOptions"]["Propagation"] = mount.propagation;
       break;
     case Kind::volume:
       json["Type"] = "volume";
       if (!mount.source.empty()) json["Source"] = mount.source;
       if (mount.is_uncopied) json["VolumeOptions"] = {{"NoCopy", true}};
+      if (!mount.subpath.empty()) json["VolumeOptions"]["Subpath"] = mount.subpath;
       break;
     case Kind::tmpfs:
       json["Type"] = "tmpfs";
@@ -45,6 +47,17 @@ Json mount_of(const ContainerConfig::Mount& mount) {
       break;
   }
   return json;
+}
+
+/// `Mounts` takes only a size and a mode for a tmpfs, whereas `Tmpfs` takes any option.
+void add_mount_json(const ContainerConfig::Mount& mount, Json& host) {
+  if (mount.tmpfs_options.empty()) {
+    host["Mounts"].push_back(mount_of(mount));
+    return;
+  }
+  std::string options = mount.tmpfs_options;
+  if (mount.tmpfs_bytes != 0) options += fmt::format(",size={}", mount.tmpfs_bytes);
+  host["Tmpfs"][mount.target] = mount.read_only ? options + ",ro" : options;
 }
 
 std::string port_name(const ContainerConfig::Port& port) {
@@ -65,7 +78,7 @@ Json host_config_of(const ContainerConfig& config) {
             {"NanoCpus", config.nano_cpus},
             {"Memory", config.memory_bytes},
             {"CgroupParent", config.cgroup_parent}};
-  for (const auto& mount : config.mounts) host["Mounts"].push_back(mount_of(mount));
+  for (const auto& mount : config.mounts) add_mount_json(mount, host);
   for (const auto& port : config.ports) {
     host["PortBindings"][port_name(port)].push_back(
         {{"HostIp", port.host_ip},
@@ -238,6 +251,10 @@ core::Result<ports::EngineFacts> facts_of(const std::string& body) {
     facts.memory_bytes = json.at("MemTotal").get<std::uint64_t>();
     facts.has_systemd_cgroups = json.value("CgroupDriver", "") == "systemd";
     facts.keeps_containers = json.value("LiveRestoreEnabled", false);
+    constexpr int kFirstWithSubpaths = 26;
+    int major = 0;
+    std::from_chars(facts.version.data(), facts.version.data() + facts.version.size(), major);
+    facts.has_subpaths = major >= kFirstWithSubpaths;
     return facts;
   } catch (const Json::exception& error) {
     return nonsense(error.what());

@@ -23,6 +23,15 @@ core::Cause cause_in(std::string_view message) {
   return core::Cause::unspecified;
 }
 
+/// A failed mount is reported as `..., data: OPTIONS: REASON`, and the options can hold a password.
+std::string without_mount_options(std::string message) {
+  constexpr std::string_view kData = ", data: ";
+  const std::size_t begin = message.find(kData);
+  if (begin == std::string::npos) return message;
+  const std::size_t reason = message.rfind(": ");
+  return message.erase(begin, reason < begin + kData.size() ? std::string::npos : reason - begin);
+}
+
 }  // namespace
 
 std::string encoded(std::string_view text) {
@@ -35,7 +44,7 @@ std::string filters(const std::string& label, const std::string& value) {
 }
 
 core::Error error_of(const DockerAnswer& answer) {
-  std::string said = text_in(answer.body, "message");
+  std::string said = without_mount_options(text_in(answer.body, "message"));
   if (said.empty()) said = fmt::format("status {}", answer.status);
   const auto code = [&] {
     switch (answer.status) {

@@ -92,7 +92,10 @@ std::vector<ports::NetworkConfig> read_networks(const Json& json) {
 
 std::string volume_body(const ports::VolumeConfig& config) {
   Json json{{"Name", config.name}, {"Driver", "local"}, {"Labels", config.labels}};
-  if (!config.directory.empty()) {
+  if (!config.driver.empty()) {
+    json["Driver"] = config.driver;
+    json["DriverOpts"] = config.driver_options;
+  } else if (!config.directory.empty()) {
     json["DriverOpts"] = {{"type", "none"}, {"o", "bind"}, {"device", config.directory}};
   }
   return json.dump();

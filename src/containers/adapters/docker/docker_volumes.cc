@@ -25,8 +25,11 @@ StoredVolume stored_volume_of(const nlohmann::json& json) {
                       .path = json.value("Mountpoint", "")};
   const nlohmann::json labels = json.value("Labels", nlohmann::json());
   if (!labels.is_null()) volume.labels = labels.get<std::map<std::string, std::string>>();
-  volume.is_plain =
-      json.value("Driver", "local") == "local" && json.value("Options", nlohmann::json()).empty();
+  const nlohmann::json options = json.value("Options", nlohmann::json());
+  if (!options.is_null()) volume.driver_options = options.get<std::map<std::string, std::string>>();
+  const std::string driver = json.value("Driver", "local");
+  volume.is_plain = driver == "local" && options.empty();
+  if (!volume.is_plain) volume.driver = driver;
   return volume;
 }
 

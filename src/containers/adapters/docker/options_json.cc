@@ -66,6 +66,15 @@ void add_options(const ports::ContainerConfig& config, Json& body) {
   add_option(host, "CpusetCpus", options.cpu_set);
   add_option(host, "OomScoreAdj", options.oom_score);
   if (options.swappiness) host["MemorySwappiness"] = *options.swappiness;
+  add_option(host, "CpuQuota", options.cpu_quota_us);
+  add_option(host, "CpuPeriod", options.cpu_period_us);
+  add_option(host, "MemorySwap", options.memory_and_swap_bytes);
+  add_option(host, "OomKillDisable", options.disables_oom_kill);
+  add_option(host, "StorageOpt", options.storage_options);
+  // Docker before version 25 ignores this field.
+  if (options.start_interval_ms != 0) {
+    body["Healthcheck"]["StartInterval"] = options.start_interval_ms * 1'000'000;
+  }
 }
 
 }  // namespace adapters

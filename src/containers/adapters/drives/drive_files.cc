@@ -160,6 +160,18 @@ ports::Task<core::Result<void>> DriveFiles::abort_seed(std::string drive, std::s
   return seed(drive, {.operation = DriveOperation::abort_seed, .path = path, .token = token});
 }
 
+DriveWorker& DriveFiles::binder_for(const std::string& path) {
+  return binders_.try_emplace(mount_table_.containing(path).id, executor_, timers_).first->second;
+}
+
+ports::Task<core::Result<ports::Subpath>> DriveFiles::find_subpath(std::string root,
+                                                                   std::string path) {
+  const DriveRequest request{.operation = DriveOperation::find_subpath, .root = root, .path = path};
+  CO_TRY(const DriveResponse response,
+         co_await binder_for(root).call(request, options_.hung_after));
+  co_return ports::Subpath{response.path.absolute, response.path.is_empty};
+}
+
 ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::string owner,
                                                         std::uint64_t version) {
   const std::string folder = options_.keep_dir + "/binds";
@@ -171,9 +183,7 @@ ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::s
   if (stored == record) co_return core::Result<void>();
 
   const DriveRequest request{.operation = DriveOperation::create_directory, .root = path};
-  const auto binder =
-      binders_.try_emplace(mount_table_.containing(path).id, executor_, timers_).first;
-  CO_TRY_VOID(co_await binder->second.call(request, options_.hung_after));
+  CO_TRY_VOID(co_await binder_for(path).call(request, options_.hung_after));
   const auto write = [folder, name, record]() -> core::Result<void> {
     TRY_VOID(create_if_missing(folder));
     return replace_file(folder, name, record);

@@ -45,6 +45,8 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
 
   std::map<std::string, ports::HostDrive> drives() const override;
   ports::Task<core::Result<std::string>> prepare(std::string drive, std::string path) override;
+  ports::Task<core::Result<ports::Subpath>> find_subpath(std::string root,
+                                                         std::string path) override;
   ports::Task<core::Result<std::optional<std::string>>> begin_seed(std::string drive,
                                                                    std::string path,
                                                                    std::string token) override;
@@ -65,6 +67,7 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
 
  private:
   core::Result<DriveMonitor*> find(const std::string& drive);
+  DriveWorker& binder_for(const std::string& path);
   ports::Task<core::Result<DriveResponse>> access(std::string drive, DriveRequest request);
   ports::Task<core::Result<void>> seed(std::string drive, DriveRequest request);
 

@@ -15,6 +15,7 @@
 #include "base/adapters/files/shared_folder.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/codec.h"
+#include "base/core/path.h"
 #include "containers/adapters/ceph/ceph_mount.h"
 #include "containers/adapters/drives/drive_flush.h"
 #include "containers/adapters/drives/drive_probe.h"
@@ -46,6 +47,22 @@ core::Result<std::string> prepare_path(const std::string& root, const std::strin
         fmt::format("{} goes through a symbolic link, which is not allowed on a drive", whole));
   }
   return whole;
+}
+
+core::Result<void> serve_subpath(const DriveRequest& request, DriveResponse& response) {
+  std::error_code error;
+  const fs::path root = fs::canonical(request.root, error);
+  const fs::path real = error ? fs::path() : fs::canonical(root / request.path, error);
+  if (error) {
+    return core::fail(core::Errc::invalid, error == std::errc::no_such_file_or_directory
+                                               ? "it does not exist"
+                                               : error.message());
+  }
+  if (!core::is_within(real.string(), root.string())) {
+    return core::fail(core::Errc::invalid, "a symbolic link leads out of the volume");
+  }
+  TRY(response.path, inspect_path(real.string()));
+  return {};
 }
 
 core::Result<void> serve_inspection(const DriveRequest& request, DriveResponse& response) {
@@ -104,6 +121,7 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
     case DriveOperation::read_mark: return read_drive_id(root).map(set_text);
     case DriveOperation::prepare: return prepare_path(root, request.path).map(set_text);
     case DriveOperation::inspect: return serve_inspection(request, response);
+    case DriveOperation::find_subpath: return serve_subpath(request, response);
     case DriveOperation::upload_digest:
       if (!root.empty()) TRY_VOID(read_drive_id(root));
       return read_upload_digest(root + "/" + request.path).map(set_text);

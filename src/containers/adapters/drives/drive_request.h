@@ -34,6 +34,7 @@ enum class DriveOperation : std::uint8_t {
   unmount,
   unmount_if_dead,
   copy_volume,
+  find_subpath,
 };
 
 struct ProbeOptions {

@@ -23,7 +23,8 @@ std::set<DataMount> data_mounts(const std::string& stack, const container::Stack
       if (mount.kind == MountKind::file || mount.kind == MountKind::directory) continue;
       const bool is_named = mount.kind == MountKind::volume && spec.volumes.contains(mount.source);
       mounts.emplace(name, mount.target, mount.kind,
-                     is_named ? volume_name(spec, stack, mount.source) : mount.source, mount.path);
+                     is_named ? volume_name(spec, stack, mount.source) : mount.source,
+                     drive_path_of(mount));
     }
   }
   return mounts;

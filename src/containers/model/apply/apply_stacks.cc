@@ -256,6 +256,7 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
   if (!is_there) carry_operator_state(first_operator_state(state, command), row);
   if (is_there) supersede(state, command, row);
   state.stacks.insert_or_assign(command.name, std::move(row));
+  mark_driver_volumes(state, command.name);
   settle_slots(state, command.name);
   if (command.stops) withdraw_stopped(state, command.name);
   forget_homes(state, command.name);
@@ -331,7 +332,8 @@ Outcome apply_one(State& state, const MoveInstance& command) {
     const ServiceSpec& spec = stack.services.at(key.service);
     const bool leaves_data = !pins_against(state, key, command.to).empty();
     if (find_missing_drive(to->second, spec) != nullptr ||
-        (leaves_data && !command.leaves_volumes) || !find_hold(state, key).empty()) {
+        (leaves_data && !command.leaves_volumes) || find_driver_pin(state, key, command.to) ||
+        !find_hold(state, key).empty()) {
       return {.verdict = Verdict::changed_since};
     }
     if (!is_completed(member->second)) group.push_back(member);

@@ -7,6 +7,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/network/allocation.h"
 #include "containers/model/run/one_off_writers.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/spec/way_out.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
@@ -75,6 +76,12 @@ core::Result<void> check_instance_volumes(const State& state, const StackSpec& s
   for (const auto& [name, service] : spec.services) {
     if ((!service.is_global && service.replicas <= 1) || service.may_share_writers) continue;
     for (const Mount& mount : service.mounts) {
+      if (!service.is_global && is_shared_anonymous(service, mount)) {
+        return refuse_stack(
+            "service {} cannot have several instances, because `volumes_from` shares its anonymous "
+            "volume at {}; use a named volume there",
+            name, mount.target);
+      }
       if (mount.kind != MountKind::drive || mount.read_only) continue;
       const std::string address = address_of(Storage{mount.source, mount.path});
       for (const auto& [key, row] : copies_of(state.volumes, volume_at(state.volumes, address))) {

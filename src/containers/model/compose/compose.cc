@@ -17,6 +17,7 @@
 #include "containers/model/compose/keys/shared_network.h"
 #include "containers/model/compose/keys/swarm.h"
 #include "containers/model/compose/keys/volumes.h"
+#include "containers/model/compose/keys/volumes_from.h"
 #include "containers/model/compose/limits.h"
 #include "containers/model/compose/project/loader.h"
 #include "containers/model/compose/rules.h"
@@ -81,6 +82,10 @@ void read_services(const Place& root, const Place& place) {
   std::map<std::string, ReadService> services;
   std::map<std::string, Place> left_out;
   for (const Place& service : place.items()) {
+    const auto name = service.find("container_name");
+    if (name) reading.container_services.emplace(name->node().text, service.key());
+  }
+  for (const Place& service : place.items()) {
     if (!is_service_name(service.key())) {
       service.say_of_key(Severity::error,
                          "invalid service name: use at most 63 letters, digits, dots, underscores "
@@ -96,6 +101,7 @@ void read_services(const Place& root, const Place& place) {
   if (services.empty())
     place.refuse(
         "no service to run: define a service, or enable its profile with COMPOSE_PROFILES");
+  expand_volumes_from(services);
   settle_relative_binds(services);
   add_link_aliases(services);
   check_shared_namespaces(services);
@@ -179,6 +185,7 @@ ParsedStack conclude(Reading reading) {
   parsed.compose_defaults = reading.compose_defaults;
   parsed.is_swarm = reading.is_swarm == true;
   parsed.disabled_services = std::move(reading.disabled_services);
+  parsed.volume_options = std::move(reading.volume_options);
   parsed.secrets = std::move(reading.secret_texts);
   parsed.shown_files = std::move(reading.shown_files);
   parsed.messages = std::move(reading.messages);

@@ -25,7 +25,8 @@ struct ParsedStack {
   std::set<std::string> unset_variables;  // Variables that the file refers to and that are unset.
   bool is_project_default = false;        // kProjectVariable was taken from the stack's name.
   std::map<std::string, BuildSpec> builds = {};  // By service.
-  Node resolved = {};                            // All files merged, with variables substituted.
+  VolumeOptions volume_options = {};
+  Node resolved = {};  // All files merged, with variables substituted.
   DeferredDefaults deferred = {};
   /// The file's choice of StackSpec::has_compose_defaults, which the parser does not set.
   std::optional<bool> compose_defaults = {};

@@ -21,6 +21,9 @@ constexpr std::size_t kMostPorts = 1'000;  // Published by a stack; each is a ru
 constexpr std::size_t kMaxUploadBytes = 4 << 20;
 constexpr std::size_t kMaxUploadEntries = 10'000;  // Of one such mount; a node creates each.
 constexpr std::size_t kMaxComposeFiles = 100;      // Further compose and env files that are read.
+// These bound the work of `volumes_from`, whose chains multiply mounts.
+constexpr std::size_t kMaxVolumesFromDepth = 32;
+constexpr std::size_t kMaxMountsFrom = 10'000;
 constexpr std::uint64_t kMaxReplicas = 10'000;
 constexpr std::uint64_t kMaxUpdateWaitMs = 86'400'000;  // `delay` and `monitor` of an update.
 constexpr std::uint64_t kMaxStopDelayMs = 600'000;      // It delays every update and drain.

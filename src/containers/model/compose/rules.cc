@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "containers/model/spec/parts.h"
 #include "containers/model/spec/way_out.h"
 
 namespace container::compose {
@@ -137,7 +138,7 @@ void check_writer(const Writes& writes) {
 /// Of two that write to one place, the one that comes later or lies within is told of the other.
 void check_overlaps(const std::vector<Writes>& all) {
   std::map<std::string, const Writes*> first;  // By drive and path.
-  const auto whole = [](const Mount& mount) { return mount.source + "/" + mount.path; };
+  const auto whole = [](const Mount& mount) { return mount.source + "/" + drive_path_of(mount); };
   for (const Writes& one : all) first.emplace(whole(*one.mount), &one);
   for (const Writes& one : all) {
     std::string path = whole(*one.mount);

@@ -132,6 +132,7 @@ ServiceDraft read_service(const Place& place) {
   if (const auto ours = place.find("x-clouduler")) read_map(*ours, kOurKeys, draft);
   settle_image(place, draft);
   settle_environment(place, draft);
+  settle_targets(draft);
   settle_links(draft);
   settle_restart(place, draft);
   settle_defaults(place, draft);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/core/path.h"
+#include "containers/model/spec/parts.h"
 
 namespace container {
 namespace {
@@ -52,7 +53,7 @@ std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string
     if (mount.kind != MountKind::drive || mount.read_only) continue;
     const auto drive = drives.find(mount.source);
     if (drive == drives.end() || !drive->second.is_replicated) continue;
-    claims.push_back({mount.source, mount.path, spec.may_share_writers});
+    claims.push_back({mount.source, drive_path_of(mount), spec.may_share_writers});
   }
   std::sort(claims.begin(), claims.end());
   claims.erase(std::unique(claims.begin(), claims.end()), claims.end());

@@ -151,6 +151,11 @@ class Scheduler {
 
   void add_to(Need& need, Member member) const {
     add(need, board_, *board_.services()[member.service].spec, board_.slots()[member.slot]);
+    if (planned_volumes_.empty()) return;
+    for (const VolumeUse& use : volumes_of(state_, *board_.slots()[member.slot].key)) {
+      const auto planned = planned_volumes_.find(use.name);
+      if (planned != planned_volumes_.end()) need.only.push_back(planned->second);
+    }
   }
 
   /// The best seat for all of them but `except`; kNowhere if there is none.
@@ -255,6 +260,7 @@ class Scheduler {
       if (find_writer(state_.writers, claims) || find_writer(planned_, claims)) continue;
       if (!reserve_addresses(board_.services()[member.service])) continue;
       for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, 0}});
+      note_driver_volumes(member, node.id);
       commands_.push_back(PlaceInstance{.lead = state_.lead.index,
                                         .instance = *slot.key,
                                         .epoch = slot.row->epoch,
@@ -262,6 +268,14 @@ class Scheduler {
                                         .at_ms = at_ms_});
       board_.move(member.slot, spec, seat);
       if (member.service == service) spread_->add(seat);
+    }
+  }
+
+  /// A new volume has no row yet that would bring its other users to the same node.
+  void note_driver_volumes(Member member, core::NodeId node) {
+    if (board_.services()[member.service].of->volumes.empty()) return;
+    for (const VolumeUse& use : volumes_of(state_, *board_.slots()[member.slot].key)) {
+      if (use.has_driver) planned_volumes_.emplace(use.name, node);
     }
   }
 
@@ -284,6 +298,7 @@ class Scheduler {
   std::optional<Spread> spread_;  // Of the service that is settled.
   std::vector<std::pair<Need::Lasting, std::vector<std::uint32_t>>> candidates_;
   std::set<Writer> planned_;
+  std::map<std::string, core::NodeId> planned_volumes_;  // Those with a driver, by name.
   std::map<std::string, std::uint64_t>
       free_addresses_;  // By network, after the planned placements.
   std::vector<Command> commands_;

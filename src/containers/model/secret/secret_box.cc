@@ -112,6 +112,10 @@ std::string place_of_file(std::string_view stack, std::string_view path) {
   return place_of(stack, "/file/" + std::string(path));
 }
 
+std::string place_of_volume(std::string_view name) {
+  return place_of("", "/volume/" + std::string(name));
+}
+
 std::string place_of_environment(std::string_view stack, std::string_view service) {
   return place_of(stack, "/environment/" + std::string(service));
 }

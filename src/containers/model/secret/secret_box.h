@@ -40,4 +40,7 @@ std::string place_of_file(std::string_view stack, std::string_view path);
 /// Of what the containers of a service get as their environment.
 std::string place_of_environment(std::string_view stack, std::string_view service);
 
+/// Of the driver options of the Docker volume `name`, which several stacks can declare.
+std::string place_of_volume(std::string_view name);
+
 }  // namespace container

@@ -50,7 +50,13 @@ struct EngineOptions {
   std::optional<std::uint32_t> swappiness;
   std::vector<std::string> exposed;  // `80/tcp`: told to whoever asks the engine, not published.
   std::vector<std::string>
-      unset_variables;  // The container lacks these, even if the image has them.
+      unset_variables;            // The container lacks these, even if the image has them.
+  std::int64_t cpu_quota_us = 0;  // -1: no limit.
+  std::uint64_t cpu_period_us = 0;
+  std::int64_t memory_and_swap_bytes = 0;  // -1: no limit on swap.
+  bool disables_oom_kill = false;
+  std::uint64_t start_interval_ms = 0;  // Between health checks in the start period.
+  std::map<std::string, std::string> storage_options = {};
   static constexpr std::size_t kFieldsAtFirst = 22;
   bool operator==(const EngineOptions&) const = default;
 };

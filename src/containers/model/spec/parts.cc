@@ -1,10 +1,13 @@
 #include "containers/model/spec/parts.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 #include <set>
 #include <string_view>
 
+#include "base/core/encoding/crc64.h"
 #include "containers/model/spec/service_fields.h"
 #include "containers/model/uploads/upload_refs.h"
 
@@ -105,6 +108,26 @@ std::string volume_name(const StackSpec& stack, const std::string& stack_name,
   const auto found = stack.volumes.find(key);
   const bool is_named = found != stack.volumes.end() && !found->second.name.empty();
   return is_named ? found->second.name : stack_name + "_" + key;
+}
+
+std::string drive_path_of(const Mount& mount) {
+  const bool has_both = !mount.path.empty() && !mount.subpath.empty();
+  return mount.path + (has_both ? "/" : "") + mount.subpath;
+}
+
+std::string shared_volume_key(const std::string& service, const std::string& target) {
+  return fmt::format("from-{}-{:08x}", service, core::extend_crc64(0, target) >> 32U);
+}
+
+bool is_shared_anonymous(const ServiceSpec& service, const Mount& mount) {
+  return mount.kind == MountKind::volume && mount.source.starts_with("from-") &&
+         mount.source == shared_volume_key(service.name, mount.target);
+}
+
+bool has_driver(const StackSpec& stack, const Mount& mount) {
+  if (mount.kind != MountKind::volume) return false;
+  const auto found = stack.volumes.find(mount.source);
+  return found != stack.volumes.end() && !found->second.driver.empty();
 }
 
 std::string network_name(const StackSpec& stack, const std::string& stack_name,

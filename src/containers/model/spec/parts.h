@@ -46,6 +46,19 @@ bool is_tied(const ServiceSpec& spec);
 std::string volume_name(const StackSpec& stack, const std::string& stack_name,
                         const std::string& key);
 
+/// The path on the drive that a drive mount gives to the container, including its subpath.
+std::string drive_path_of(const Mount& mount);
+
+/// The key of the named volume that replaces an anonymous volume of `service` which other services
+/// mount with `volumes_from`.
+std::string shared_volume_key(const std::string& service, const std::string& target);
+
+/// Whether the mount is such a volume of the service itself.
+bool is_shared_anonymous(const ServiceSpec& service, const Mount& mount);
+
+/// Whether the mount is a volume that the stack declares with a driver or driver options.
+bool has_driver(const StackSpec& stack, const Mount& mount);
+
 /// Docker's name of the stack's network `key`.
 std::string network_name(const StackSpec& stack, const std::string& stack_name,
                          const std::string& key);

@@ -62,6 +62,14 @@ constexpr void describe_engine_options(Row row) {
       {kSetting, "exposed", OnChange::replace, feature::kExposedPorts.level, BelowLevel::ignore});
   row(&E::unset_variables,
       {kSetting, "unset variables", OnChange::replace, feature::kComposeParity.level});
+  constexpr auto kReplace = OnChange::replace;
+  constexpr std::uint32_t kParity = feature::kComposeParity.level;
+  row(&E::cpu_quota_us, {kSetting, "cpu quota us", kReplace, kParity});
+  row(&E::cpu_period_us, {kSetting, "cpu period us", kReplace, kParity});
+  row(&E::memory_and_swap_bytes, {kSetting, "memory and swap", kReplace, kParity});
+  row(&E::disables_oom_kill, {kSetting, "no oom kill", kReplace, kParity});
+  row(&E::start_interval_ms, {kSetting, "health start interval ms", kReplace, kParity});
+  row(&E::storage_options, {kSetting, "storage option", kReplace, kParity});
 }
 
 /// Calls `row(member pointer, ServiceField)` for each field of ServiceSpec and its EngineOptions.

@@ -62,6 +62,10 @@ struct Mount {
   /// volume, drive: the fingerprint of a first content that is too large for `upload`. The client
   /// sends it to each new copy of the volume.
   std::string streamed = {};
+  /// volume, drive, bind: only this normalized path inside the storage is mounted.
+  std::string subpath = {};
+  std::string tmpfs_options = {};  // Comma-separated mount options, apart from `tmpfs_bytes`.
+  std::string propagation = {};    // bind: slave, rslave, shared or rshared. Empty: private.
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
 
@@ -227,6 +231,10 @@ struct NetworkSpec {
 struct VolumeSpec {
   std::string name;          // What Docker calls it; empty: the stack's name and the key.
   bool is_external = false;  // Made by somebody else: an instance does not start without it.
+  /// Docker's volume driver, or `local` with options. Empty: a plain volume on the node's disk.
+  std::string driver = {};
+  std::string sealed_options = {};  // The encrypted `driver_opts`; see secret/volume_options.h.
+  static constexpr std::size_t kFieldsAtFirst = 2;
   bool operator==(const VolumeSpec&) const = default;
 };
 

@@ -65,6 +65,9 @@ std::string field_text(const Mount& mount) {
   if (mount.upload) source += fmt::format(", {} uploaded entries", mount.upload->entries.size());
   if (!mount.streamed.empty()) source += ", streamed from the project";
   if (mount.tmpfs_bytes != 0) source += fmt::format(" of {} bytes", mount.tmpfs_bytes);
+  if (!mount.tmpfs_options.empty()) source += " with " + mount.tmpfs_options;
+  if (!mount.subpath.empty()) source += ", subpath " + mount.subpath;
+  if (!mount.propagation.empty()) source += ", " + mount.propagation;
   if (mount.is_uncopied) source += ", not filled from the image";
   return fmt::format("{} <- {}{}", mount.target, source, mount.read_only ? ", read-only" : "");
 }
@@ -213,6 +216,7 @@ std::string field_text(const std::string& key, const VolumeSpec& volume) {
   Lines lines("volume " + key);
   lines.add("name", volume.name);
   lines.add("external", volume.is_external);
+  lines.add("driver", volume.driver);
   return lines.take();
 }
 

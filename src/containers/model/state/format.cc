@@ -23,6 +23,9 @@ static_assert(count_described_fields() ==
               "each field of ServiceSpec and EngineOptions needs one row in spec/service_fields.h");
 
 std::uint32_t format_of_mount(const Mount& mount) {
+  if (!mount.subpath.empty() || !mount.tmpfs_options.empty() || !mount.propagation.empty()) {
+    return feature::kComposeParity.level;
+  }
   if (!mount.streamed.empty()) return feature::kVolumeRows.level;
   if (mount.upload || mount.kind == MountKind::directory) return feature::kOperations.level;
   if (mount.creates_source || (mount.kind == MountKind::drive && mount.is_uncopied)) {
@@ -40,7 +43,12 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
                          if (value != unset) need(field.level);
                        });
     // These fields are in the first format, but some of their values are not.
-    for (const Mount& mount : service.mounts) need(format_of_mount(mount));
+    for (const Mount& mount : service.mounts) {
+      need(format_of_mount(mount));
+      if (has_driver(deploy.spec, mount) || is_shared_anonymous(service, mount)) {
+        need(feature::kComposeParity.level);
+      }
+    }
     for (const PublishedPort& port : service.ports) {
       if (port.mode != PortMode::unspecified) need(feature::kClusterNetwork.level);
     }

@@ -33,6 +33,10 @@ struct StorageState {
   std::map<std::string, std::string> labels = {};  // Of a Docker volume.
   std::vector<StorageUser> users = {};
   bool has_driver = false;  // A Docker volume whose driver or options keep its files elsewhere.
+  /// From feature::kComposeParity, a survey has these in the form of VolumeSpec.
+  std::string driver = {};
+  std::string sealed_options = {};
+  static constexpr std::size_t kFieldsAtFirst = 6;
   bool operator==(const StorageState&) const = default;
 };
 

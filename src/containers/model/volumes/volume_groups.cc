@@ -15,6 +15,7 @@ namespace {
 struct RankedPin : GroupPin {
   bool can_move = false;  // `volume move` accepts it before the change.
   bool is_placed = false;
+  bool has_driver = false;
 };
 
 /// Whether the scheduler would keep to an image volume's pin, and the volume has data.
@@ -66,11 +67,11 @@ std::vector<RankedPin> pins_of_group(const State& before, const State& state,
       const bool can_move =
           volume != before.volumes.rows.end() && (volume->second.phase == VolumePhase::present ||
                                                   volume->second.phase == VolumePhase::staged);
-      pins.push_back({{member, pin}, can_move, is_placed});
+      pins.push_back({{member, pin}, can_move, is_placed, is_driver_volume(state, pin.volume)});
     }
   }
   std::ranges::stable_sort(pins, {}, [](const RankedPin& one) {
-    return std::tuple(one.can_move, one.pin.may_fail_over, !one.is_placed);
+    return std::tuple(one.can_move && !one.has_driver, one.pin.may_fail_over, !one.is_placed);
   });
   return pins;
 }
@@ -99,6 +100,14 @@ Texts separated_volumes(const State& before, const State& state, const std::stri
     for (const RankedPin& one : pins) {
       const RankedPin& anchor = pins.front();
       if (one.member != instance || one.pin.node == anchor.pin.node) continue;
+      if (one.has_driver) {
+        texts[one.pin.volume.name] = fmt::format(
+            "has a driver and must stay on node {}, but {} must run on node {}, where {} has data. "
+            "Name another volume, or mount it in another service",
+            one.pin.volume.node, text_of(instance), state.nodes.at(anchor.pin.node).name,
+            text_of(anchor.member));
+        continue;
+      }
       // Such a volume can move only after the change, and its instance waits until then.
       if (!one.can_move && !one.pin.may_fail_over) continue;
       const VolumeKey& key = one.pin.volume;

@@ -22,8 +22,8 @@ Affinity affinity_of(const State& state, const InstanceKey& instance, const Serv
   if (key.node.empty() || std::ranges::binary_search(row.users, instance)) {
     return Affinity::assigned;
   }
-  if (!allows_node(state, service, key.node)) return Affinity::none;
-  Affinity best = instance.slot == 1 ? Affinity::any_copy : Affinity::none;
+  if (!row.has_driver && !allows_node(state, service, key.node)) return Affinity::none;
+  Affinity best = instance.slot == 1 || row.has_driver ? Affinity::any_copy : Affinity::none;
   const auto home = state.homes.find(instance);
   if (row.is_inferred && home != state.homes.end() &&
       home->second == member_named(state, key.node)) {
@@ -70,6 +70,20 @@ const Run* find_removed_neighbor(const State& state, const InstanceKey& instance
     }
   }
   return nullptr;
+}
+
+/// A global service has its own copy of any other volume on each node.
+std::vector<DataPin> driver_pins_of_global(const State& state, const InstanceKey& instance,
+                                           const ServiceSpec& service) {
+  std::vector<DataPin> pins;
+  if (service.mounts.empty()) return pins;
+  for (const VolumeUse& use : volumes_of(state, instance)) {
+    const auto copies = copies_of(state.volumes, use.name);
+    if (copies.empty() || !is_driver_volume(state, copies.front().first)) continue;
+    const VolumeKey& key = copies.front().first;
+    pins.push_back({.volume = key, .node = member_named(state, key.node)});
+  }
+  return pins;
 }
 
 }  // namespace
@@ -121,7 +135,8 @@ std::vector<VolumeKey> copies_for(const State& state, const InstanceKey& instanc
 std::vector<DataPin> data_pins(const State& state, const InstanceKey& instance) {
   std::vector<DataPin> pins;
   const ServiceSpec* service = find_spec(state, instance);
-  if (service == nullptr || service->is_global) return pins;
+  if (service == nullptr) return pins;
+  if (service->is_global) return driver_pins_of_global(state, instance, *service);
   const bool has_rows = state.cluster.supports(feature::kVolumeRows);
   if (has_rows ? writes_host_path(*service) : is_tied(*service)) {
     const auto home = state.homes.find(instance);
@@ -152,6 +167,20 @@ std::vector<DataPin> pins_against(const State& state, const InstanceKey& instanc
   std::vector<DataPin> pins = data_pins(state, instance);
   std::erase_if(pins, [node](const DataPin& pin) { return pin.node == node || pin.may_fail_over; });
   return pins;
+}
+
+bool is_driver_volume(const State& state, const VolumeKey& key) {
+  const auto row = state.volumes.rows.find(key);
+  return row != state.volumes.rows.end() && row->second.has_driver &&
+         row->second.storage.drive.empty();
+}
+
+std::optional<VolumeKey> find_driver_pin(const State& state, const InstanceKey& instance,
+                                         core::NodeId node) {
+  for (const DataPin& pin : pins_against(state, instance, node)) {
+    if (is_driver_volume(state, pin.volume)) return pin.volume;
+  }
+  return std::nullopt;
 }
 
 std::string owning_stack(const State& state, const std::string& stack) {

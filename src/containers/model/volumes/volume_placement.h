@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -48,6 +49,13 @@ bool has_image_data(const State& state, const DataPin& pin);
 /// The pins that keep the instance from running on `node`.
 std::vector<DataPin> pins_against(const State& state, const InstanceKey& instance,
                                   core::NodeId node);
+
+/// Whether the copy is a Docker volume with a driver, which keeps all its users on its node.
+bool is_driver_volume(const State& state, const VolumeKey& key);
+
+/// Such a volume that keeps the instance from running on `node`. It cannot be left behind.
+std::optional<VolumeKey> find_driver_pin(const State& state, const InstanceKey& instance,
+                                         core::NodeId node);
 
 /// A one-off run has a stack of its own, but its volumes belong to the service's stack.
 std::string owning_stack(const State& state, const std::string& stack);

@@ -74,6 +74,10 @@ struct VolumeRow {
   /// An image_of() that has no VOLUME at `target`. A service with that image and without a mount
   /// there does not use the volume.
   std::string unused_by_image = {};
+  /// A stack has declared it with a driver. Other nodes may reach the same data and nothing can
+  /// fence them, so no instance gets a second copy.
+  bool has_driver = false;
+  static constexpr std::size_t kFieldsAtFirst = 15;
   bool operator==(const VolumeRow&) const = default;
 
   bool is_retired() const { return phase >= VolumePhase::retiring; }

@@ -152,7 +152,8 @@ std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& sta
       if (mount.read_only && kind == VolumeKind::drive_path && copies_of(table, name).empty()) {
         continue;
       }
-      uses.push_back({std::move(name), std::move(*storage), kind, mount.target, !mount.read_only});
+      uses.push_back({std::move(name), std::move(*storage), kind, mount.target, !mount.read_only,
+                      has_driver(stack, mount)});
     } else if (is_anonymous_mount(mount)) {
       const std::string name = own.contains(mount.target) ? own.at(mount.target) : "";
       uses.push_back({name, {"", name}, VolumeKind::anonymous, mount.target, !mount.read_only});

@@ -52,6 +52,7 @@ struct VolumeUse {
   VolumeKind kind = VolumeKind::named;
   std::string target;
   bool is_written = false;
+  bool has_driver = false;  // The stack declares it with a driver.
 
   bool is_of_instance() const { return kind == VolumeKind::anonymous || kind == VolumeKind::image; }
 };

@@ -125,6 +125,7 @@ void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
       if (!row.is_inferred) row.seed.digest = deployed_seed(state, row.stack, use.name);
     }
     if (row.stack.empty()) row.stack = fresh.stack;  // An import has created it.
+    row.has_driver = row.has_driver || use.has_driver;
     InstanceKey user = instance;
     if (use.is_of_instance()) {
       row.kind = use.kind;
@@ -169,6 +170,17 @@ void assign_volumes(State& state, const InstanceKey& instance, core::NodeId node
   const NodeRow* row = find_node(state, node);
   assign_on(state, instance, node,
             row != nullptr ? row->name : "#" + std::to_string(core::raw(node)));
+}
+
+void mark_driver_volumes(State& state, const std::string& stack) {
+  const StackSpec& spec = state.stacks.at(stack).spec;
+  for (const auto& [key, volume] : spec.volumes) {
+    if (volume.driver.empty()) continue;
+    const std::string name = volume_name(spec, stack, key);
+    for (auto& [copy, row] : copies_of(state.volumes, volume_at(state.volumes, name))) {
+      row.has_driver = row.has_driver || row.storage == Storage{"", name};
+    }
+  }
 }
 
 void add_volume_writer(State& state, const Run& run) {

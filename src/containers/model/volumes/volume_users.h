@@ -12,6 +12,9 @@ namespace container {
 /// Its anonymous and image volumes on other nodes are left behind.
 void assign_volumes(State& state, const InstanceKey& instance, core::NodeId node);
 
+/// Sets VolumeRow::has_driver of the existing volumes that the stack declares with a driver.
+void mark_driver_volumes(State& state, const std::string& stack);
+
 /// Records a placed run as a writer of the volumes that it mounts writable.
 void add_volume_writer(State& state, const Run& run);
 

@@ -24,6 +24,7 @@
 #include "containers/service/api/asked.h"
 #include "containers/service/api/deploy/compose_defaults.h"
 #include "containers/service/api/deploy/deploy_options.h"
+#include "containers/service/api/deploy/docker_options.h"
 #include "containers/service/api/deploy/request_inputs.h"
 #include "containers/service/api/deploy/requested_images.h"
 #include "containers/service/api/discovery/discovery.h"
@@ -337,6 +338,8 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (parsed.spec.has_compose_defaults && !parsed.spec.is_swarm) {
     apply_compose_defaults(read_file, parsed);
   }
+  const container::Words fitted = settle_docker_options(state, stack, secrets, parsed);
+  inputs.warnings.insert(inputs.warnings.end(), fitted.begin(), fitted.end());
   DeployRequest request;
   request.volume_folder = inputs.settings.volumes.value_or("");
   container::StackInputs scaled;

@@ -60,6 +60,13 @@ core::Result<void> check_move(const container::State& state, const container::In
     if (const std::string hold = find_hold(state, key); !hold.empty()) {
       return fail(Errc::conflict, fmt::format("cannot move {}: {}", text_of(key), hold));
     }
+    if (const auto volume = find_driver_pin(state, key, to)) {
+      return fail(Errc::conflict,
+                  fmt::format("{} must stay on node {}, because its volume {} has a driver or "
+                              "driver options and cannot be fenced; to let it move, configure "
+                              "that storage as a drive",
+                              text_of(key), volume->node, volume->name));
+    }
     const auto pins = pins_against(state, key, to);
     if (pins.empty() || leaves_volumes) continue;
     const container::VolumeKey& volume = pins.front().volume;

@@ -28,20 +28,23 @@ Config::Mount mount_of(const StackSpec& stack, const std::string& stack_name,
   made.read_only =
       mount.read_only || mount.kind == MountKind::file || mount.kind == MountKind::directory;
   made.source = source;
+  made.propagation = mount.propagation;
   switch (mount.kind) {
     case MountKind::drive:
     case MountKind::bind:
     case MountKind::directory:
     case MountKind::file: made.kind = Config::Mount::Kind::bind; break;
     case MountKind::volume:
-      if (source.starts_with('/')) break;  // A single file in the volume is mounted as a bind.
+      if (source.starts_with('/')) break;  // A part of the volume is mounted as a bind.
       made.kind = Config::Mount::Kind::volume;
+      made.subpath = mount.subpath;
       made.is_uncopied = mount.is_uncopied || mount.has_upload();
       if (!mount.source.empty()) made.source = volume_name(stack, stack_name, mount.source);
       break;
     case MountKind::tmpfs:
       made.kind = Config::Mount::Kind::tmpfs;
       made.tmpfs_bytes = mount.tmpfs_bytes;
+      made.tmpfs_options = mount.tmpfs_options;
       break;
   }
   return made;

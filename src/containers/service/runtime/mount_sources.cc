@@ -7,6 +7,7 @@
 
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/secret/volume_options.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/first_start.h"
 #include "containers/service/runtime/named_volumes.h"
@@ -31,13 +32,31 @@ std::vector<Mount> seeded_mounts(const container::ServiceSpec& service) {
   return mounts;
 }
 
+/// A driver's error can repeat its options, and every viewer can read an instance's errors.
+std::string without_values(std::string text, const container::Texts& options) {
+  constexpr std::size_t kMinSecretLength = 4;  // Shorter values would match parts of words.
+  constexpr std::string_view kHidden = "***";
+  for (const auto& [name, value] : options) {
+    if (value.size() < kMinSecretLength) continue;
+    for (std::size_t at = text.find(value); at != std::string::npos; at = text.find(value, at)) {
+      text.replace(at, value.size(), kHidden);
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr view,
                                                              container::Run run,
                                                              container::Words image_volumes) {
-  CO_TRY(const container::ServiceSpec service,
+  CO_TRY(container::ServiceSpec service,
          co_await inline_mounts(*find_spec(*view, run.instance), read_upload));
+  for (Mount& mount : service.mounts) {
+    if (mount.kind != MountKind::drive) continue;
+    mount.path = drive_path_of(mount);
+    mount.subpath.clear();
+  }
   const container::InstanceRow& row = view->instances.at(run.instance);
   const std::vector<Mount> seeded = seeded_mounts(service);
   for (const Mount& mount : seeded) {
@@ -64,6 +83,10 @@ Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr
     } else if (may_create_source(row, service, mount)) {
       CO_TRY_VOID(co_await ports_.files.create_once(source, text_of(run.instance), row.arrived));
     }
+    if (!mount.subpath.empty()) {
+      Seed from{run, image_of(service), image_volumes, mount};
+      CO_TRY(source, co_await prepare_subpath(view, std::move(from)));
+    }
     sources.push_back(std::move(source));
   }
   co_return sources;
@@ -88,9 +111,60 @@ Task<Result<std::string>> MountSources::prepare_volume(container::StatePtr view,
                      .labels = container::network_labels(cluster_, owner),
                      .upload = mount.upload,
                      .token = new_token()};
+  if (has_driver(row.spec, mount)) {
+    ports::VolumeConfig config{.name = volume.name, .labels = volume.labels};
+    CO_TRY_VOID(co_await provide_driver_volume(std::move(config), declared->second));
+  }
   CO_TRY(const std::string file,
          co_await provide_named_volume(*ports_.volumes, ports_.files, std::move(volume)));
   co_return file.empty() ? mount.source : file;
+}
+
+/// An existing volume keeps its driver and its options.
+Task<Result<void>> MountSources::provide_driver_volume(ports::VolumeConfig config,
+                                                       container::VolumeSpec declared) {
+  CO_TRY(const bool exists, co_await ports_.engine.has_volume(config.name));
+  if (exists) co_return Result<void>();
+  config.driver = declared.driver;
+  CO_TRY(config.driver_options, volume_options_of(ports_.secrets, config.name, declared));
+  const auto created = co_await ports_.engine.ensure_volume(config);
+  if (created) co_return Result<void>();
+  co_return core::fail(
+      created.error(),
+      fmt::format("cannot create volume {} with driver {}: {}", config.name, config.driver,
+                  without_values(created.error().context, config.driver_options)));
+}
+
+/// Returns the mount's source if Docker mounts the subpath itself, and otherwise the path to bind.
+Task<Result<std::string>> MountSources::prepare_subpath(container::StatePtr view, Seed from) {
+  const Mount mount = from.mount;
+  const std::string stack = from.run.instance.stack;
+  const bool is_volume = mount.kind == MountKind::volume;
+  const std::string name =
+      is_volume ? volume_name(view->stacks.at(stack).spec, stack, mount.source) : mount.source;
+  const auto refuse = [&](core::Errc code, const std::string& why) {
+    return core::fail(code, fmt::format("cannot mount the subpath {} of volume {}: {}",
+                                        mount.subpath, name, why));
+  };
+  std::string root = mount.source;
+  if (is_volume) {
+    CO_TRY(const ports::EngineFacts facts, co_await ports_.engine.facts());
+    if (facts.has_subpaths) co_return mount.source;
+    std::optional<ports::StoredVolume> volume;
+    if (ports_.volumes != nullptr) {
+      CO_TRY(volume, co_await ports_.volumes->find(name));
+    }
+    if (!volume || !volume->is_plain) {
+      co_return refuse(core::Errc::invalid, "with a driver, that needs Docker 26 or later");
+    }
+    root = volume->path;
+  }
+  const auto found = co_await ports_.files.find_subpath(root, mount.subpath);
+  if (!found) co_return refuse(found.error().code, found.error().context);
+  if (is_volume && found->is_empty && !mount.is_uncopied) {
+    CO_TRY_VOID(co_await copy_from_image(std::move(from), found->absolute));
+  }
+  co_return found->absolute;
 }
 
 Task<Result<void>> MountSources::seed(Seed from) {

@@ -28,7 +28,7 @@ class MountSources {
   ReadUpload read_upload;
 
  private:
-  /// A new directory on a drive, and the image whose files it gets.
+  /// A new directory on a drive or in a volume, and the image whose files it gets.
   struct Seed {
     container::Run run;
     std::string image;
@@ -38,6 +38,9 @@ class MountSources {
 
   ports::Task<core::Result<std::string>> prepare_volume(container::StatePtr view, std::string stack,
                                                         container::Mount mount);
+  ports::Task<core::Result<void>> provide_driver_volume(ports::VolumeConfig config,
+                                                        container::VolumeSpec declared);
+  ports::Task<core::Result<std::string>> prepare_subpath(container::StatePtr view, Seed from);
   std::string new_token();
   ports::Task<core::Result<void>> seed(Seed from);
   ports::Task<core::Result<void>> copy_from_image(Seed from, std::string directory);

@@ -8,6 +8,7 @@
 #include "base/core/encoding/codec.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/secret/volume_options.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_table.h"
 
@@ -97,8 +98,23 @@ Task<Result<StorageStates>> LocalVolumes::inspect(core::NodeId node,
 
 Task<Result<std::string>> LocalVolumes::on_request(std::string message) {
   CO_TRY(auto storages, core::decoded<std::vector<Storage>>(message));
-  CO_TRY(const StorageStates states, co_await inspect_here(std::move(storages)));
+  CO_TRY(StorageStates states, co_await inspect_here(std::move(storages)));
+  CO_TRY(states, co_await add_drivers(std::move(states)));
   co_return core::encoded(states);
+}
+
+Task<Result<StorageStates>> LocalVolumes::add_drivers(StorageStates states) {
+  const bool is_readable = proposer_.view()->cluster.supports(container::feature::kComposeParity);
+  if (!is_readable || ports_.volumes == nullptr) co_return states;
+  for (auto& entry : states) {
+    if (!entry.second.has_driver) continue;
+    CO_TRY(const auto volume, co_await ports_.volumes->find(entry.first.path));
+    if (!volume) continue;
+    entry.second.driver = volume->driver;
+    entry.second.sealed_options =
+        seal_volume_options(ports_.secrets, entry.first.path, volume->driver_options);
+  }
+  co_return states;
 }
 
 Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> storages) {

@@ -47,6 +47,7 @@ class LocalVolumes {
  private:
   ports::Task<core::Result<StorageStates>> inspect_here(std::vector<container::Storage> storages);
   ports::Task<core::Result<std::string>> on_request(std::string message);
+  ports::Task<core::Result<StorageStates>> add_drivers(StorageStates states);
   ports::Task<core::Result<std::string>> on_project_request(std::string project);
   ports::Task<core::Result<bool>> has_lost(container::VolumeRow row);
   ports::Task<core::Result<bool>> has_labels(container::Storage storage);

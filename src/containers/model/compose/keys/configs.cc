@@ -202,27 +202,6 @@ void warn_of_open_secrets(const Place& root) {
 
 // ---- what services use of it -------------------------------------------------------------------
 
-constexpr std::string_view kMode = "must be an octal file mode such as 0440";
-
-/// As compose does: `"0440"` is octal, and so is a number that begins with 0.
-std::uint32_t read_mode(const Place& place) {
-  const Node& node = place.node();
-  const bool is_number = node.kind == Kind::integer;
-  const auto read = core::parse_number<std::uint32_t>(node.text, is_number ? 10 : 8);
-  const std::uint32_t mode = read.value_or(0);
-  if ((!is_number && node.kind != Kind::text) || !read || mode > kAllModes) {
-    place.refuse(
-        fmt::format("{}, not {}", kMode, shown(node.written.empty() ? node.text : node.written)));
-    return 0;
-  }
-  if (is_number && node.written.empty() && mode != 0) {
-    place.warn(fmt::format(
-        "{} is read as a decimal number, which is mode {:04o}: add a leading 0 for an octal mode",
-        mode, mode));
-  }
-  return mode;
-}
-
 std::uint32_t read_id(const Place& place) {
   return static_cast<std::uint32_t>(read_count(place, kHighestId));
 }
@@ -232,7 +211,7 @@ constexpr Key<FileUse> kUseKeys[] = {
     {"target", [](const Place& at, FileUse& to) { to.target = read_text(at); }},
     {"uid", [](const Place& at, FileUse& to) { to.uid = read_id(at); }},
     {"gid", [](const Place& at, FileUse& to) { to.gid = read_id(at); }},
-    {"mode", [](const Place& at, FileUse& to) { to.mode = read_mode(at); }},
+    {"mode", [](const Place& at, FileUse& to) { to.mode = read_mode(at, kAllModes); }},
 };
 
 void add_use(const Place& place, FileUse use, ServiceDraft& service) {
@@ -256,11 +235,32 @@ void add_use(const Place& place, FileUse use, ServiceDraft& service) {
   if (place.find("uid") || place.find("gid") || place.find("mode")) {
     place.reading().deferred.uses_with_permissions.emplace(service.spec.name, use.target);
   }
-  take_target(place, use.target, service);
+  service.targets.push_back(
+      {use.is_secret ? MountList::secrets : MountList::configs, service.spec.files.size(), place});
   service.spec.files.push_back(std::move(use));
 }
 
 }  // namespace
+
+/// `"0440"` is octal, and so is a number that begins with 0.
+std::uint32_t read_mode(const Place& place, std::uint32_t max_mode) {
+  constexpr std::string_view kMode = "must be an octal file mode such as 0440";
+  const Node& node = place.node();
+  const bool is_number = node.kind == Kind::integer;
+  const auto read = core::parse_number<std::uint32_t>(node.text, is_number ? 10 : 8);
+  const std::uint32_t mode = read.value_or(0);
+  if ((!is_number && node.kind != Kind::text) || !read || mode > max_mode) {
+    place.refuse(
+        fmt::format("{}, not {}", kMode, shown(node.written.empty() ? node.text : node.written)));
+    return 0;
+  }
+  if (is_number && node.written.empty() && mode != 0) {
+    place.warn(fmt::format(
+        "{} is read as a decimal number, which is mode {:04o}: add a leading 0 for an octal mode",
+        mode, mode));
+  }
+  return mode;
+}
 
 void declare_configs(const Place& root) {
   for (const bool is_secret : {false, true}) {

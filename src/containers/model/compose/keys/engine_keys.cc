@@ -235,6 +235,29 @@ void read_cpu_set(const Place& place, ServiceDraft& draft) {
   draft.spec.engine.cpu_set = set;
 }
 
+void read_cpu_quota(const Place& place, ServiceDraft& draft) {
+  constexpr std::int64_t kMaxQuotaUs = (std::int64_t{1} << 44) - 1;  // The kernel's own limit.
+  read_leniently(place, [&] {
+    draft.spec.engine.cpu_quota_us =
+        read_integer(place, -1, kMaxQuotaUs, "a number of microseconds, or -1 for no limit");
+  });
+}
+
+void read_cpu_period(const Place& place, ServiceDraft& draft) {
+  read_leniently(place, [&] { draft.spec.engine.cpu_period_us = read_count(place, 1'000'000); });
+}
+
+void read_swap_limit(const Place& place, ServiceDraft& draft) {
+  read_leniently(place, [&] {
+    draft.spec.engine.memory_and_swap_bytes =
+        place.node().text == "-1" ? -1 : static_cast<std::int64_t>(read_size(place));
+  });
+}
+
+void read_oom_kill(const Place& place, ServiceDraft& draft) {
+  read_leniently(place, [&] { draft.spec.engine.disables_oom_kill = read_truth(place); });
+}
+
 void read_oom_score(const Place& place, ServiceDraft& draft) {
   draft.spec.engine.oom_score = static_cast<std::int32_t>(
       read_integer(place, -1000, 1000, "a whole number from -1000 to 1000"));

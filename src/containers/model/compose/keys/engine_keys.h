@@ -25,6 +25,12 @@ void read_mac_address(const Place& place, ServiceDraft& draft);
 void read_cpu_set(const Place& place, ServiceDraft& draft);
 void read_oom_score(const Place& place, ServiceDraft& draft);
 
+// Earlier releases ignored these keys, so an invalid value is only a warning.
+void read_cpu_quota(const Place& place, ServiceDraft& draft);
+void read_cpu_period(const Place& place, ServiceDraft& draft);
+void read_swap_limit(const Place& place, ServiceDraft& draft);
+void read_oom_kill(const Place& place, ServiceDraft& draft);
+
 /// `host` and nothing else.
 std::string read_host_mode(const Place& place);
 /// `host`, or `private`, which is what Docker has anyway.

@@ -10,6 +10,7 @@ namespace {
 struct HealthDraft {
   HealthCheck health{.test = {}, .interval_ms = 0, .timeout_ms = 0, .retries = 0};
   bool is_disabled = false;
+  std::uint64_t start_interval_ms = 0;
 };
 
 void read_test(const Place& place, HealthDraft& draft) {
@@ -24,6 +25,11 @@ void read_test(const Place& place, HealthDraft& draft) {
   }
 }
 
+/// Earlier releases ignored the key, so an invalid value is only a warning.
+void read_start_interval(const Place& place, HealthDraft& draft) {
+  read_leniently(place, [&] { draft.start_interval_ms = read_duration_ms(place); });
+}
+
 constexpr Key<HealthDraft> kHealthKeys[] = {
     {"test", read_test},
     {"interval",
@@ -32,8 +38,7 @@ constexpr Key<HealthDraft> kHealthKeys[] = {
      [](const Place& at, HealthDraft& to) { to.health.timeout_ms = read_duration_ms(at); }},
     {"start_period",
      [](const Place& at, HealthDraft& to) { to.health.start_period_ms = read_duration_ms(at); }},
-    {"start_interval", nullptr, Severity::warning,
-     "health checks run at `interval` during the start period too"},
+    {"start_interval", read_start_interval},
     {"retries",
      [](const Place& at, HealthDraft& to) {
        to.health.retries = static_cast<std::uint32_t>(read_count(at, 1'000'000));
@@ -47,6 +52,7 @@ void read_health(const Place& place, ServiceDraft& service) {
   HealthDraft draft;
   read_map(place, kHealthKeys, draft);
   if (draft.is_disabled) draft.health.test = {"NONE"};
+  service.spec.engine.start_interval_ms = draft.start_interval_ms;
   service.spec.health = std::move(draft.health);
 }
 

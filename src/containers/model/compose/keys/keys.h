@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,17 @@ struct Key {
 bool check_map(const Place& place);
 void refuse_unsupported(const Place& value, Severity severity, std::string_view why);
 void refuse_unknown(const Place& value, const std::vector<std::string_view>& known);
+
+/// Calls `read`, and turns its errors into warnings that the key is ignored. Returns whether it
+/// had none.
+bool read_leniently(const Place& place, const std::function<void()>& read);
+
+/// Calls `Read`. If that reports errors, they become warnings and `target` keeps its value.
+template <auto Read, class Target>
+void read_or_ignore(const Place& place, Target& target) {
+  Target changed = target;
+  if (read_leniently(place, [&] { Read(place, changed); })) target = changed;
+}
 
 /// Reads each key of a map as `keys` say. What begins with `x-` is somebody else's.
 template <class Target, std::size_t N>

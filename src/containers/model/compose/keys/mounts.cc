@@ -5,8 +5,10 @@
 #include <string>
 #include <string_view>
 
+#include "base/core/encoding/number.h"
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/keys/volumes.h"
+#include "containers/model/compose/limits.h"
 #include "containers/model/compose/paths.h"
 #include "containers/model/compose/service.h"
 #include "containers/model/spec/parts.h"
@@ -24,6 +26,9 @@ struct MountDraft {
   bool is_uncopied = false;
   bool creates_source = false;
   std::uint64_t tmpfs_bytes = 0;
+  std::string tmpfs_options;
+  std::string propagation;
+  MountList list = MountList::volumes;
 };
 
 /// `shared/path/in/drive`
@@ -46,7 +51,6 @@ void read_named(const Place& place, const std::string& name, Mount& mount) {
   mount.kind = found->second.kind;
   mount.source = found->second.source;
   mount.path = found->second.path;
-  mount.tmpfs_bytes = found->second.tmpfs_bytes;
   mount.read_only = mount.read_only || found->second.read_only;
 }
 
@@ -67,6 +71,39 @@ void read_source(const Place& place, const MountDraft& draft, Mount& mount) {
   }
 }
 
+void set_subpath(const Place& place, const MountDraft& draft, Mount& mount) {
+  const Reading& reading = place.reading();
+  const auto inside = normalised(draft.subpath);
+  const bool is_named = reading.volumes.contains(draft.source) && draft.type == "volume";
+  if (mount.kind == MountKind::drive && !reading.default_volumes.contains(draft.source)) {
+    set_drive(place, mount.source, mount.path + "/" + draft.subpath, mount);
+  } else if (!inside || (draft.subpath.starts_with('/') && mount.kind != MountKind::drive)) {
+    place.refuse(
+        fmt::format("subpath {} must be a relative path of at most {} bytes, without \"..\"",
+                    shown(draft.subpath), kMostPath));
+  } else if (!is_named || mount.kind == MountKind::file ||
+             reading.volume_options.tmpfs_bytes.contains(draft.source)) {
+    place.refuse(
+        "`subpath` needs a named volume that is neither a tmpfs nor a relative path: mount the "
+        "path itself");
+  } else {
+    mount.subpath = *inside;
+  }
+}
+
+/// Only a directory of the node can have mounts below it.
+void set_propagation(const Place& place, const MountDraft& draft, Mount& mount) {
+  if (mount.kind == MountKind::bind) {
+    mount.propagation = draft.propagation;
+  } else if (draft.propagation.ends_with("slave")) {
+    place.warn(fmt::format("`{}` is ignored: it applies only to an absolute path of the node",
+                           draft.propagation));
+  } else {
+    place.refuse(fmt::format("`{}` needs an absolute path of the node as the mount's source",
+                             draft.propagation));
+  }
+}
+
 void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& service) {
   const auto target = normalised(draft.target);
   if (!draft.target.starts_with('/') || !target || target->empty()) {
@@ -79,6 +116,7 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
   if (draft.type == "tmpfs") {
     mount.kind = MountKind::tmpfs;
     mount.tmpfs_bytes = draft.tmpfs_bytes;
+    mount.tmpfs_options = draft.tmpfs_options;
   } else {
     read_source(place, draft, mount);
   }
@@ -87,23 +125,15 @@ void add_mount(const Place& place, const MountDraft& draft, ServiceDraft& servic
   // A directory in place of a missing socket or device would keep its owner from creating it.
   mount.creates_source = draft.creates_source && draft.source.starts_with('/') &&
                          mount.kind == MountKind::bind && !is_of_the_machine(mount.source);
-  if (!draft.subpath.empty()) {
-    if (mount.kind == MountKind::drive) {
-      set_drive(place, mount.source, mount.path + "/" + draft.subpath, mount);
-    } else {
-      place.refuse("`subpath` is supported only for volumes on a drive");
-    }
-  }
-  take_target(place, mount.target, service);
+  if (!draft.subpath.empty()) set_subpath(place, draft, mount);
+  if (!draft.propagation.empty()) set_propagation(place, draft, mount);
+  service.targets.push_back({draft.list, service.spec.mounts.size(), place});
   service.spec.mounts.push_back(std::move(mount));
-  service.mount_places.push_back(place);
 }
 
-/// What Docker mounts into a node's folder later is not passed on.
-void read_propagation(const Place& place, std::string_view text) {
-  if (text == "rslave" || text == "slave") {
-    place.warn(fmt::format(
-        "`{}` is ignored: the container does not see mounts that the node adds later", text));
+void read_propagation(const Place& place, std::string_view text, MountDraft& draft) {
+  if (text == "rslave" || text == "slave" || text == "rshared" || text == "shared") {
+    draft.propagation = std::string(text);
   } else if (text != "rprivate" && text != "private") {
     place.refuse(fmt::format("mount option or propagation mode {} is not supported", shown(text)));
   }
@@ -120,7 +150,7 @@ void read_option(const Place& place, std::string_view option, MountDraft& draft)
   } else if (option == "z" || option == "Z") {
     place.warn(fmt::format("`{}` is ignored: {}", option, kNoLabels));
   } else if (std::find(kHarmless.begin(), kHarmless.end(), option) == kHarmless.end()) {
-    read_propagation(place, option);
+    read_propagation(place, option, draft);
   }
 }
 
@@ -161,7 +191,8 @@ void read_short_mount(const Place& place, ServiceDraft& service) {
 }
 
 constexpr Key<MountDraft> kBindKeys[] = {
-    {"propagation", [](const Place& at, MountDraft&) { read_propagation(at, read_text(at)); }},
+    {"propagation",
+     [](const Place& at, MountDraft& to) { read_propagation(at, read_text(at), to); }},
     {"create_host_path",
      [](const Place& at, MountDraft& to) { to.creates_source = read_truth(at); }},
     {"selinux", nullptr, Severity::warning, kNoLabels},
@@ -174,9 +205,15 @@ constexpr Key<MountDraft> kVolumeMountKeys[] = {
     {"labels", nullptr, Severity::warning, ""},
 };
 
+/// Docker treats mode 0 as its default.
+void read_tmpfs_mode(const Place& place, MountDraft& draft) {
+  const std::uint32_t mode = read_mode(place, 07777);
+  if (mode != 0) draft.tmpfs_options = fmt::format("mode={:o}", mode);
+}
+
 constexpr Key<MountDraft> kTmpfsKeys[] = {
     {"size", [](const Place& at, MountDraft& to) { to.tmpfs_bytes = read_size(at); }},
-    {"mode", nullptr, Severity::error, "a tmpfs always has mode 1777"},
+    {"mode", read_tmpfs_mode},
 };
 
 constexpr Key<MountDraft> kLongKeys[] = {
@@ -208,37 +245,66 @@ void read_long(const Place& place, ServiceDraft& service) {
   }
 }
 
-/// `/run` or `/run:size=64m,mode=1777`
+/// Whether Docker and the kernel accept the option for a tmpfs.
+bool is_tmpfs_option(std::string_view option) {
+  const std::size_t equals = option.find('=');
+  const std::string_view name = option.substr(0, equals);
+  if (equals == std::string_view::npos) {
+    constexpr std::array<std::string_view, 22> kFlags{
+        "defaults", "ro",         "rw",          "suid",         "nosuid",   "dev",
+        "nodev",    "exec",       "noexec",      "sync",         "async",    "dirsync",
+        "mand",     "nomand",     "atime",       "noatime",      "diratime", "nodiratime",
+        "relatime", "norelatime", "strictatime", "nostrictatime"};
+    return std::ranges::count(kFlags, name) > 0;
+  }
+  const std::string_view value = option.substr(equals + 1);
+  if (name == "mode") return core::parse_number<std::uint32_t>(value, 8).value_or(010000) <= 07777;
+  if (name == "uid" || name == "gid") return core::parse_number<std::uint32_t>(value).has_value();
+  return !value.empty() &&
+         (name == "size" || name == "nr_inodes" || name == "nr_blocks" || name == "mpol");
+}
+
+void read_tmpfs_options(const Place& place, std::string_view text, MountDraft& draft) {
+  constexpr std::array<std::string_view, 6> kDefaults{"rw",    "noexec",    "nosuid",
+                                                      "nodev", "mode=1777", "mode=01777"};
+  std::vector<std::string_view> options;
+  for (const std::string_view option : split(text, ',')) {
+    if (option.starts_with("size=") && !option.ends_with('%')) {
+      Node size = place.node();
+      size.text = std::string(option.substr(5));
+      draft.tmpfs_bytes = read_size(place.with(size));
+    } else if (is_tmpfs_option(option)) {
+      options.push_back(option);
+    } else if (!option.empty()) {
+      place.refuse(fmt::format(
+          "invalid tmpfs option {}: use options such as size=64m, mode=0700, uid=1000 or exec",
+          shown(option)));
+    }
+  }
+  // Earlier releases accepted only the defaults, and their containers must stay as they are.
+  const auto is_default = [&](std::string_view one) {
+    return std::ranges::count(kDefaults, one) > 0;
+  };
+  if (std::ranges::all_of(options, is_default)) return;
+  draft.tmpfs_options = fmt::format("{}", fmt::join(options, ","));
+}
+
+/// `/run` or `/run:size=64m,mode=0700`
 void read_one_tmpfs(const Place& place, ServiceDraft& service) {
   const std::string text = read_text(place);
   if (place.kind() != Kind::text) return;
   const std::size_t colon = text.find(':');
   MountDraft draft;
   draft.type = "tmpfs";
+  draft.list = MountList::tmpfs;
   draft.target = text.substr(0, colon);
   if (colon != std::string::npos) {
-    for (const std::string_view option : split(std::string_view(text).substr(colon + 1), ',')) {
-      const bool is_default = option == "rw" || option == "noexec" || option == "nosuid" ||
-                              option == "nodev" || option == "mode=1777" || option == "mode=01777";
-      if (option.starts_with("size=")) {
-        Node size = place.node();
-        size.text = std::string(option.substr(5));
-        draft.tmpfs_bytes = read_size(place.with(size));
-      } else if (!is_default) {
-        place.refuse(fmt::format("tmpfs option {} is not supported", shown(option)));
-      }
-    }
+    read_tmpfs_options(place, std::string_view(text).substr(colon + 1), draft);
   }
   add_mount(place, draft, service);
 }
 
 }  // namespace
-
-void take_target(const Place& place, const std::string& target, ServiceDraft& service) {
-  const auto [found, is_new] = service.targets.emplace(target, place.node().at.line);
-  if (is_new) return;
-  place.refuse(fmt::format("mount target {} is already used on line {}", target, found->second));
-}
 
 void read_mounts(const Place& place, ServiceDraft& service) {
   if (place.kind() != Kind::list) place.refuse("must be a list, with a dash before each volume");

@@ -134,6 +134,11 @@ void read_network_uses(const Place& place, ServiceDraft& service) {
 void read_network_mode(const Place& place, ServiceDraft& service) {
   std::string mode = read_text(place);
   if (mode == "default") mode = "bridge";  // Docker's other name for it.
+  if (mode.starts_with("container:")) {
+    const Texts& services = place.reading().container_services;
+    const auto owner = services.find(mode.substr(mode.find(':') + 1));
+    if (owner != services.end()) mode = "service:" + owner->second;
+  }
   if (mode.starts_with("service:")) {
     service.links.emplace(mode.substr(mode.find(':') + 1), place);  // An implied dependency.
   } else if (mode != "host" && mode != "bridge" && mode != "none") {

@@ -51,6 +51,7 @@ bool check_protocol(const Place& place, std::string& protocol) {
 
 void add_ports(const Place& place, PortDraft draft, ServiceDraft& service) {
   if (!check_protocol(place, draft.protocol)) return;
+  if (draft.published == "0") draft.published.clear();
   const auto target = parse_range(draft.target);
   const auto published = draft.published.empty() ? target : parse_range(draft.published);
   if (!target || !published) {
@@ -109,8 +110,8 @@ void read_short(const Place& place, ServiceDraft& service) {
       return;
     }
     if (draft.published.empty() && draft.host_ip.empty()) {
-      place.refuse(fmt::format("{} must be HOST_PORT:CONTAINER_PORT", shown(place.node().text)));
-      return;
+      place.warn(fmt::format("{} has no host port, so Docker publishes it on any free port",
+                             shown(place.node().text)));
     }
   }
   add_ports(place, std::move(draft), service);

@@ -56,6 +56,12 @@ void read_extra_hosts(const Place& place, ServiceDraft& draft) {
 
 void read_pull_policy(const Place& place, ServiceDraft& draft) {
   const std::string policy = read_text(place);
+  if (policy == "daily" || policy == "weekly" || policy == "refresh" ||
+      policy.starts_with("every_")) {
+    place.warn(
+        "this key is ignored: each deploy resolves the image, and nodes pull it if it is missing");
+    return;
+  }
   if (policy != "always" && policy != "never" && policy != "missing" &&
       policy != "if_not_present" && policy != "build") {
     place.refuse(fmt::format("pull policy {} is not supported: use always, missing, never or build",
@@ -88,6 +94,7 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"env_file", read_env_files},
     {"volumes", read_mounts},
     {"tmpfs", read_tmpfs},
+    {"volumes_from", read_volumes_from},
     {"configs", [](const Place& at, ServiceDraft& to) { read_file_uses(at, to, false); }},
     {"secrets", [](const Place& at, ServiceDraft& to) { read_file_uses(at, to, true); }},
     {"ports", read_ports},
@@ -176,13 +183,18 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
      }},
     {"cpuset", read_cpu_set},
     {"oom_score_adj", read_oom_score},
+    {"oom_kill_disable", read_oom_kill},
+    {"cpu_quota", read_cpu_quota},
+    {"cpu_period", read_cpu_period},
+    {"memswap_limit", read_swap_limit},
+    {"storage_opt",
+     [](const Place& at, ServiceDraft& to) { to.spec.engine.storage_options = read_labels(at); }},
     {"mem_swappiness",
      [](const Place& at, ServiceDraft& to) {
        to.spec.engine.swappiness = static_cast<std::uint32_t>(read_count(at, 100));
      }},
 
     {"label_file", nullptr, Severity::error, "list the labels under `labels`"},
-    {"volumes_from", nullptr, Severity::error, "list the volumes under both services"},
     {"external_links", nullptr, Severity::error, "use an external network"},
     {"cgroup_parent", nullptr, Severity::error, kGuarded},
     {"gpus", nullptr, Severity::error, kNoGpus},
@@ -194,8 +206,6 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"pre_stop", nullptr, Severity::error,
      "make the program clean up when it receives its `stop_signal`"},
     {"provider", nullptr, Severity::error, "run the dependency as an ordinary service"},
-    {"storage_opt", nullptr, Severity::error,
-     "set storage options in the Docker configuration of the nodes"},
     {"use_api_socket", nullptr, Severity::error, "mount /var/run/docker.sock under `volumes`"},
 
     {"annotations", nullptr, Severity::warning, ""},
@@ -206,12 +216,8 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"blkio_config", nullptr, Severity::warning, kTuning},
     {"cpu_count", nullptr, Severity::warning, kTuning},
     {"cpu_percent", nullptr, Severity::warning, kTuning},
-    {"cpu_period", nullptr, Severity::warning, kTuning},
-    {"cpu_quota", nullptr, Severity::warning, kTuning},
     {"cpu_rt_period", nullptr, Severity::warning, kTuning},
     {"cpu_rt_runtime", nullptr, Severity::warning, kTuning},
-    {"memswap_limit", nullptr, Severity::warning, kTuning},
-    {"oom_kill_disable", nullptr, Severity::warning, ""},
 };
 
 }  // namespace

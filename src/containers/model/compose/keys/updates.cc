@@ -16,26 +16,6 @@ namespace {
 
 // Invalid values are only warnings where earlier releases accepted every value.
 
-/// Calls `Read`. If that reports errors, they become warnings and `pace` keeps its value.
-template <auto Read, class Pace>
-void read_or_ignore(const Place& place, Pace& pace) {
-  Reading& reading = place.reading();
-  const std::size_t errors = reading.errors;
-  const std::size_t warnings = reading.warnings;
-  auto earlier = std::exchange(reading.messages, {});
-  Pace changed = pace;
-  Read(place, changed);
-  if (reading.errors == errors) pace = changed;
-  reading.errors = errors;
-  reading.warnings = warnings;
-  for (Message& message : std::exchange(reading.messages, std::move(earlier))) {
-    if (std::exchange(message.severity, Severity::warning) == Severity::error) {
-      message.text = fmt::format("`{}` is ignored: {}", place.key(), message.text);
-    }
-    reading.say(std::move(message));
-  }
-}
-
 void read_update_order(const Place& place, UpdatePace& pace) {
   const std::string order = read_text(place);
   pace.policy.is_start_first = order == "start-first";

@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 #include <string>
+#include <utility>
 
 #include "base/core/encoding/ascii.h"
 #include "containers/model/compose/compose.h"
@@ -77,24 +78,36 @@ void read_bind_volume(const Place& place, const Texts& options, Mount& mount) {
   warn_of_mount_options(place, std::move(words));
 }
 
-void read_tmpfs_volume(const Place& place, const Texts& options, Mount& mount) {
-  mount.kind = MountKind::tmpfs;
-  mount.source.clear();
-  std::set<std::string> ignored;
+/// The size in the options of a tmpfs; 0: Docker's default.
+std::uint64_t read_tmpfs_size(const Place& place, const Texts& options) {
+  std::uint64_t bytes = 0;
   for (const std::string& word : mount_options_of(options)) {
-    if (word.starts_with("size=") && !word.ends_with('%')) {
-      Node size = place.node();
-      size.kind = Kind::text;
-      size.text = word.substr(word.find('=') + 1);
-      mount.tmpfs_bytes = read_size(place.with(size));
-    } else if (word != "noexec" && word != "nosuid" && word != "nodev" && word != "mode=1777") {
-      ignored.insert(word);
-    }
+    if (!word.starts_with("size=") || word.ends_with('%')) continue;
+    Node size = place.node();
+    size.kind = Kind::text;
+    size.text = word.substr(word.find('=') + 1);
+    bytes = read_size(place.with(size));
   }
-  warn_of_mount_options(place, std::move(ignored));
-  place.say_of_key(Severity::warning,
-                   "each container gets its own tmpfs with mode 1777, so containers do not share "
-                   "files through this volume");
+  return bytes;
+}
+
+/// A volume whose driver and options go to Docker.
+void read_driver_volume(const Place& place, VolumeDraft draft) {
+  Reading& reading = place.reading();
+  VolumeSpec& spec = reading.stack.volumes[place.key()] = draft.spec;
+  spec.driver = draft.driver.empty() ? "local" : draft.driver;
+  if (spec.driver == "local" && option_of(draft.options, "type") == "tmpfs") {
+    reading.volume_options.tmpfs_bytes[place.key()] = read_tmpfs_size(place, draft.options);
+    if (std::exchange(spec.is_external, false)) {
+      place.find("external")
+          ->say_of_key(Severity::warning, "this key is ignored: driver_opts define a tmpfs");
+    }
+  } else if (spec.is_external) {
+    place.say_of_key(Severity::error,
+                     "an external volume already has its driver: remove `external`, or `driver` "
+                     "and `driver_opts`");
+  }
+  reading.volume_options.by_volume[place.key()] = std::move(draft.options);
 }
 
 void read_clouduler(const Place& place, const VolumeDraft& draft, Mount& mount) {
@@ -121,23 +134,16 @@ void read_volume(const Place& place) {
   std::erase_if(draft.options, [](const auto& option) { return option.second.empty(); });
   Mount mount;
   mount.source = place.key();
+  const bool is_local = draft.driver.empty() || draft.driver == "local";
   if (draft.driver == "clouduler") {
     read_clouduler(place, draft, mount);
-  } else if (!draft.driver.empty() && draft.driver != "local") {
-    place.refuse(
-        fmt::format("volume driver {} is not supported: use local, or clouduler for a drive",
-                    shown(draft.driver)));
-  } else if (is_bind(draft.options)) {
+  } else if (is_local && is_bind(draft.options)) {
     read_bind_volume(place, draft.options, mount);
-  } else if (option_of(draft.options, "type") == "tmpfs") {
-    read_tmpfs_volume(place, draft.options, mount);
-  } else if (!draft.options.empty()) {
-    // Others may write to what lies on a network, and only drives are guarded against that.
-    place.refuse(
-        "these driver_opts are not supported: configure shared storage as a drive on the nodes, "
-        "and mount that drive");
+  } else if (!is_local || !draft.options.empty()) {
+    read_driver_volume(place, std::move(draft));
   } else if (draft == VolumeDraft()) {
     set_stack_volume(place, place.key(), mount);
+    place.reading().default_volumes.insert(place.key());
   } else {
     if (draft.spec.is_external && draft.spec.name.empty()) draft.spec.name = place.key();
     place.reading().stack.volumes[place.key()] = draft.spec;

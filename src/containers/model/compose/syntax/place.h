@@ -31,13 +31,23 @@ struct NearbyFile {
 /// large.
 using Files = std::function<core::Result<NearbyFile>(const std::string& path)>;
 
+/// The `driver_opts` of the volumes that Docker gets with a driver, by key. They can hold
+/// passwords, so they are not in the spec until a deploy has encrypted them.
+struct VolumeOptions {
+  std::map<std::string, Texts> by_volume;
+  std::map<std::string, std::uint64_t> tmpfs_bytes;  // Of those that are a tmpfs; 0: no size.
+};
+
 /// One reading of one compose file: what it may look at, and what it has to say.
 struct Reading {
   Files files;
   Texts variables;
   StackSettings settings;
-  StackSpec stack;                         // What has been read of it.
-  std::map<std::string, Mount> volumes;    // What a service mounts that names one of `volumes:`.
+  StackSpec stack;                       // What has been read of it.
+  std::map<std::string, Mount> volumes;  // What a service mounts that names one of `volumes:`.
+  VolumeOptions volume_options;
+  std::set<std::string> default_volumes;   // Keys of the volumes that the file gives no location.
+  Texts container_services;                // Service names by `container_name`.
   std::map<std::string, bool> configs;     // Those of `configs:`, and whether a service uses them.
   std::map<std::string, bool> secrets;     // The same of `secrets:`.
   Texts secret_texts;                      // Of those that are used.

@@ -55,6 +55,7 @@ void switch_to_unrecorded(VolumeDraft& volume) {
 bool are_copies_ambiguous(const VolumeDraft& volume, const FoundCopies& found) {
   const auto differs = [&](const FoundCopy& one) { return one.storage != found.front().storage; };
   if (std::ranges::any_of(found, differs)) return true;
+  if (volume.wanted.with_driver != nullptr) return found.size() > 1;
   return std::ranges::any_of(volume.wanted.services, [&](const std::string& name) {
     const ServiceSpec& service = volume.whole.request.spec.services.at(name);
     const auto usable = std::ranges::count_if(found, [&](const FoundCopy& one) {
@@ -154,6 +155,8 @@ void adopt_named_places(VolumeDraft& volume) {
 void warn_of_unrecorded(VolumeDraft& volume) {
   if (volume.wanted.is_of_instance() || volume.wanted.kind == VolumeKind::drive_path) return;
   for (const FoundCopy& copy : unrecorded_copies(volume)) {
+    // A plugin can list one volume on every node.
+    if (volume.wanted.with_driver != nullptr && copy.state.has_driver) continue;
     volume.whole.plan.warnings.push_back(fmt::format(
         "warning: {0} has other data of volume {1}, which the stack does not use; to use it "
         "instead, and keep the present data as a retired copy, pass --adopt-volume {1}={2}",

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/reconcile/instance_volumes.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -21,8 +22,11 @@ void check_anonymous_data(PlanDraft& draft, const std::string& node, const Proje
   const InstanceKey first{draft.request.stack, old.service, 1};
   const Texts recorded = instance_volumes_of(draft.state.volumes, first);
   for (const auto& [target, name] : old.anonymous) {
+    const auto mount = std::ranges::find(service.mounts, target, &Mount::target);
     const bool starts_empty =
-        std::ranges::count(instance_volume_targets(service, {target}), target) > 0;
+        mount != service.mounts.end() && is_shared_anonymous(service, *mount)
+            ? copies_of(draft.state.volumes, first.stack + "_" + mount->source).empty()
+            : std::ranges::count(instance_volume_targets(service, {target}), target) > 0;
     if (!starts_empty || recorded.contains(target)) continue;
     const WantedVolume volume{.name = address_of(first, target)};
     if (draft.is_chosen(draft.request.choices.new_volumes, volume)) continue;

@@ -71,13 +71,15 @@ void choose_free_storage(VolumeDraft& volume) {
   const auto is_in_the_way = [&volume](const FoundCopy& copy) {
     const bool is_retired = std::ranges::count(volume.changes.retired, copy.key) > 0 &&
                             volume.state.volumes.rows.at(copy.key).storage == copy.storage;
+    // A plugin can list one volume on every node, and the user chooses what its options lead to.
+    if (volume.wanted.with_driver != nullptr && copy.state.has_driver) return false;
     return copy.storage == volume.storage && copy.has_data() && !is_retired;
   };
   const std::string owner = volume_at(volume.state.volumes, address_of(volume.storage));
   const bool is_taken =
       owner != volume.wanted.name && !copies_of(volume.state.volumes, owner).empty();
   if (!is_taken && std::ranges::none_of(volume.found_copies(), is_in_the_way)) return;
-  if (!volume.storage.drive.empty()) {
+  if (!volume.storage.drive.empty() || volume.wanted.with_driver != nullptr) {
     return volume.refuse(
         fmt::format("cannot start empty, because {} has other data; move that data "
                     "away, or name another location",

@@ -104,6 +104,12 @@ class VolumeReviewer {
         location, volume_.name,
         volume_.is_external ? "create it and pass --adopt-volume" : "pass --new-volume");
     text += other_copy_choice(after_, key);
+    if (volume_.with_driver != nullptr) {
+      text = fmt::format(
+          "was on {}, and no node has reported it. Make sure that no container there uses its "
+          "storage, and pass --new-volume {} to create it again with its driver",
+          location, volume_.name);
+    }
     if (is_in_use()) {
       draft_.plan.warnings.push_back(fmt::format("warning: volume {} {}", volume_.name, text));
     } else if (draft_.request.choices.stops_if_missing) {
@@ -178,6 +184,7 @@ class VolumeReviewer {
     const Storage& storage = volume_.declared.front();
     const std::string location = storage.drive.empty() ? "" : address_of(storage);
     std::string text = volume_.is_seeded ? "new, with the uploaded files" : "new and empty";
+    if (volume_.with_driver != nullptr) text = "new, with driver " + volume_.with_driver->driver;
     if (volume_.is_external) text = "external, and on no node yet";
     add(VolumeAction::created, location, location.empty() ? text : text + " on " + location);
   }

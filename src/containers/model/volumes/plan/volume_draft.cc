@@ -91,7 +91,7 @@ bool VolumeDraft::may_retire(const VolumeKey& key, const VolumeRow& row) {
     return false;
   }
   const auto found = whole.reported(key, row.storage);
-  if (found && found->has_driver) {
+  if (found ? found->has_driver : row.has_driver) {
     refuse(
         "has a Docker driver or driver options, so its data cannot be kept as a retired copy; to "
         "start empty, name another volume");

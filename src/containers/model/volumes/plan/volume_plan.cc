@@ -10,9 +10,12 @@
 #include "containers/model/volumes/plan/old_project.h"
 #include "containers/model/volumes/plan/renamed_services.h"
 #include "containers/model/volumes/plan/review_binds.h"
+#include "containers/model/volumes/plan/review_driver.h"
 #include "containers/model/volumes/plan/review_volume.h"
+#include "containers/model/volumes/plan/shared_anonymous.h"
 #include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
+#include "containers/model/volumes/volume_users.h"
 
 namespace container {
 namespace {
@@ -118,7 +121,8 @@ std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& re
   std::set<Storage> storages;
   for (const WantedVolume& volume :
        wanted_volumes(state, request.stack, request.spec, request.folder)) {
-    if (running.contains(volume.name) && !has_choices && !request.is_preview) continue;
+    const bool is_known = running.contains(volume.name) && !involves_driver(state, volume);
+    if (is_known && !has_choices && !request.is_preview) continue;
     storages.insert(volume.declared.front());
     storages.insert(volume.elsewhere.begin(), volume.elsewhere.end());
     for (const auto& [key, row] : copies_of(state.volumes, volume.name)) {
@@ -161,6 +165,9 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   planned.follows_sources = planned.follows_sources || !state.stacks.contains(request.stack);
   planned.is_stopped = false;
   planned.stopped.assign(request.stopped.begin(), request.stopped.end());
+  mark_driver_volumes(after, request.stack);
+  for (const WantedVolume& volume : wanted) review_driver(draft, after, volume);
+  check_shared_anonymous(draft, wanted);
   for (const WantedVolume& volume : wanted) {
     if (!draft.refusals.contains(volume.name)) review_volume(draft, after, volume);
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "containers/model/compose/paths.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 
 namespace container {
@@ -119,6 +120,7 @@ class VolumeCollector {
     volume.services.insert(service);
     if (!mount.read_only) volume.writers.insert(service);
     volume.is_external = volume.is_external || is_external;
+    if (has_driver(spec_, mount)) volume.with_driver = &declaration->second;
     volume.is_seeded = volume.is_seeded || mount.has_upload();
   }
 

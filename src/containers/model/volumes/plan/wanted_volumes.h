@@ -22,6 +22,7 @@ struct WantedVolume {
   std::set<std::string> writers = {};  // Of those services.
   bool is_external = false;
   bool is_seeded = false;
+  const VolumeSpec* with_driver = nullptr;  // Its declaration in the spec, if that has a driver.
 
   bool is_of_instance() const { return kind == VolumeKind::anonymous || kind == VolumeKind::image; }
   /// Whether a user can mean this volume by `word`.
