@@ -13,6 +13,8 @@
 #include "containers/model/network/network_plan.h"
 #include "containers/model/network/network_state.h"
 #include "containers/model/network/rules.h"
+#include "containers/model/network/dns/dns_message.h"
+#include "containers/model/network/flows.h"
 
 namespace ports {
 

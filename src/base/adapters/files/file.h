@@ -35,6 +35,8 @@ class File {
   explicit operator bool() const { return fd_ >= 0; }
   int fd() const { return fd_; }
   void close();
+  /// Hands the descriptor to another owner.
+  int release() { return std::exchange(fd_, -1); }
 
  private:
   int fd_ = -1;

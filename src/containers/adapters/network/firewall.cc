@@ -3,22 +3,25 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 namespace adapters::network {
 namespace {
 
-using container::Ipv4;
+/// As `iptables -S` prints it.
+std::string ingress_rule() {
+  return fmt::format("-m connmark --mark {0:#x}/{0:#x} -m comment --comment clouduler -j ACCEPT",
+                     container::kIngressFlowMark);
+}
 
-struct UplinkRule {
-  const char* chain;
-  const char* direction;
-};
-constexpr UplinkRule kUplinkRules[] = {{"INPUT", "-i"}, {"FORWARD", "-i"}, {"FORWARD", "-o"}};
+core::Result<std::string> run_iptables(const std::string& arguments) {
+  return run_tool(split_words("iptables --wait 5 " + arguments));
+}
 
-core::Result<std::string> run_iptables(const char* action, const UplinkRule& rule) {
-  return run_tool({"iptables", "--wait", "5", action, rule.chain, rule.direction,
-                   container::kUplinkOnHost, "-j", "ACCEPT"});
+bool is_docker_rule(const std::string& rule) {
+  return rule.find(" -j DOCKER") != std::string::npos ||
+         rule.find(" -o docker0 ") != std::string::npos ||
+         rule.find(fmt::format(" -o {}", container::kBridgePrefix)) != std::string::npos ||
+         rule.find(fmt::format(" -o {}", container::kNamedBridgePrefix)) != std::string::npos;
 }
 
 }  // namespace
@@ -28,50 +31,50 @@ core::Result<void> load_rules(const std::string& script) {
   return {};
 }
 
-core::Result<void> allow_uplink() {
-  if (!has_tool("iptables")) return {};  // Then Docker uses nftables, and sets no such policy.
-  for (const UplinkRule& rule : kUplinkRules) {
-    if (!run_iptables("--check", rule)) TRY_VOID(run_iptables("--append", rule));
+IngressRuleChange plan_ingress_rule(const std::string& listing) {
+  Words others;
+  std::vector<std::size_t> copies;  // Each by the number of other rules before it.
+  for (std::string& rule : split_words(listing, "\n")) {
+    if (rule == "-A FORWARD " + ingress_rule()) {
+      copies.push_back(others.size());
+    } else if (rule.starts_with("-A ")) {
+      others.push_back(std::move(rule));
+    }
   }
+  const auto user = std::ranges::find(others, "-A FORWARD -j DOCKER-USER");
+  const auto docker =
+      std::find_if(user == others.end() ? others.begin() : user + 1, others.end(), is_docker_rule);
+  const auto wanted = static_cast<std::size_t>(docker - others.begin());
+  if (copies.size() == 1 && copies.front() == wanted) return {};
+  return {.insert_at = wanted + 1, .deletions = copies.size()};
+}
+
+core::Result<void> allow_ingress() {
+  if (!has_tool("iptables")) return {};  // Then Docker uses nftables, and sets no such policy.
+  TRY(const std::string listing, run_iptables("-S FORWARD"));
+  const IngressRuleChange change = plan_ingress_rule(listing);
+  if (change.insert_at == 0) return {};
+  // One transaction, so that the rule is never missing.
+  std::string script = "*filter\n";
+  for (std::size_t i = 0; i < change.deletions; ++i) script += "-D FORWARD " + ingress_rule() + "\n";
+  script += fmt::format("-I FORWARD {} {}\nCOMMIT\n", change.insert_at, ingress_rule());
+  TRY_VOID(run_tool({"iptables-restore", "--wait", "5", "--noflush"}, script));
   return {};
+}
+
+bool has_docker_nftables() {
+  return run_tool({"nft", "--terse", "list", "table", "ip", "docker-bridges"}).has_value();
 }
 
 core::Result<void> remove_host_rules() {
-  for (const UplinkRule& rule : kUplinkRules) {
-    while (run_iptables("--check", rule)) TRY_VOID(run_iptables("--delete", rule));
+  const std::string uplink = fmt::format("{} -j ACCEPT", container::kUplinkOnHost);
+  // Earlier releases added the last three. Connections from before an upgrade still need them.
+  for (const std::string& rule : {"FORWARD " + ingress_rule(), "INPUT -i " + uplink,
+                                  "FORWARD -i " + uplink, "FORWARD -o " + uplink}) {
+    while (run_iptables("--check " + rule)) TRY_VOID(run_iptables("--delete " + rule));
   }
   if (!has_tool("nft")) return {};
   return load_rules(fmt::format("table {0}\ndelete table {0}\n", container::kRulesTable));
-}
-
-std::vector<Ipv4> find_stale_backends(const std::string& listing, const std::vector<Ipv4>& routed) {
-  constexpr std::string_view kSource = "src=";
-  std::set<Ipv4> stale;
-  for (const std::string& line : split_words(listing, "\n")) {
-    // The second source on a line is that of the replies.
-    const std::size_t at = line.rfind(kSource);
-    if (at == std::string::npos) continue;
-    const std::size_t begin = at + kSource.size();
-    const auto backend = container::parse_ipv4(line.substr(begin, line.find(' ', begin) - begin));
-    const bool is_stale = backend && *backend != container::kUplinkHost &&
-                          !std::ranges::binary_search(routed, *backend);
-    if (is_stale) stale.insert(*backend);
-  }
-  return {stale.begin(), stale.end()};
-}
-
-core::Result<void> forget_stale_connections(const std::vector<Ipv4>& routed) {
-  TRY(const std::string listing, run_tool({"conntrack", "-L", "-f", "ipv4", "--dst-nat"}));
-  for (const Ipv4 backend : find_stale_backends(listing, routed)) {
-    // conntrack fails if the entries have expired meanwhile.
-    (void)run_tool({"conntrack", "-D", "-f", "ipv4", "--reply-src", container::ipv4_text(backend)});
-  }
-  return {};
-}
-
-void forget_udp_flows(std::uint16_t port) {
-  (void)run_tool(
-      {"conntrack", "-D", "-f", "ipv4", "-p", "udp", "--orig-port-dst", std::to_string(port)});
 }
 
 }  // namespace adapters::network

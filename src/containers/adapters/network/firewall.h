@@ -13,24 +13,24 @@ namespace adapters::network {
 /// Runs an nft script as one transaction.
 core::Result<void> load_rules(const std::string& script);
 
-/// Appends rules that accept the uplink's traffic to the iptables chains INPUT and FORWARD, whose
-/// policy Docker or the operator may have set to DROP. An accept in another nftables table cannot
-/// override that policy. Earlier rules, including those in DOCKER-USER, still apply.
-core::Result<void> allow_uplink();
+/// Keeps one rule that accepts ingress traffic in the iptables chain FORWARD, at the place where
+/// Docker accepts its published ports. The rules that close those ports, such as in DOCKER-USER,
+/// come before it. An accept in another nftables table could not override that chain.
+core::Result<void> allow_ingress();
 
-/// Removes the host's table and the rules of allow_uplink().
+/// The changes that allow_ingress() makes, given the output of `iptables -S FORWARD`.
+struct IngressRuleChange {
+  std::size_t insert_at = 0;  // Counted from 1. 0: the rule is in its place.
+  std::size_t deletions = 0;  // Of existing copies, before the insertion.
+  bool operator==(const IngressRuleChange&) const = default;
+};
+IngressRuleChange plan_ingress_rule(const std::string& listing);
+
+/// Whether Docker filters with nftables directly. Its table then drops all packets that the host
+/// forwards to a port which Docker has not published, and no rule of ours can prevent that.
+bool has_docker_nftables();
+
+/// Removes the host's table and the iptables rules of any release.
 core::Result<void> remove_host_rules();
-
-/// The backends of the connections in the output of `conntrack -L` that are not in `routed`, which
-/// is in ascending order.
-std::vector<container::Ipv4> find_stale_backends(const std::string& listing,
-                                                 const std::vector<container::Ipv4>& routed);
-
-/// Forgets the router's connections to backends that are no longer routed. A UDP flow then moves to
-/// another backend, and a TCP client gets a reset instead of a timeout.
-core::Result<void> forget_stale_connections(const std::vector<container::Ipv4>& routed);
-
-/// Forgets the host's flows to a UDP port, so that the current rules apply to their next packets.
-void forget_udp_flows(std::uint16_t port);
 
 }  // namespace adapters::network

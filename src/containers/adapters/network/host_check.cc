@@ -30,7 +30,6 @@ struct Tool {
 constexpr Tool kTools[] = {{"ip", "iproute2"},
                            {"nft", "nftables"},
                            {"wg", "wireguard-tools"},
-                           {"dnsmasq", "dnsmasq-base"},
                            {"conntrack", "conntrack"}};
 
 /// A plan whose rules use every nftables feature that real plans use.
@@ -41,7 +40,7 @@ container::NetworkPlan sample_plan() {
   plan.subnets = {subnet};
   plan.networks = {{subnet, backends}};
   plan.virtual_ips = {{subnet.first + 16, backends}};
-  plan.ingress = {{.is_udp = false, .published = 80, .target = 80, .backends = backends}};
+  plan.ingress = {{.is_udp = false, .published = 80, .target = 80, .backends = backends, .direct = {backends.front()}}};
   return plan;
 }
 
@@ -52,7 +51,7 @@ std::string try_kernel() {
                        std::strerror(errno));
   }
   const container::NetworkPlan plan = sample_plan();
-  for (const std::string& script : {router_rules(plan, {}), host_rules(plan, {})}) {
+  for (const std::string& script : {router_rules(plan), host_rules(plan.subnets, plan.ingress)}) {
     if (const auto loaded = load_rules(script); !loaded) {
       return fmt::format("the kernel or nft lacks a required nftables feature ({})",
                          loaded.error().context);
@@ -131,7 +130,8 @@ std::vector<KernelRoute> parse_routes(const std::string& table) {
     const container::Subnet destination{
         address(fields[1]), static_cast<std::uint32_t>(std::popcount(address(fields[7])))};
     const bool is_ours =
-        fields[0].starts_with(container::kBridgePrefix) || fields[0] == container::kUplinkOnHost;
+        fields[0].starts_with(container::kBridgePrefix) || fields[0].starts_with(container::kNamedBridgePrefix) ||
+ fields[0] == container::kUplinkOnHost || fields[0] == container::kProbeInterface;
     if (is_ours || destination.prefix < kWidestPrefix || !destination.is_valid()) continue;
     const bool is_on_link = address(fields[2]) == 0 && fields[0] != "*";
     routes.push_back({fields[0], {.destination = destination, .is_on_link = is_on_link}});
@@ -150,6 +150,7 @@ container::ResolverSettings parse_resolv_conf(const std::string& text) {
     if (words.empty()) continue;
     if (words[0] == "search" || words[0] == "domain")
       settings.search.assign(words.begin() + 1, words.end());
+    if (words[0] == "nameserver" && words.size() > 1) settings.servers.push_back(words[1]);
     if (words[0] == "options")
       settings.options.insert(settings.options.end(), words.begin() + 1, words.end());
   }
@@ -177,18 +178,6 @@ std::uint32_t route_mtu(const std::string& address) {
                         ::getsockopt(socket.fd(), is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
                                      is_ipv6 ? IPV6_MTU : IP_MTU, &mtu, &length) == 0;
   return is_known ? static_cast<std::uint32_t>(mtu) : 0;
-}
-
-bool is_port_in_use(std::uint16_t port, bool is_udp) {
-  const File socket(::socket(AF_INET, (is_udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0));
-  // With this option only a listening TCP socket is in the way, and connections are not.
-  const int reuse = is_udp ? 0 : 1;
-  (void)::setsockopt(socket.fd(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  return ::bind(socket.fd(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 &&
-         errno == EADDRINUSE;
 }
 
 }  // namespace adapters::network

@@ -38,7 +38,4 @@ std::optional<std::string> resolve_host(const std::string& host);
 /// The MTU of the route to an IP address; 0: there is no route. Sends no packet.
 std::uint32_t route_mtu(const std::string& address);
 
-/// Whether a program has bound the port on any IPv4 address.
-bool is_port_in_use(std::uint16_t port, bool is_udp);
-
 }  // namespace adapters::network

@@ -46,8 +46,8 @@ std::string read_text_file(const std::string& path) {
   return read_file(path).value_or(std::nullopt).value_or("");
 }
 
-// Unlike replace_file(), this ignores the umask, because dnsmasq reads the files as another user.
-// It also does not sync: the files do not outlive a reboot, and a failed sync ends the process.
+// Unlike replace_file(), this does not sync: the files do not outlive a reboot, and a failed sync
+// ends the process.
 core::Result<void> replace_text_file(const std::string& path, const std::string& text) {
   const std::string temporary = path + ".new";
   const File file = File::open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "containers/adapters/network/host_check.h"
+#include "containers/adapters/network/docker_dns.h"
 
 namespace adapters {
 
@@ -115,6 +116,10 @@ Result<ports::HostNetworkFacts> LinuxNetwork::inspect_host(const std::vector<std
     if (mtu != 0 && (facts.link_mtu == 0 || mtu < facts.link_mtu)) facts.link_mtu = mtu;
   }
   facts.resolver = network::parse_resolv_conf(network::read_text_file("/etc/resolv.conf"));
+  docker_dns_ = network::read_docker_dns().value_or(docker_dns_);
+  if (!docker_dns_.search.empty()) facts.resolver.search = docker_dns_.search;
+  if (!docker_dns_.options.empty()) facts.resolver.options = docker_dns_.options;
+  router_.set_upstream(docker_dns_.servers);
   return facts;
 }
 

@@ -13,7 +13,7 @@
 
 namespace adapters {
 
-/// The cluster network on a Linux host, built from nftables, WireGuard and dnsmasq.
+/// The cluster network on a Linux host, built from nftables, WireGuard and the network agent.
 /// docs/internals/network.md describes what it installs.
 class LinuxNetwork final : public ports::HostNetwork {
  public:
@@ -60,6 +60,7 @@ class LinuxNetwork final : public ports::HostNetwork {
   std::optional<DirectoryLock> lock_;
   bool shares_host_ = false;  // Another daemon's network must survive while that daemon restarts.
   network::Router router_;
+  container::ResolverSettings docker_dns_;  // As of the last time that Docker was running.
 
   network::FloatingAddress floating_;  // Used only on floating_worker_.
   WorkerPool worker_{1};

@@ -4,7 +4,8 @@
 #include <chrono>
 
 #include "containers/adapters/network/firewall.h"
-#include "containers/adapters/network/host_check.h"
+#include "containers/adapters/network/probes/prober.h"
+#include "containers/adapters/network/connections.h"
 #include "containers/adapters/network/router_links.h"
 
 namespace adapters::network {
@@ -37,7 +38,7 @@ core::Result<ports::HostNetworkStatus> Router::apply(
 core::Result<void> Router::open_router() {
   TRY_VOID(ensure_router());
   host_links_.open(ChangeWatch::Of::links);
-  host_rules_.open(ChangeWatch::Of::rules);
+  ingress_.reset();
   TRY(const InRouter inside, InRouter::enter());
   router_links_.open(ChangeWatch::Of::links);
   router_rules_.open(ChangeWatch::Of::rules);
@@ -66,20 +67,25 @@ core::Result<void> Router::sync(const PlanPtr& plan, const TunnelKey& key,
   if (checks_links) {
     TRY(status_.attached, sync_links(*plan));
   }
+  const Words blocked_before = status_.blocked_ports;
+  // Before the rules, which pass the queries of an earlier release to dnsmasq until then.
+  const auto agent = sync_agent(*plan, is_new || (is_other && plan->names != plan_->names), now);
   // Until the router has routes, it forwards nothing. A new router therefore gets its rules first.
   const bool lost_rules = router_rules_.take_change() || is_new;
-  if (is_other || lost_rules || dns_.has_lost_one()) TRY_VOID(sync_router_rules(*plan, lost_rules));
+  if (is_other || lost_rules) TRY_VOID(sync_router_rules(*plan, lost_rules));
   if (checks_links || plan->networks != plan_->networks || plan->subnets != plan_->subnets) {
     TRY_VOID(sync_routes(*plan));
   }
   const bool syncs_tunnel = checks_all || router_changed || key.public_key != public_key_ ||
                             plan->peers != plan_->peers || plan->tunnel_port != plan_->tunnel_port;
   if (syncs_tunnel) TRY_VOID(sync_tunnel(*plan, key, endpoints, status_.unreached));
-  const bool host_rules_changed = host_rules_.take_change() || is_new;
-  TRY_VOID(sync_host_rules(*plan, host_rules_changed));
-  // sync_host_rules() has already checked the uplink rules if the watch reported a change.
-  if (checks_all && !host_rules_changed) TRY_VOID(allow_uplink());
-  if (is_other) TRY_VOID(forget_stale(*plan, is_new));
+  TRY_VOID(ingress_.sync(*plan, status_.blocked_ports, checks_links));
+  if (is_new) stop_dnsmasq_servers();
+  TRY_VOID(end_stale_flows(*plan, is_new));
+  if (is_new || plan->probes != plan_->probes || status_.blocked_ports != blocked_before) {
+    TRY_VOID(store_probes(plan->probes, status_.blocked_ports));
+  }
+  TRY_VOID(agent);  // Fencing and balancing do not depend on the agent.
   if (now - pinged_ >= kPingInterval) {
     probe_.ping(*plan);
     pinged_ = now;
@@ -92,59 +98,40 @@ core::Result<void> Router::sync(const PlanPtr& plan, const TunnelKey& key,
   return {};
 }
 
+core::Result<void> Router::sync_agent(const NetworkPlan& plan, bool has_new_names, core::Time now) {
+  TRY(const AgentResponse response,
+      agent_.update(plan.names, has_new_names, upstream_, claims_.to_hold(plan.ingress)));
+  const auto blocked = claims_.find_blocked(plan.ingress, response.in_use, read_listeners, now);
+  status_.blocked_ports.assign(blocked.begin(), blocked.end());
+  return {};
+}
+
 core::Result<void> Router::sync_router_rules(const NetworkPlan& plan, bool is_forced) {
-  TRY(const DnsServers::Ports dns_ports, dns_.provide(plan.views));
-  std::string script = router_rules(plan, dns_ports);
-  if (is_forced || script != router_script_) {
-    TRY(const InRouter inside, InRouter::enter());
-    TRY_VOID(load_rules(script));
-    router_script_ = std::move(script);
-    (void)router_rules_.take_change();
-  }
-  dns_.keep_only(plan.views);
-  return {};
-}
-
-core::Result<void> Router::sync_host_rules(const NetworkPlan& plan, bool is_forced) {
-  status_.blocked_ports.clear();
-  std::vector<std::uint16_t> udp_ports;
-  for (const container::IngressPort& port : plan.ingress) {
-    if (is_port_in_use(port.published, port.is_udp)) {
-      status_.blocked_ports.push_back(text_of(port));
-    } else if (port.is_udp) {
-      udp_ports.push_back(port.published);
-    }
-  }
-  std::string script = host_rules(plan, status_.blocked_ports);
-  if (!is_forced && script == host_script_) return {};
+  std::string script = router_rules(plan);
+  if (!is_forced && script == router_script_) return {};
+  TRY(const InRouter inside, InRouter::enter());
   TRY_VOID(load_rules(script));
-  host_script_ = std::move(script);
-  (void)host_rules_.take_change();
-  // Someone may have flushed the rules between the two calls above.
-  if (!run_tool({"nft", "list", "chain", container::kRulesTable, "guard"})) host_script_.clear();
-  TRY_VOID(allow_uplink());
-  std::ranges::sort(udp_ports);
-  std::vector<std::uint16_t> changed;
-  std::ranges::set_symmetric_difference(udp_ports, udp_ports_, std::back_inserter(changed));
-  for (const std::uint16_t port : changed) forget_udp_flows(port);
-  udp_ports_ = std::move(udp_ports);
+  router_script_ = std::move(script);
+  (void)router_rules_.take_change();
   return {};
 }
 
-core::Result<void> Router::forget_stale(const NetworkPlan& plan, bool is_forced) {
-  std::vector<container::Ipv4> routed = routed_addresses(plan);
-  if (is_forced || !std::ranges::includes(routed, routed_)) {
-    TRY(const InRouter inside, InRouter::enter());
-    TRY_VOID(forget_stale_connections(routed));
-  }
-  routed_ = std::move(routed);
-  return {};
+core::Result<void> Router::end_stale_flows(const NetworkPlan& plan, bool is_forced) {
+  const bool is_other = is_forced || &plan != plan_.get();
+  const bool has_lost_addresses =
+      is_forced ||
+      (is_other && !std::ranges::includes(routed_addresses(plan), routed_addresses(*plan_)));
+  TRY_VOID(ingress_.end_stale_flows(plan, has_lost_addresses));
+  if (!has_lost_addresses && (!is_other || plan.virtual_ips == plan_->virtual_ips)) return {};
+  TRY(const InRouter inside, InRouter::enter());
+  TRY(auto flows, list_flows());
+  return end_flows(stale_router_flows(plan, std::move(flows)));
 }
 
 core::Result<void> Router::remove() {
-  dns_.keep_only({});
+  stop_name_servers();
   *this = Router();
-  TRY_VOID(remove_host_rules());
+  TRY_VOID(HostIngress::remove());
   return remove_router();
 }
 

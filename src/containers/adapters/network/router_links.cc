@@ -192,14 +192,13 @@ core::Result<std::vector<container::Subnet>> sync_links(const NetworkPlan& plan)
   for (const Cable& cable : cables) {
     if (!router.contains(cable.in_router)) host.erase(cable.on_host);  // It was just recreated.
   }
-  // Lets connections to an ingress port on 127.0.0.1 leave through the uplink.
-  TRY_VOID(set_sysctl(fmt::format("ipv4/conf/{}/route_localnet", kUplinkOnHost), "1"));
   TRY_VOID(run_ip(configure(
       host, kUplinkOnHost,
       fmt::format("{}/{}", ipv4_text(container::kUplinkHost), container::kUplink.prefix))));
   std::vector<container::Subnet> attached;
   for (const container::LocalNetwork& network : plan.networks) {
-    const std::string bridge = interface_name(container::kBridgePrefix, network.subnet);
+    std::string bridge = interface_name(container::kNamedBridgePrefix, network.subnet);
+    if (!host.contains(bridge)) bridge = interface_name(container::kBridgePrefix, network.subnet);
     const std::string port = interface_name(container::kPortPrefix, network.subnet);
     if (!host.contains(bridge)) continue;
     const bool is_attached = host[port].master == bridge && host[port].is_up;

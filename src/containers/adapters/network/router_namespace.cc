@@ -31,25 +31,36 @@ std::uint64_t router_namespace_id() {
   return is_mounted && ::stat(path.c_str(), &file) == 0 ? file.st_ino : 0;
 }
 
-core::Result<InRouter> InRouter::enter() {
-  File host = File::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
-  const File router = File::open(namespace_path(), O_RDONLY | O_CLOEXEC);
-  if (!host || !router || ::setns(router.fd(), CLONE_NEWNET) != 0) {
-    return disk_failure("cannot enter the network namespace", namespace_path());
-  }
-  return InRouter(std::move(host));
+File open_router_namespace() {
+  return File::open(namespace_path(), O_RDONLY | O_CLOEXEC);
 }
 
-InRouter::~InRouter() {
+core::Result<InRouter> InRouter::enter() {
+  const File router = open_router_namespace();
+  if (!router) return disk_failure("cannot open the network namespace", namespace_path());
+  TRY(InNamespace inside, InNamespace::enter(router));
+  return InRouter(std::move(inside));
+}
+
+core::Result<InNamespace> InNamespace::enter(const File& space) {
+  File host = File::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+  if (!host || ::setns(space.fd(), CLONE_NEWNET) != 0) {
+    return disk_failure("cannot enter", "a network namespace");
+  }
+  return InNamespace(std::move(host));
+}
+
+InNamespace::~InNamespace() {
   if (host_) CHECK(::setns(host_.fd(), CLONE_NEWNET) == 0);
 }
 
 void ChangeWatch::open(Of what) {
   socket_ = File(::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
-                          what == Of::links ? NETLINK_ROUTE : NETLINK_NETFILTER));
+                          what == Of::rules ? NETLINK_NETFILTER : NETLINK_ROUTE));
   sockaddr_nl address{};
   address.nl_family = AF_NETLINK;
-  address.nl_groups = what == Of::links ? RTMGRP_LINK : 1U << (NFNLGRP_NFTABLES - 1);
+  address.nl_groups = what == Of::links ? RTMGRP_LINK : RTMGRP_IPV4_RULE;
+  if (what == Of::rules) address.nl_groups = 1U << (NFNLGRP_NFTABLES - 1);
   if (::bind(socket_.fd(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) close();
 }
 

@@ -13,23 +13,36 @@ inline constexpr const char* kRouterNamespace = "clouduler";
 /// An identifier of the current namespace of that name; 0: there is none.
 std::uint64_t router_namespace_id();
 
-/// Moves the calling thread into the router's namespace until this object is destroyed. Programs
-/// that the thread starts and sockets that it opens meanwhile stay there.
+/// Not open if there is none.
+File open_router_namespace();
+
+/// Moves the calling thread into a network namespace until this object is destroyed. Programs that
+/// the thread starts and sockets that it opens meanwhile stay there.
+class InNamespace {
+ public:
+  static core::Result<InNamespace> enter(const File& space);
+  InNamespace(InNamespace&&) = default;
+  ~InNamespace();
+
+ private:
+  explicit InNamespace(File host) : host_(std::move(host)) {}
+  File host_;
+};
+
+/// The same for the router's namespace.
 class InRouter {
  public:
   static core::Result<InRouter> enter();
-  InRouter(InRouter&&) = default;
-  ~InRouter();
 
  private:
-  explicit InRouter(File host) : host_(std::move(host)) {}
-  File host_;
+  explicit InRouter(InNamespace inside) : inside_(std::move(inside)) {}
+  InNamespace inside_;
 };
 
 /// Notices changes in the network namespace in which it was opened.
 class ChangeWatch {
  public:
-  enum class Of { links, rules };
+  enum class Of { links, rules, routing };
 
   /// If the socket cannot be opened, the watch never reports a change.
   void open(Of what);

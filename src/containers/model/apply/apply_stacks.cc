@@ -17,6 +17,7 @@
 #include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
+#include "containers/model/network/name_views.h"
 
 namespace container {
 namespace {
@@ -294,6 +295,12 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     at = state.instances.erase(at);
   }
   order_stops(state, command.name);
+  for (auto& [run, row] : state.leaving) {
+    if (run.instance.stack != command.name || !state.cluster.supports(feature::kComposeParity)) {
+      continue;
+    }
+    if (row.names.empty()) row.names = names_of_leaving(state, run.instance, row.addresses);
+  }
   state.network = *networks_after_deploy(state, command.name, StackSpec());
   if (state.stacks.at(command.name).cause.kind == DeployCause::Kind::run) {
     std::erase_if(state.homes, [&](const auto& home) { return home.first.stack == command.name; });

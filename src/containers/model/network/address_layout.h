@@ -35,10 +35,21 @@ inline Ipv4 tunnel_address(core::NodeId node) {
   return kTunnelRange.first + static_cast<Ipv4>(core::raw(node) % kTunnelRange.size());
 }
 
-/// The link between a host and its router, which carries ingress and DNS traffic.
+/// The link between a host and its router, which carries ingress traffic.
 inline constexpr Subnet kUplink{make_ipv4(169, 254, 84, 20), 30};
 inline constexpr Ipv4 kUplinkHost = kUplink.first + 1;
 inline constexpr Ipv4 kUplinkRouter = kUplink.first + 2;
+
+/// The temporary link through which test packets arrive at a host as if from another machine.
+inline constexpr Subnet kProbeLink{make_ipv4(169, 254, 84, 24), 30};
+inline constexpr const char* kProbeInterface = "cld-probe";
+
+// Bits of the host's conntrack marks and packet marks. They differ from each other, because some
+// firewalls copy one mark to the other.
+inline constexpr std::uint32_t kIngressFlowMark = 1U << 24;   // The flow uses an ingress port.
+inline constexpr std::uint32_t kRoutedFlowMark = 1U << 25;    // It passes through the router.
+inline constexpr std::uint32_t kToRouterMark = 1U << 26;      // A request packet of such a flow.
+inline constexpr std::uint32_t kFromRouterMark = 1U << 27;    // A reply packet of such a flow.
 
 inline constexpr const char* kUplinkOnHost = "cld-router";
 inline constexpr const char* kUplinkInRouter = "uplink";

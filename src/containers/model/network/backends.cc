@@ -23,6 +23,19 @@ void fall_back_to(BackendState state, std::vector<Backend>& backends) {
   }
 }
 
+/// A health check may need the service's own name, and a broken check should not close a port.
+void fall_back_to_running(const NetworkHealth& health, std::vector<Backend>& backends) {
+  for (const bool takes_doubtful : {false, true}) {
+    if (std::ranges::any_of(backends, &Backend::gets_traffic)) return;
+    for (Backend& backend : backends) {
+      if (backend.state != BackendState::unhealthy) continue;
+      const RunState seen = backend.row->seen.state;
+      backend.is_last_resort = (seen == RunState::starting || seen == RunState::unhealthy) &&
+                               (takes_doubtful || !health.is_doubtful(backend.node));
+    }
+  }
+}
+
 }  // namespace
 
 const char* name_of(BackendState state) {
@@ -60,6 +73,10 @@ std::vector<Backend> backends_of(const State& state, const NetworkHealth& health
   fall_back_to(BackendState::starting, backends);
   // Containers outlive their daemon, so a doubtful backend is better than none.
   fall_back_to(BackendState::suspect, backends);
+  const auto stack = state.stacks.find(service.stack);
+  if (stack != state.stacks.end() && has_compose_traffic(stack->second.spec)) {
+    fall_back_to_running(health, backends);
+  }
   return backends;
 }
 
@@ -68,7 +85,7 @@ std::vector<Ipv4> serving_addresses(const std::vector<Backend>& backends,
   std::vector<Ipv4> addresses;
   for (const Backend& backend : backends) {
     const auto address = backend.addresses->find(network);
-    if (backend.state != BackendState::serving || address == backend.addresses->end()) continue;
+    if (!backend.gets_traffic() || address == backend.addresses->end()) continue;
     addresses.push_back(address->second);
   }
   return addresses;

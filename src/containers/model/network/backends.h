@@ -27,13 +27,21 @@ struct Backend {
   const Addresses* addresses = nullptr;
   const InstanceRow* row = nullptr;  // Null: the run is leaving.
   BackendState state = BackendState::unhealthy;
+  bool is_last_resort = false;  // It is unhealthy but running, and no backend is serving.
+
+  bool gets_traffic() const { return state == BackendState::serving || is_last_resort; }
 };
+
+/// Whether a stack's services resolve their own names, and get traffic, as under docker compose.
+inline bool has_compose_traffic(const StackSpec& stack) {
+  return stack.has_compose_defaults && !stack.is_swarm;
+}
 
 /// The backends of a service, ordered by slot; leaving runs come last.
 std::vector<Backend> backends_of(const State& state, const NetworkHealth& health,
                                  const ServiceKey& service);
 
-/// The addresses that the serving backends have in one network.
+/// The addresses in one network of the backends that get traffic.
 std::vector<Ipv4> serving_addresses(const std::vector<Backend>& backends,
                                     const std::string& network);
 

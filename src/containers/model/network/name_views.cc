@@ -18,8 +18,7 @@ constexpr std::size_t kMaxNameLength = 253 - 6;  // Leaves room for "tasks.".
 constexpr std::size_t kMaxLabelLength = 63;
 constexpr std::size_t kShortIdLength = 12;  // A container's default host name.
 
-/// The name in lower case; empty if it is not a valid DNS name. Names are written to configuration
-/// files, so no other characters may pass.
+/// The name in lower case; empty if it is not a valid DNS name.
 std::string dns_name(std::string name) {
   if (name.ends_with('.')) name.pop_back();
   std::size_t label = 0;
@@ -58,14 +57,9 @@ bool is_upstream(const std::string& server) {
   return is_address && !server.starts_with("127.") && server != "::1";
 }
 
-struct NetworkNames {
-  std::vector<NameRecord> records;
-  std::set<std::string> names;
-};
-
-class ViewPlanner {
+class NamePlanner {
  public:
-  ViewPlanner(const State& state, const NetworkHealth& health) : state_(state), health_(health) {
+  NamePlanner(const State& state, const NetworkHealth& health) : state_(state), health_(health) {
     for (const auto& [stack, row] : state.stacks) {
       for (const auto& [name, service] : row.spec.services) {
         for (const std::string& network : cluster_networks_of(row.spec, stack, service)) {
@@ -75,25 +69,38 @@ class ViewPlanner {
     }
   }
 
-  void add_client(const InstanceKey& instance, const Addresses& addresses) {
+  void add_view(const InstanceKey& instance, const Addresses& addresses, bool is_stopping) {
     if (addresses.empty()) return;
-    NameView chain;
-    const Words networks = describe(instance, addresses, chain);
-    chain.key =
-        chain.forwards ? fmt::format("forward {}", fmt::join(chain.upstream, " ")) : "internal";
-    std::size_t first = 0;
-    for (auto network = networks.rbegin(); network != networks.rend(); ++network) {
-      chain.key = text_of(state_.network.networks.at(*network).subnet) + " " + chain.key;
-      first = provide(chain, *network);
-      chain.next = chain.key;
+    NameView view;
+    view.is_stopping = is_stopping;
+    for (const std::string& network : describe(instance, addresses, view)) {
+      view.addresses.push_back(addresses.at(network));
+      view.zones.push_back(provide_zone(network));
+      add_own_names(instance, network, view);
     }
-    for (const auto& [network, address] : addresses) views_[first].clients.push_back(address);
+    plan_.views.push_back(std::move(view));
   }
 
-  std::vector<NameView> take() { return std::move(views_); }
+  /// A container that is stopping may have to reach others that stop with it, for example to flush.
+  void add_stopping(const InstanceKey& instance, const LeavingRow& row) {
+    const bool has_successor = std::ranges::any_of(
+        backends_of(state_, health_, {instance.stack, instance.service}), &Backend::gets_traffic);
+    if (has_successor || health_.is_fenced(row.node)) return;
+    const auto names =
+        row.names.empty() ? names_of_leaving(state_, instance, row.addresses) : row.names;
+    for (const auto& [network, words] : names) {
+      const auto zone = positions_.find(network);
+      if (zone == positions_.end()) continue;
+      for (const std::string& name : words) {
+        plan_.zones[zone->second].stopping[name].push_back(row.addresses.at(network));
+      }
+    }
+  }
+
+  NamePlan take() { return std::move(plan_); }
 
  private:
-  /// Fills in the view's forwarding. Returns the run's networks in order of precedence.
+  /// Fills in the view's settings. Returns the run's networks in order of precedence.
   Words describe(const InstanceKey& instance, const Addresses& addresses, NameView& view) const {
     Words networks;
     for (const auto& [name, address] : addresses) {
@@ -101,8 +108,14 @@ class ViewPlanner {
       view.forwards = view.forwards || !state_.network.networks.at(name).is_internal;
     }
     const ServiceSpec* service = find_spec(state_, instance);
-    if (service == nullptr) return networks;
+    if (service == nullptr) {
+      // Only the stack's own networks can have lost all their services with it.
+      std::ranges::stable_partition(networks,
+                                    [this](const auto& one) { return !services_.contains(one); });
+      return networks;
+    }
     const StackSpec& stack = state_.stacks.at(instance.stack).spec;
+    view.has_network_suffixes = stack.has_compose_defaults;
     std::set<std::string> external;
     for (const NetworkUse& use : service->networks) {
       const NetworkSpec& network = stack.networks.at(use.network);
@@ -117,62 +130,72 @@ class ViewPlanner {
     return networks;
   }
 
-  /// Adds the view with the network's names unless its key exists. Returns its position.
-  std::size_t provide(const NameView& wanted, const std::string& network) {
-    const auto [position, is_new] = positions_.try_emplace(wanted.key, views_.size());
+  /// A program may bind to its service's name. With dnsrr it may also find its peers by that name.
+  void add_own_names(const InstanceKey& instance, const std::string& network,
+                     NameView& view) const {
+    const ServiceSpec* service = find_spec(state_, instance);
+    if (service == nullptr) return;
+    const StackSpec& stack = state_.stacks.at(instance.stack).spec;
+    if (!has_compose_traffic(stack)) return;
+    const NameZone& zone = plan_.zones[view.zones.back()];
+    const Ipv4 own = view.addresses.back();
+    for (const std::string& name :
+         service_names(stack, {instance.stack, instance.service}, network)) {
+      std::vector<Ipv4> addresses{own};
+      if (service->is_dns_round_robin) {
+        std::ranges::remove_copy(zone.records.at(name), std::back_inserter(addresses), own);
+      }
+      view.own.try_emplace(name, addresses);
+      if (!zone.network.empty()) view.own.try_emplace(name + "." + zone.network, addresses);
+    }
+  }
+
+  /// Returns the position of the network's zone. A service name hides an equal container name or
+  /// host name.
+  std::uint32_t provide_zone(const std::string& network) {
+    const auto [position, is_new] =
+        positions_.try_emplace(network, static_cast<std::uint32_t>(plan_.zones.size()));
     if (!is_new) return position->second;
-    NetworkNames found = records_of(network);
-    NameView& view = views_.emplace_back(wanted);
-    view.records = std::move(found.records);
-    view.names.assign(found.names.begin(), found.names.end());
+    NameZone zone{dns_name(network), state_.network.networks.at(network).subnet};
+    NameRecords instances;
+    if (const auto services = services_.find(network); services != services_.end()) {
+      for (const ServiceKey& key : services->second) add_service(key, network, zone, instances);
+    }
+    zone.records.merge(instances);
+    plan_.zones.push_back(std::move(zone));
     return position->second;
   }
 
-  /// Instance names come first, because a reverse lookup returns an address's first name. A service
-  /// name hides an equal container name or host name.
-  NetworkNames records_of(const std::string& network) {
-    std::vector<NameRecord> instances;
-    std::vector<NameRecord> services;
-    std::set<std::string> reserved;
-    for (const ServiceKey& key : services_[network]) {
-      const StackSpec& stack = state_.stacks.at(key.stack).spec;
-      const Words names = service_names(stack, key, network);
-      for (const std::string& one : names) reserved.insert({one, "tasks." + one});
-      const std::vector<Backend> backends = backends_of(state_, health_, key);
-      add_service(key, network, names, backends, services);
-      for (const Backend& backend : backends) {
-        const auto address = backend.addresses->find(network);
-        if (address == backend.addresses->end()) continue;
-        for (std::string& one : instance_names(state_, backend, stack.services.at(key.service))) {
-          instances.push_back({std::move(one), address->second});
-        }
+  void add_service(const ServiceKey& key, const std::string& network, NameZone& zone,
+                   NameRecords& instances) const {
+    const StackSpec& stack = state_.stacks.at(key.stack).spec;
+    const std::vector<Backend> backends = backends_of(state_, health_, key);
+    for (const Backend& backend : backends) {
+      const auto address = backend.addresses->find(network);
+      if (address == backend.addresses->end()) continue;
+      for (const std::string& name :
+           instance_names(state_, backend, stack.services.at(key.service))) {
+        instances[name].push_back(address->second);
+        zone.reverse.try_emplace(address->second, name);
       }
     }
-    std::erase_if(instances, [&](const NameRecord& one) { return reserved.contains(one.name); });
-    for (const NameRecord& one : instances) reserved.insert(one.name);
-    instances.insert(instances.end(), services.begin(), services.end());
-    return {std::move(instances), std::move(reserved)};
-  }
-
-  void add_service(const ServiceKey& key, const std::string& network, const Words& names,
-                   const std::vector<Backend>& backends, std::vector<NameRecord>& records) const {
     const auto& virtual_ips = state_.network.networks.at(network).virtual_ips;
     const auto virtual_ip = virtual_ips.find(key);
     const std::vector<Ipv4> serving = serving_addresses(backends, network);
-    for (const std::string& name : names) {
-      if (virtual_ip != virtual_ips.end()) records.push_back({name, virtual_ip->second});
-      for (const Ipv4 address : serving) {
-        if (virtual_ip == virtual_ips.end()) records.push_back({name, address});
-        records.push_back({"tasks." + name, address});
-      }
+    const auto addresses =
+        virtual_ip == virtual_ips.end() ? serving : std::vector{virtual_ip->second};
+    for (const std::string& name : service_names(stack, key, network)) {
+      std::ranges::copy(addresses, std::back_inserter(zone.records[name]));
+      std::ranges::copy(serving, std::back_inserter(zone.records["tasks." + name]));
+      for (const Ipv4 address : addresses) zone.reverse.try_emplace(address, name);
     }
   }
 
   const State& state_;
   const NetworkHealth& health_;
   std::map<std::string, std::vector<ServiceKey>> services_;  // By network.
-  std::vector<NameView> views_;
-  std::map<std::string, std::size_t> positions_;  // In views_, by key.
+  NamePlan plan_;
+  std::map<std::string, std::uint32_t> positions_;  // In plan_.zones, by network.
 };
 
 std::string resolver_line(const char* keyword, Words words) {
@@ -197,16 +220,39 @@ Words service_names(const StackSpec& stack, const ServiceKey& service, const std
   return names;
 }
 
-std::vector<NameView> plan_name_views(const State& state, const NetworkHealth& health,
-                                      core::NodeId self) {
-  ViewPlanner planner(state, health);
+NamePlan plan_names(const State& state, const NetworkHealth& health, core::NodeId self) {
+  NamePlanner planner(state, health);
   for (const auto& [key, row] : state.instances) {
-    if (row.node == self) planner.add_client(key, row.addresses);
+    if (row.node == self) planner.add_view(key, row.addresses, false);
+  }
+  bool has_stopping = false;
+  for (const auto& [run, row] : state.leaving) {
+    if (row.node != self) continue;
+    planner.add_view(run.instance, row.addresses, !row.is_serving);
+    has_stopping = has_stopping || !row.is_serving;
   }
   for (const auto& [run, row] : state.leaving) {
-    if (row.node == self) planner.add_client(run.instance, row.addresses);
+    if (has_stopping) planner.add_stopping(run.instance, row);
   }
   return planner.take();
+}
+
+std::map<std::string, Words> names_of_leaving(const State& state, const InstanceKey& instance,
+                                              const Addresses& addresses) {
+  const ServiceSpec* service = find_spec(state, instance);
+  std::map<std::string, Words> names;
+  for (const auto& [network, address] : addresses) {
+    Words& words = names[network];
+    if (service != nullptr) {
+      words = service_names(state.stacks.at(instance.stack).spec,
+                            {instance.stack, instance.service}, network);
+      add_name(words, service->hostname);
+    }
+    add_name(words, instance.service);
+    add_name(words, instance.stack + "_" + instance.service);
+    add_name(words, container_name_of(instance, service != nullptr ? *service : ServiceSpec()));
+  }
+  return names;
 }
 
 std::string resolv_conf(Ipv4 server, const EngineOptions& service, const ResolverSettings& host) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,15 +14,19 @@ namespace container {
 /// aliases, in lower case. Aliases that are not valid DNS names are left out.
 Words service_names(const StackSpec& stack, const ServiceKey& service, const std::string& network);
 
-/// The DNS views of the runs on node `self`. In a run's chain, the stack's own networks come before
-/// external ones, so their names take precedence.
-std::vector<NameView> plan_name_views(const State& state, const NetworkHealth& health,
-                                      core::NodeId self);
+/// The names that the runs on node `self` can resolve. The names on a stack's own networks take
+/// precedence over those on external ones.
+NamePlan plan_names(const State& state, const NetworkHealth& health, core::NodeId self);
 
-/// The settings of a host's resolv.conf that containers inherit.
+/// The names of a leaving run by network. Without its service's spec, only the default names.
+std::map<std::string, Words> names_of_leaving(const State& state, const InstanceKey& instance,
+                                              const Addresses& addresses);
+
+/// The settings that containers inherit from the host's resolv.conf or from Docker.
 struct ResolverSettings {
   Words search;
   Words options;
+  Words servers = {};
   bool operator==(const ResolverSettings&) const = default;
 };
 

@@ -9,6 +9,7 @@
 #include "containers/model/network/host_routes.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/network/network_settings.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -32,10 +33,14 @@ class NetworkPlanner {
     }
     for (const auto& [key, row] : state_.instances) add_run(row.node, row.addresses);
     for (const auto& [run, row] : state_.leaving) add_run(row.node, row.addresses);
+    for (const auto& [key, row] : state_.instances) {
+      if (row.node == self_) add_local_instance(key, row);
+    }
     add_peers();
     add_local_networks();
     add_ingress();
-    plan_.views = plan_name_views(state_, health_, self_);
+    plan_.names = plan_names(state_, health_, self_);
+    plan_.probes = plan_probes(state_, plan_);
     return std::move(plan_);
   }
 
@@ -43,6 +48,19 @@ class NetworkPlanner {
   void add_run(core::NodeId node, const Addresses& addresses) {
     for (const auto& [network, address] : addresses) {
       (node == self_ ? local_[network] : remote_[node]).insert(address);
+    }
+  }
+
+  void add_local_instance(const InstanceKey& key, const InstanceRow& row) {
+    const StackSpec& stack = state_.stacks.at(key.stack).spec;
+    for (const PublishedPort& port : stack.services.at(key.service).ports) {
+      if (port.mode != PortMode::ingress) docker_ports_.insert(host_port_text(port));
+    }
+    if (!stack.has_compose_defaults) return;
+    for (const auto& [network, address] : row.addresses) {
+      const auto& virtual_ips = state_.network.networks.at(network).virtual_ips;
+      const auto own = virtual_ips.find({key.stack, key.service});
+      if (own != virtual_ips.end()) plan_.shown_addresses[address] = own->second;
     }
   }
 
@@ -73,24 +91,44 @@ class NetworkPlanner {
   void add_ingress() {
     for (const auto& [stack, row] : state_.stacks) {
       for (const auto& [name, service] : row.spec.services) {
-        if (!service.ports.empty()) add_ingress_of({stack, name}, service);
+        if (!service.ports.empty()) add_ingress_of({stack, name}, row.spec);
       }
     }
   }
 
-  /// Ingress traffic comes from a router, so any one address of a backend will do.
-  void add_ingress_of(const ServiceKey& key, const ServiceSpec& service) {
-    std::vector<Ipv4> addresses;
-    for (const Backend& backend : backends_of(state_, health_, key)) {
-      if (backend.state != BackendState::serving) continue;
-      addresses.push_back(backend.addresses->begin()->second);
+  /// The network of the default route in the service's containers, which Docker chooses by name.
+  /// Empty: all its networks are internal.
+  std::string gateway_network(const ServiceKey& key, const StackSpec& stack) const {
+    std::set<std::string> names;
+    for (const NetworkUse& use : stack.services.at(key.service).networks) {
+      const std::string name = network_name(stack, key.stack, use.network);
+      if (!is_cluster_network(stack, use) || !state_.network.networks.at(name).is_internal) {
+        names.insert(name);
+      }
     }
-    for (const PublishedPort& port : service.ports) {
-      if (port.mode != PortMode::ingress) continue;
+    return names.empty() ? "" : *names.begin();
+  }
+
+  void add_ingress_of(const ServiceKey& key, const StackSpec& stack) {
+    // Replies to a client's own address take the default route, so they must have come that way.
+    const std::string gateway = stack.has_compose_defaults ? gateway_network(key, stack) : "";
+    std::vector<Ipv4> addresses;
+    std::vector<Ipv4> direct;
+    for (const Backend& backend : backends_of(state_, health_, key)) {
+      if (!backend.gets_traffic()) continue;
+      const auto own = backend.addresses->find(gateway);
+      const bool is_direct = backend.node == self_ && own != backend.addresses->end();
+      addresses.push_back((is_direct ? own : backend.addresses->begin())->second);
+      if (is_direct) direct.push_back(own->second);
+    }
+    for (const PublishedPort& port : stack.services.at(key.service).ports) {
+      if (port.mode != PortMode::ingress || docker_ports_.contains(host_port_text(port))) continue;
       plan_.ingress.push_back({.is_udp = port.protocol == "udp",
                                .published = port.host_port,
                                .target = port.container_port,
-                               .backends = addresses});
+                               .backends = addresses,
+                               .direct = direct,
+                               .has_ipv6 = stack.has_compose_defaults && port.host_ip.empty()});
     }
   }
 
@@ -99,6 +137,7 @@ class NetworkPlanner {
   const NetworkHealth health_;
   std::map<std::string, std::set<Ipv4>> local_;
   std::map<core::NodeId, std::set<Ipv4>> remote_;
+  std::set<std::string> docker_ports_;  // In host mode on this node. They take precedence.
   NetworkPlan plan_;
 };
 
@@ -119,6 +158,10 @@ std::vector<Ipv4> routed_addresses(const NetworkPlan& plan) {
   }
   std::ranges::sort(all);
   return all;
+}
+
+std::string text_of(const IngressPort& port) {
+  return std::to_string(port.published) + (port.is_udp ? "/udp" : "/tcp");
 }
 
 std::string host_of_address(const std::string& address) {

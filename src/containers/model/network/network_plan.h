@@ -1,11 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "base/core/ids.h"
 #include "containers/model/network/ipv4.h"
+#include "containers/model/network/dns/name_plan.h"
+#include "containers/model/network/probe_plan.h"
 
 namespace container {
 
@@ -39,28 +42,11 @@ struct IngressPort {
   std::uint16_t published = 0;
   std::uint16_t target = 0;
   std::vector<Ipv4> backends;  // Empty: connections are refused.
+  /// The backends on this node that see the client's address, because the host reaches them
+  /// without the router.
+  std::vector<Ipv4> direct = {};
+  bool has_ipv6 = false;
   bool operator==(const IngressPort&) const = default;
-};
-
-struct NameRecord {
-  std::string name;  // In lower case; only letters, digits, '.', '-' and '_'.
-  Ipv4 address = 0;
-  bool operator==(const NameRecord&) const = default;
-};
-
-/// One DNS server, which has the names of one network. A container with several networks queries a
-/// chain of views, so the names of a network that many stacks share are stored only once.
-struct NameView {
-  std::string key;                    // Identifies the view across plans and daemon restarts.
-  bool forwards = false;              // The end of the chain forwards to the upstream servers.
-  std::vector<std::string> upstream;  // IP addresses. Empty: the host's servers.
-  std::vector<Ipv4> clients;          // Those that query this view first.
-  std::vector<NameRecord> records;
-  /// The names that are never passed on, in ascending order. Includes those of services that have
-  /// no record at the moment, which must not resolve to a service on another network.
-  std::vector<std::string> names = {};
-  std::string next = {};  // The view that gets all other queries; empty: the chain ends here.
-  bool operator==(const NameView&) const = default;
 };
 
 /// The complete network configuration of one node. A plan without subnets means that nothing is
@@ -75,7 +61,10 @@ struct NetworkPlan {
   std::vector<LocalNetwork> networks;
   std::vector<VirtualIp> virtual_ips;  // Of `networks`.
   std::vector<IngressPort> ingress;
-  std::vector<NameView> views;  // Each comes after its `next`.
+  /// The virtual IP as which a run on this node appears to backends on the same node.
+  std::map<Ipv4, Ipv4> shown_addresses;
+  NamePlan names;
+  ProbePlan probes;
   bool operator==(const NetworkPlan&) const = default;
 };
 
@@ -84,6 +73,9 @@ NetworkPlan plan_network(const State& state, core::NodeId self);
 
 /// The addresses that the plan delivers packets to, in ascending order.
 std::vector<Ipv4> routed_addresses(const NetworkPlan& plan);
+
+/// Such as `80/tcp`.
+std::string text_of(const IngressPort& port);
 
 /// The host part of a node's HOST:PORT address, without brackets.
 std::string host_of_address(const std::string& address);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/network/address_layout.h"
+#include "containers/model/network/dns/dns_message.h"
 
 namespace container {
 namespace {
@@ -14,7 +15,7 @@ using Items = std::vector<std::string>;
 /// Builds the script that replaces the table.
 class Ruleset {
  public:
-  /// `kind` is "set" or "map".
+  /// `kind` is "set" or "map". `type` may be followed by flags.
   void add_set(const char* kind, const std::string& name, const char* type, const Items& elements) {
     body_ += fmt::format("  {} {} {{\n    type {}\n", kind, name, type);
     if (!elements.empty())
@@ -75,46 +76,30 @@ void add_balancing(const NetworkPlan& plan, Ruleset& rules) {
     virtual_ips.push_back(fmt::format("{} : goto {}", ipv4_text(one.address), chain));
   }
   rules.add_set("map", "virtual_ips", "ipv4_addr : verdict", virtual_ips);
-  Items ports;
-  for (const IngressPort& port : plan.ingress) {
-    if (port.backends.empty()) continue;
-    const std::string chain = fmt::format("ingress_{}_{}", protocol_of(port), port.published);
-    rules.add_chain(chain, {fmt::format("meta l4proto {} dnat to {} : {}", protocol_of(port),
-                                        round_robin(port.backends), port.target)});
-    ports.push_back(fmt::format("{} . {} : goto {}", protocol_of(port), port.published, chain));
-  }
-  rules.add_set("map", "ingress_ports", "inet_proto . inet_service : verdict", ports);
+  rules.add_chain("prerouting",
+                  {"type nat hook prerouting priority -100; policy accept;",
+                   fmt::format("iifname \"{}*\" ip daddr vmap @virtual_ips", kRouterPrefix)});
 }
 
-void add_translation(const NetworkPlan& plan, const std::map<std::string, std::uint16_t>& dns_ports,
-                     Ruleset& rules) {
-  Items clients;
-  for (const NameView& view : plan.views) {
-    const auto port = dns_ports.find(view.key);
-    if (port == dns_ports.end()) continue;
-    for (const Ipv4 client : view.clients) {
-      clients.push_back(fmt::format("{} : {}", ipv4_text(client), port->second));
-    }
+/// The source is replaced wherever a reply would otherwise bypass this router.
+void add_source_translation(const NetworkPlan& plan, Ruleset& rules) {
+  Items shown;
+  for (const auto& [address, virtual_ip] : plan.shown_addresses) {
+    shown.push_back(fmt::format("{} : {}", ipv4_text(address), ipv4_text(virtual_ip)));
   }
-  rules.add_set("map", "dns_ports", "ipv4_addr : inet_service", clients);
-  const auto dns = [](const char* protocol) {
-    return fmt::format("{} dport 53 fib daddr type local dnat to {} : ip saddr map @dns_ports",
-                       protocol, ipv4_text(kUplinkHost));
-  };
-  rules.add_chain(
-      "prerouting",
-      {"type nat hook prerouting priority -100; policy accept;",
-       fmt::format("iifname \"{}\" meta l4proto . th dport vmap @ingress_ports", kUplinkInRouter),
-       fmt::format("iifname != \"{}*\" accept", kRouterPrefix), dns("udp"), dns("tcp"),
-       "ip daddr vmap @virtual_ips"});
-  // The source is replaced wherever a reply would otherwise bypass this router.
+  rules.add_set("map", "shown_addresses", "ipv4_addr : ipv4_addr", shown);
+  const std::string to_local = fmt::format("oifname \"{}*\"", kRouterPrefix);
   rules.add_chain(
       "postrouting",
       {"type nat hook postrouting priority 100; policy accept;",
-       fmt::format("oifname != \"{}\" ct status dnat masquerade fully-random", kTunnelInterface),
-       fmt::format("ct original ip daddr {} masquerade fully-random", ipv4_text(kUplinkRouter)),
-       fmt::format("oifname \"{}*\" ip saddr {} masquerade fully-random", kRouterPrefix,
-                   text_of(kTunnelRange))});
+       to_local + " ct status dnat snat to ip saddr map @shown_addresses fully-random",
+       to_local + " ct status dnat masquerade fully-random",
+       fmt::format("ip saddr {} masquerade fully-random", ipv4_text(kUplinkHost)),
+       fmt::format("{} ip saddr {} masquerade fully-random", to_local, text_of(kTunnelRange))});
+}
+
+void add_refusal(Ruleset& rules) {
+  rules.add_chain("refuse", {"meta l4proto tcp reject with tcp reset", "reject"});
 }
 
 void add_isolation(const NetworkPlan& plan, Ruleset& rules) {
@@ -125,7 +110,7 @@ void add_isolation(const NetworkPlan& plan, Ruleset& rules) {
   }
   rules.add_set("set", "admitted", "ipv4_addr", address_items(admitted));
   rules.add_set("set", "routed", "ipv4_addr", address_items(routed_addresses(plan)));
-  rules.add_chain("refuse", {"meta l4proto tcp reject with tcp reset", "reject"});
+  add_refusal(rules);
   Items sources;
   Items destinations;
   for (const LocalNetwork& network : plan.networks) {
@@ -134,7 +119,6 @@ void add_isolation(const NetworkPlan& plan, Ruleset& rules) {
     const std::string from = interface_name("from_", network.subnet);
     const std::string to = interface_name("to_", network.subnet);
     rules.add_chain(from, {"ip saddr != @routed drop", fmt::format("ip saddr != {} drop", subnet),
-                           fmt::format("ip daddr {} ct status dnat accept", ipv4_text(kUplinkHost)),
                            fmt::format("ip daddr != {} drop", subnet), "ip daddr @routed accept",
                            "goto refuse"});
     rules.add_chain(to, {fmt::format("ip saddr {} accept", subnet),
@@ -148,84 +132,122 @@ void add_isolation(const NetworkPlan& plan, Ruleset& rules) {
        fmt::format("iifname \"{}\" ip saddr != @admitted drop", kTunnelInterface),
        "tcp flags syn tcp option maxseg size set rt mtu", "ct direction reply accept",
        "ct state related accept", with_set("iifname vmap", sources),
-       fmt::format("iifname \"{}\" ct status dnat accept", kUplinkInRouter),
+       fmt::format("iifname \"{}\" ip daddr @routed accept", kUplinkInRouter),
+       fmt::format("iifname \"{}\" goto refuse", kUplinkInRouter),
        with_set(fmt::format("iifname \"{}\" oifname vmap", kTunnelInterface), destinations)});
-  rules.add_chain("input", {"type filter hook input priority 0; policy accept;",
-                            "ip protocol icmp accept", "goto refuse"});
+  rules.add_chain("input",
+                  {"type filter hook input priority 0; policy accept;", "ip protocol icmp accept",
+                   "ct direction reply accept",
+                   fmt::format("iifname \"{}*\" meta l4proto {{ tcp, udp }} th dport {} accept",
+                               kRouterPrefix, kDnsPort),
+                   "goto refuse"});
 }
 
-void add_host_guard(const NetworkPlan& plan, Ruleset& rules) {
-  Items subnets;
-  for (const Subnet& subnet : plan.subnets) {
+void add_host_guard(const std::vector<Subnet>& subnets, Ruleset& rules) {
+  Items guarded;
+  for (const Subnet& subnet : subnets) {
     const std::string chain = interface_name("guard_", subnet);
-    rules.add_chain(chain,
-                    {fmt::format("iifname != \"{}\" drop", interface_name(kBridgePrefix, subnet))});
-    subnets.push_back(fmt::format("{} : goto {}", text_of(subnet), chain));
+    rules.add_chain(chain, {fmt::format(R"(iifname != "{}" iifname != "{}" drop)",
+                                        interface_name(kBridgePrefix, subnet),
+                                        interface_name(kNamedBridgePrefix, subnet))});
+    guarded.push_back(fmt::format("{} : goto {}", text_of(subnet), chain));
   }
   // Runs before address translation, so it sees the destination that the sender chose.
   rules.add_chain(
       "guard",
       {"type filter hook prerouting priority -250; policy accept;", "iifname \"lo\" accept",
        fmt::format("ip daddr {} iifname != \"{}\" drop", text_of(kUplink), kUplinkOnHost),
-       with_set("ip daddr vmap", subnets)});
+       with_set("ip daddr vmap", guarded)});
+}
+
+std::string set_mark(const char* kind, std::uint32_t bit) {
+  return fmt::format("{0} mark set {0} mark | {1:#x}", kind, bit);
+}
+
+std::string has_flow_mark(std::uint32_t bit) {
+  return fmt::format("ct mark & {:#x} != 0", bit);
+}
+
+/// Translates the destination as Docker does, so that a firewall sees a container's address and
+/// port. Each backend gets the same share of the connections.
+Items port_rules(const IngressPort& port) {
+  const auto to = [&port](const std::vector<Ipv4>& backends) {
+    return fmt::format("meta l4proto {} dnat to {} : {}", protocol_of(port), round_robin(backends),
+                       port.target);
+  };
+  std::vector<Ipv4> others = port.backends;
+  std::erase_if(others, [&port](Ipv4 one) { return std::ranges::count(port.direct, one) > 0; });
+  const std::string from_outside = "ip saddr != @inner_sources ";
+  const bool is_mixed = !port.direct.empty() && !others.empty();
+  const std::string share =
+      is_mixed ? fmt::format("numgen inc mod {} < {} ", port.backends.size(), port.direct.size())
+               : "";
+  return {set_mark("ct", kIngressFlowMark),
+          port.direct.empty() ? "" : from_outside + share + to(port.direct),
+          set_mark("ct", kRoutedFlowMark) + " " + set_mark("meta", kToRouterMark),
+          is_mixed ? from_outside + to(others) : "", to(port.backends)};
+}
+
+void add_ingress_ports(const std::vector<IngressPort>& ports, Ruleset& rules) {
+  Items open;
+  Items closed;
+  for (const IngressPort& port : ports) {
+    const std::string key = fmt::format("{} . {}", protocol_of(port), port.published);
+    if (port.backends.empty()) {
+      closed.push_back(key);
+      continue;
+    }
+    const std::string chain = fmt::format("ingress_{}_{}", protocol_of(port), port.published);
+    rules.add_chain(chain, port_rules(port));
+    open.push_back(fmt::format("{} : goto {}", key, chain));
+  }
+  rules.add_set("map", "open_ports", "inet_proto . inet_service : verdict", open);
+  rules.add_set("set", "closed_ports", "inet_proto . inet_service", closed);
+  const std::string balance = "fib daddr type local meta l4proto . th dport vmap @open_ports";
+  // After Docker's chains, so that a port which Docker publishes on this host takes precedence.
+  rules.add_chain("prerouting", {"type nat hook prerouting priority -90; policy accept;",
+                                 fmt::format("iifname != \"{}\" {}", kUplinkOnHost, balance)});
+  rules.add_chain("output", {"type nat hook output priority -90; policy accept;", balance});
+  // Otherwise the socket that holds the port would accept the connection.
+  add_refusal(rules);
+  rules.add_chain("input", {"type filter hook input priority 0; policy accept;",
+                            "meta l4proto . th dport @closed_ports ct state new goto refuse"});
+}
+
+/// A routing rule sends marked packets to the router. The first packet gets its mark in
+/// port_rules().
+void add_path_to_router(const std::vector<Subnet>& subnets, Ruleset& rules) {
+  // Replies to these clients would not return through the host if they went directly to a backend.
+  Items sources{"127.0.0.0/8"};
+  for (const Subnet& subnet : subnets) sources.push_back(text_of(subnet));
+  rules.add_set("set", "inner_sources", "ipv4_addr; flags interval; auto-merge", sources);
+  const std::string is_routed = has_flow_mark(kRoutedFlowMark);
+  for (const std::string hook : {"prerouting", "output"}) {
+    rules.add_chain("mark_" + hook,
+                    {fmt::format("type filter hook {} priority -140; policy accept;", hook),
+                     is_routed + " ct direction original " + set_mark("meta", kToRouterMark),
+                     is_routed + " ct direction reply " + set_mark("meta", kFromRouterMark)});
+  }
+  rules.add_chain("postrouting", {"type nat hook postrouting priority 90; policy accept;",
+                                  is_routed + " masquerade fully-random"});
 }
 
 }  // namespace
 
-std::string router_rules(const NetworkPlan& plan,
-                         const std::map<std::string, std::uint16_t>& dns_ports) {
+std::string router_rules(const NetworkPlan& plan) {
   Ruleset rules;
   add_balancing(plan, rules);
-  add_translation(plan, dns_ports, rules);
+  add_source_translation(plan, rules);
   add_isolation(plan, rules);
   return rules.script();
 }
 
-std::string host_rules(const NetworkPlan& plan, const std::vector<std::string>& blocked) {
+std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports) {
   Ruleset rules;
-  add_host_guard(plan, rules);
-  Items ports;
-  for (const IngressPort& port : plan.ingress) {
-    if (std::ranges::count(blocked, text_of(port)) > 0) continue;
-    ports.push_back(fmt::format("{} . {}", protocol_of(port), port.published));
-  }
-  rules.add_set("set", "ingress_ports", "inet_proto . inet_service", ports);
-  const std::string to_router =
-      fmt::format("meta l4proto . th dport @ingress_ports fib daddr type local dnat to {}",
-                  ipv4_text(kUplinkRouter));
-  // After Docker's chains, so that a port which Docker publishes on this host takes precedence.
-  rules.add_chain("prerouting", {"type nat hook prerouting priority -90; policy accept;",
-                                 fmt::format("iifname != \"{}\" {}", kUplinkOnHost, to_router)});
-  rules.add_chain("output", {"type nat hook output priority -90; policy accept;", to_router});
-  // The router has no route back to these sources through the host.
-  Items sources{"127.0.0.0/8"};
-  for (const Subnet& subnet : plan.subnets) sources.push_back(text_of(subnet));
-  rules.add_chain("postrouting", {"type nat hook postrouting priority 90; policy accept;",
-                                  with_set(fmt::format("oifname \"{}\" ip saddr", kUplinkOnHost),
-                                           sources, "masquerade")});
+  add_host_guard(subnets, rules);
+  add_path_to_router(subnets, rules);
+  add_ingress_ports(ports, rules);
   return rules.script();
-}
-
-std::string text_of(const IngressPort& port) {
-  return fmt::format("{}/{}", port.published, protocol_of(port));
-}
-
-std::string hosts_file(const NameView& view) {
-  std::string text;
-  for (const NameRecord& record : view.records) {
-    text += fmt::format("{} {}\n", ipv4_text(record.address), record.name);
-  }
-  return text;
-}
-
-std::string servers_file(const NameView& view, std::uint16_t next_port) {
-  std::string text;
-  if (!view.next.empty()) text = fmt::format("server={}#{}\n", ipv4_text(kUplinkHost), next_port);
-  // The second line forwards subdomains again, so that a service named "app" does not hide ".app".
-  for (const std::string& name : view.names) {
-    text += fmt::format("server=/{0}/\nserver=/*.{0}/#\n", name);
-  }
-  return text;
 }
 
 }  // namespace container
