@@ -85,9 +85,9 @@ void plan_and_write_rules(benchmark::State& bench) {
   std::size_t records = 0;
   for ([[maybe_unused]] auto iteration : bench) {
     const container::NetworkPlan plan = plan_network(state, NodeId{1});
-    benchmark::DoNotOptimize(router_rules(plan, {}));
+    benchmark::DoNotOptimize(router_rules(plan));
     records = 0;
-    for (const container::NameView& view : plan.views) records += view.records.size();
+    for (const container::NameZone& zone : plan.names.zones) records += zone.records.size();
   }
   bench.counters["dns_records"] = static_cast<double>(records);
 }

@@ -168,6 +168,9 @@ Task<Result<ports::HostNetworkStatus>> SimHostNetwork::apply(NetworkPlanPtr plan
   if (world_.now() - pinged_ >= kTunnelPingInterval) ping(*plan);
   ports::HostNetworkStatus status;
   status.attached.assign(host_.attached_.begin(), host_.attached_.end());
+  for (const container::IngressPort& port : plan->ingress) {
+    if (host_.taken_ports.contains(text_of(port))) status.blocked_ports.push_back(text_of(port));
+  }
   for (const auto& [node, missed] : missed_pings_) {
     if (missed >= kMaxMissedTunnelPings) status.unreached.push_back(node);
   }

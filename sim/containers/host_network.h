@@ -46,6 +46,7 @@ class MachineNetwork {
   std::vector<container::HostRoute> routes{{kLanSubnet, true}};
   std::uint32_t key_version = 1;   // Raising it replaces the tunnel key, as a key rotation does.
   bool is_tunnel_blocked = false;  // A firewall drops the tunnel's packets, but no others.
+  std::map<std::string, std::string> taken_ports;  // Other programs, by a port such as `80/tcp`.
   HostNetworkFaults faults;
   std::function<void()> on_apply = [] {};  // Called when the daemon begins to apply a plan.
 

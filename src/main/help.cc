@@ -143,7 +143,8 @@ std::string program_help(const std::vector<CommandSpec>& commands) {
 }  // namespace
 
 bool is_internal(const CommandSpec& command) {
-  return command.path == "guard" || command.path == "git-worker" || command.path == "drive-worker";
+  return command.path == "guard" || command.path == "network-agent" ||
+         command.path == "git-worker" || command.path == "drive-worker";
 }
 
 std::string help_text(const std::vector<CommandSpec>& commands, const std::string& path) {

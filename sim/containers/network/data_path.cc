@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "containers/model/reconcile/labels.h"
-#include "sim/containers/network/name_lookup.h"
 
 namespace sim {
 
@@ -128,20 +127,14 @@ bool DataPath::admits(const MachineNetwork& host, core::NodeId peer, Ipv4 source
 }
 
 const container::NameView* DataPath::name_view(const Interface& client) {
-  for (const container::NameView& view : client.host->rules().views) {
-    if (lists(view.clients, client.endpoint.address)) return &view;
-  }
-  return nullptr;
+  return find_view(client.host->rules().names, client.endpoint.address);
 }
 
 std::vector<Ipv4> DataPath::resolve(const Interface& client, const std::string& name) {
-  std::vector<Ipv4> addresses;
   const container::NameView* view = name_view(client);
-  if (view == nullptr) return addresses;
-  for (const container::NameRecord& record : visible_records(client.host->rules().views, *view)) {
-    if (record.name == name) addresses.push_back(record.address);
-  }
-  return addresses;
+  const auto* found =
+      view == nullptr ? nullptr : look_up_name(client.host->rules().names, *view, name);
+  return found == nullptr ? std::vector<Ipv4>() : *found;
 }
 
 }  // namespace sim

@@ -1,24 +1,29 @@
 #pragma once
 
-#include <algorithm>
-#include <vector>
+#include <map>
+#include <string>
 
-#include "base/core/check.h"
-#include "containers/model/network/network_plan.h"
+#include "containers/model/network/dns/name_plan.h"
 
 namespace sim {
 
-/// The records that a client of `first` can get from the chain of DNS servers that starts there.
-inline std::vector<container::NameRecord> visible_records(
-    const std::vector<container::NameView>& views, const container::NameView& first) {
-  std::vector<container::NameRecord> records = first.records;
-  if (first.next.empty()) return records;
-  const auto next = std::ranges::find(views, first.next, &container::NameView::key);
-  CHECK(next != views.end() && next->forwards == first.forwards);
-  for (container::NameRecord& record : visible_records(views, *next)) {
-    if (!std::ranges::binary_search(first.names, record.name)) records.push_back(std::move(record));
+/// Every address that a container can get from DNS, with one of its names.
+inline std::map<container::Ipv4, std::string> visible_records(const container::NamePlan& plan,
+                                                              const container::NameView& view) {
+  std::map<container::Ipv4, std::string> visible;
+  const auto add = [&](const container::NameRecords& records) {
+    for (const auto& [name, ignored] : records) {
+      const auto* addresses = look_up_name(plan, view, name);
+      if (addresses == nullptr) continue;
+      for (const container::Ipv4 address : *addresses) visible.try_emplace(address, name);
+    }
+  };
+  add(view.own);
+  for (const container::NameZone& zone : plan.zones) {
+    add(zone.records);
+    add(zone.stopping);
   }
-  return records;
+  return visible;
 }
 
 }  // namespace sim

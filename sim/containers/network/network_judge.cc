@@ -90,11 +90,11 @@ std::string find_foreign_name(const DataPath& path, const Interface& client) {
     is_internal = is_internal && one.endpoint.is_internal;
   }
   if (is_internal && view->forwards) return text_of(client) + " can resolve external names";
-  for (const container::NameRecord& record : visible_records(client.host->rules().views, *view)) {
-    const auto has_it = [&record](const auto& subnet) { return subnet.contains(record.address); };
+  for (const auto& record : visible_records(client.host->rules().names, *view)) {
+    const auto has_it = [&record](const auto& subnet) { return subnet.contains(record.first); };
     if (std::ranges::any_of(subnets, has_it)) continue;
     return fmt::format("{} resolves {} to {}, which is in none of its networks", text_of(client),
-                       record.name, ipv4_text(record.address));
+                       record.second, ipv4_text(record.first));
   }
   return "";
 }

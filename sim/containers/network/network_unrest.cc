@@ -50,14 +50,29 @@ class Reachability {
     return runs;
   }
 
+  bool follows_compose(const ServiceKey& service) const {
+    const container::StackSpec& stack = view_.stacks.at(service.stack).spec;
+    return stack.has_compose_defaults && !stack.is_swarm;
+  }
+
+  /// With the compose defaults, the running ones take the place of the healthy ones that it lacks.
   Runs healthy_runs(const ServiceKey& service) const {
-    Runs runs;
+    Runs healthy;
+    Runs running;
     for (const Interface& one : path_.interfaces()) {
-      if (is_of(one, service) && one.host->machine().is_healthy(one.container)) {
-        runs.insert(one.run);
-      }
+      if (!is_of(one, service)) continue;
+      running.insert(one.run);
+      if (one.host->machine().is_healthy(one.container)) healthy.insert(one.run);
     }
-    return runs;
+    return healthy.empty() && follows_compose(service) ? running : healthy;
+  }
+
+  void expect_own_name(const Runs& reached, const ServiceKey& service, const Interface& client) {
+    const bool lists_peers = find_spec(view_, client.run.instance)->is_dns_round_robin;
+    Runs wanted = lists_peers ? healthy_runs(service) : Runs();
+    wanted.insert(client.run);
+    if (reached == wanted || !problem_.empty()) return;
+    problem_ = fmt::format("its own name leads {} to the wrong containers", text_of(client));
   }
 
   void expect(const Runs& reached, const ServiceKey& service, const std::string& route) {
@@ -101,7 +116,11 @@ class Reachability {
           reached.merge(runs_of(path_.send(from, address)));
         }
       }
-      expect(reached, service, fmt::format("the name {} for {}", name, text_of(client)));
+      if (is_of(client, service) && follows_compose(service)) {
+        expect_own_name(reached, service, client);
+      } else {
+        expect(reached, service, fmt::format("the name {} for {}", name, text_of(client)));
+      }
     }
   }
 

@@ -42,6 +42,7 @@ CommandSpec restore_command();
 CommandSpec git_worker_command();
 CommandSpec drive_worker_command();
 CommandSpec guard_command();
+CommandSpec network_agent_command();
 CommandSpec stack_check_command();
 
 /// What the daemon starts as a process of its own: git_worker_command().

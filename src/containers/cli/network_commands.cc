@@ -23,15 +23,30 @@ int request_named(const Invocation& invocation, ApiRequest request, const Respon
   return show_response(invocation, kContainerApi, request, to_text);
 }
 
+AdminTask show_network_status(AdminCall& call) {
+  CO_TRY(ApiJson status, co_await call.client.get("/v1/network"));
+  const auto checks = co_await call.client.get("/v1/network/checks");
+  if (checks) {
+    status.update(*checks);
+  } else if (checks.error().status != 404) {  // A node of an earlier release has no checks.
+    status["warnings"].push_back("no test packets were sent: " + checks.error().context);
+  }
+  co_return call.show(status, network_status_text);
+}
+
 CommandSpec network_status_command() {
   return {.path = "network status",
-          .summary = "Show the state of each node's tunnel and the holder of the floating IP",
+          .summary = "Test each node's names, ports and tunnels, and show the floating IP's holder",
           .arguments = {},
           .flags = api_flags(),
           .examples =
               "  # Find out why a node gets no instances that use the cluster network\n"
               "  clouduler network status\n",
-          .run = shows(kContainerApi, {.target = "/v1/network"}, network_status_text)};
+          .run = calls(kContainerApi, show_network_status),
+          .details =
+              "Each node sends packets through DNS, a virtual IP, up to 8 published TCP ports and "
+              "each tunnel. The containers behind those ports see a connection without data. The "
+              "exit status is 0 even if a check fails."};
 }
 
 CommandSpec network_ls_command() {

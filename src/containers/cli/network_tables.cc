@@ -54,6 +54,17 @@ std::string healthy_cell(const ApiJson& service) {
   return fmt::format("{}/{}", service.value("healthy", 0), service.value("replicas", 0));
 }
 
+std::string checks_text(const ApiJson& checks) {
+  std::string text = titled_table("checks", checks, {"node", "step", "result", "detail"});
+  for (const ApiJson& check : checks) {
+    if (json_field::text(check, "result") != "failed") continue;
+    text += fmt::format("warning: the {} check failed on node {}: {}\n",
+                        json_field::text(check, "step"), json_field::text(check, "node"),
+                        json_field::text(check, "remedy"));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string network_status_text(const ApiJson& status) {
@@ -63,7 +74,7 @@ std::string network_status_text(const ApiJson& status) {
   return admin_table(summary) +
          titled_table("nodes", status["nodes"],
                       {"name", "state", "link_mtu", "unreached", "blocked_ports", "problem"}) +
-         warnings_text(status);
+         checks_text(json_field::list(status, "checks")) + warnings_text(status);
 }
 
 std::string networks_text(const ApiJson& response) {
@@ -115,7 +126,8 @@ std::string service_text(const ApiJson& service) {
   return field_lines(summary, {"id", "healthy", "cluster_network", "endpoint_mode"}) +
          titled_table("networks", service["networks"], {"name", "virtual_ip", "names"}) +
          titled_table("ports", ports, {"published", "target", "protocol", "mode", "host_ip"}) +
-         titled_table("backends", backends, {"instance", "node", "state", "addresses"});
+         titled_table("backends", backends,
+                      {"instance", "node", "state", "addresses", "gets_traffic"});
 }
 
 }  // namespace app

@@ -15,6 +15,7 @@
 #include "containers/cli/deploy_progress.h"
 #include "containers/cli/images/deploy_images.h"
 #include "containers/cli/releases/deploy_binds.h"
+#include "containers/cli/releases/deploy_ports.h"
 #include "containers/cli/releases/dry_run_text.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/cli/releases/volume_choices.h"
@@ -115,6 +116,7 @@ AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
 /// "is up" is checked here, before the verdict is printed.
 AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
   print_release_warnings(stack);
+  CO_TRY_VOID(co_await await_open_ports(call.client, json_field::text(stack, "name")));
   const DeploySummary summary = summarize_deploy(stack);
   say(summary.notes);
   co_return call.show(stack, summary.verdict);
@@ -146,6 +148,9 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   core::Result<ApiJson> stack = up;
   if (!up) stack = co_await call.client.get(wait.target);
   const auto updated = deploying.binds.print_results(accepted, stack.value_or(ApiJson::object()));
+  if (!up && up.error().code == core::Errc::conflict) {
+    co_await print_taken_ports(call.client, deploying.name);
+  }
   CO_TRY_VOID(up);
   CO_TRY_VOID(updated);
   co_return co_await conclude_deploy(call, std::move(*stack));

@@ -8,13 +8,13 @@
 #include "base/core/time.h"
 #include "base/ports/task.h"
 #include "containers/model/network/address_layout.h"
+#include "containers/model/network/dns/dns_message.h"
 #include "containers/model/network/floating_ip.h"
+#include "containers/model/network/flows.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/network/network_plan.h"
 #include "containers/model/network/network_state.h"
 #include "containers/model/network/rules.h"
-#include "containers/model/network/dns/dns_message.h"
-#include "containers/model/network/flows.h"
 
 namespace ports {
 

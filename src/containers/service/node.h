@@ -98,6 +98,7 @@ class ContainerNode final : public ContainerService {
   void spawn(ports::Task<void> task) { loops_.spawn(std::move(task)); }
 
   const DriveTracker& drives() const { return drives_; }
+  const NetworkKeeper& network() const { return network_; }
   Images& images() { return images_; }
   ContainerProposer& proposer() { return proposer_; }
   Reconciler& reconciler() { return reconciler_; }

@@ -29,6 +29,8 @@ enum class NodeRequest : std::uint8_t {
   uploads = 14,
   project_survey = 15,
   retagged_images = 16,
+  network_probe = 17,
+  ports = 18,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

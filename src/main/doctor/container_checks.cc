@@ -6,6 +6,7 @@
 #include "base/cli/command.h"
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/network/host_check.h"
+#include "containers/adapters/network/probes/prober.h"
 #include "containers/adapters/raft/raft_directory.h"
 #include "containers/cli/daemon/node_config.h"
 #include "containers/cli/daemon/peer_address.h"
@@ -70,6 +71,8 @@ Findings check_container_node(const std::string& config_file, bool is_wanted) {
   check_node_ports(*config, is_wanted || is_configured, findings);
   findings.push_back(judge_cluster_network(adapters::network::find_missing_support()));
   if (!is_configured) return findings;
+  for (const auto& result : adapters::network::run_probes())
+    findings.push_back(judge_probe(result));
   findings.push_back(unless_hung("node data", config->data_dir,
                                  [path = config->data_dir] { return check_data_dir(path); }));
   check_node_drives(*config, findings);

@@ -152,12 +152,22 @@ Finding judge_cgroups(const ports::EngineFacts& engine, const CgroupFacts& machi
 
 Finding judge_cluster_network(const std::string& missing) {
   const char* check = "cluster network";
-  if (missing.empty()) return {check, Status::ok, "nftables, WireGuard and dnsmasq are available"};
+  if (missing.empty()) return {check, Status::ok, "nftables and WireGuard are available"};
   // The remedy follows the last semicolon, unless that is in a quoted error message.
   const std::size_t end = missing.ends_with(')') ? std::string::npos : missing.rfind("; ");
   return {check, Status::warn, "unavailable on this host: " + missing.substr(0, end),
           end == std::string::npos ? "upgrade the kernel or the package nftables"
                                    : missing.substr(end + 2)};
+}
+
+Finding judge_probe(const container::ProbeResult& result) {
+  using Outcome = container::ProbeResult::Outcome;
+  const std::string check = "network " + result.step;
+  if (result.outcome == Outcome::ok) return {check, Status::ok, result.text};
+  if (result.outcome == Outcome::skipped) return {check, Status::ok, "not tested: " + result.text};
+  // A firewall may close a published port on purpose.
+  const bool may_be_wanted = result.step == "published port";
+  return {check, may_be_wanted ? Status::warn : Status::fail, result.text, result.remedy};
 }
 
 Finding judge_replication(const std::string& server,

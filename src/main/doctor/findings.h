@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "containers/model/network/probe_plan.h"
 #include "containers/ports/container_engine.h"
 
 namespace app::doctor {
@@ -73,6 +74,7 @@ Finding judge_cgroups(const ports::EngineFacts& engine, const CgroupFacts& machi
 /// `missing`: see adapters::network::find_missing_support. Never a failure, because stacks also run
 /// without the cluster network.
 Finding judge_cluster_network(const std::string& missing);
+Finding judge_probe(const container::ProbeResult& result);
 
 /// `asynchronous`: see adapters::count_only_asynchronous_replicas.
 Finding judge_replication(const std::string& server,

@@ -11,7 +11,8 @@ Words dockerd_flag_values(const Words& arguments, const std::string& flag) {
   Words values;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i] == flag && i + 1 < arguments.size()) values.push_back(arguments[i + 1]);
-    if (arguments[i].starts_with(flag + "=")) values.push_back(arguments[i].substr(flag.size() + 1));
+    if (arguments[i].starts_with(flag + "="))
+      values.push_back(arguments[i].substr(flag.size() + 1));
   }
   return values;
 }

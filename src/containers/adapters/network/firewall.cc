@@ -56,7 +56,8 @@ core::Result<void> allow_ingress() {
   if (change.insert_at == 0) return {};
   // One transaction, so that the rule is never missing.
   std::string script = "*filter\n";
-  for (std::size_t i = 0; i < change.deletions; ++i) script += "-D FORWARD " + ingress_rule() + "\n";
+  for (std::size_t i = 0; i < change.deletions; ++i)
+    script += "-D FORWARD " + ingress_rule() + "\n";
   script += fmt::format("-I FORWARD {} {}\nCOMMIT\n", change.insert_at, ingress_rule());
   TRY_VOID(run_tool({"iptables-restore", "--wait", "5", "--noflush"}, script));
   return {};

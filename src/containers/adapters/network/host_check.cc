@@ -27,10 +27,8 @@ struct Tool {
   const char* program;
   const char* package;
 };
-constexpr Tool kTools[] = {{"ip", "iproute2"},
-                           {"nft", "nftables"},
-                           {"wg", "wireguard-tools"},
-                           {"conntrack", "conntrack"}};
+constexpr Tool kTools[] = {
+    {"ip", "iproute2"}, {"nft", "nftables"}, {"wg", "wireguard-tools"}, {"conntrack", "conntrack"}};
 
 /// A plan whose rules use every nftables feature that real plans use.
 container::NetworkPlan sample_plan() {
@@ -40,7 +38,11 @@ container::NetworkPlan sample_plan() {
   plan.subnets = {subnet};
   plan.networks = {{subnet, backends}};
   plan.virtual_ips = {{subnet.first + 16, backends}};
-  plan.ingress = {{.is_udp = false, .published = 80, .target = 80, .backends = backends, .direct = {backends.front()}}};
+  plan.ingress = {{.is_udp = false,
+                   .published = 80,
+                   .target = 80,
+                   .backends = backends,
+                   .direct = {backends.front()}}};
   return plan;
 }
 
@@ -129,9 +131,10 @@ std::vector<KernelRoute> parse_routes(const std::string& table) {
     if (fields.size() < 8 || fields[0] == "Iface") continue;
     const container::Subnet destination{
         address(fields[1]), static_cast<std::uint32_t>(std::popcount(address(fields[7])))};
-    const bool is_ours =
-        fields[0].starts_with(container::kBridgePrefix) || fields[0].starts_with(container::kNamedBridgePrefix) ||
- fields[0] == container::kUplinkOnHost || fields[0] == container::kProbeInterface;
+    const bool is_ours = fields[0].starts_with(container::kBridgePrefix) ||
+                         fields[0].starts_with(container::kNamedBridgePrefix) ||
+                         fields[0] == container::kUplinkOnHost ||
+                         fields[0] == container::kProbeInterface;
     if (is_ours || destination.prefix < kWidestPrefix || !destination.is_valid()) continue;
     const bool is_on_link = address(fields[2]) == 0 && fields[0] != "*";
     routes.push_back({fields[0], {.destination = destination, .is_on_link = is_on_link}});

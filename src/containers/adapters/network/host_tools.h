@@ -15,7 +15,8 @@ inline constexpr core::Time kToolTimeout = std::chrono::seconds(30);
 
 using Words = std::vector<std::string>;
 
-/// The lock, the agent's socket and the targets of test packets. A reboot removes them along with the configuration.
+/// The lock, the agent's socket and the targets of test packets. A reboot removes them along with
+/// the configuration.
 inline constexpr const char* kRunDirectory = "/run/clouduler-network";
 
 /// Runs a program in the calling thread's network namespace, and returns its output.

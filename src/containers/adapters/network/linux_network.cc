@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <set>
 
-#include "containers/adapters/network/host_check.h"
 #include "containers/adapters/network/docker_dns.h"
+#include "containers/adapters/network/host_check.h"
 
 namespace adapters {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <chrono>
 
+#include "containers/adapters/network/connections.h"
 #include "containers/adapters/network/firewall.h"
 #include "containers/adapters/network/probes/prober.h"
-#include "containers/adapters/network/connections.h"
 #include "containers/adapters/network/router_links.h"
 
 namespace adapters::network {

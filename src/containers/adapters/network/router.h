@@ -35,7 +35,8 @@ class Router {
   core::Result<void> open_router();
   core::Result<void> sync(const PlanPtr& plan, const TunnelKey& key,
                           const std::map<std::string, std::string>& endpoints, core::Time now);
-  core::Result<void> sync_agent(const container::NetworkPlan& plan, bool has_new_names, core::Time now);
+  core::Result<void> sync_agent(const container::NetworkPlan& plan, bool has_new_names,
+                                core::Time now);
   core::Result<void> sync_router_rules(const container::NetworkPlan& plan, bool is_forced);
   core::Result<void> end_stale_flows(const container::NetworkPlan& plan, bool is_forced);
 

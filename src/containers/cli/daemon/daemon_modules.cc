@@ -10,6 +10,7 @@
 #include "containers/adapters/docker/images/docker_images.h"
 #include "containers/adapters/docker/images/owned_images_file.h"
 #include "containers/adapters/docker/stats/docker_stats.h"
+#include "containers/adapters/network/probes/linux_network_probe.h"
 
 namespace app {
 namespace {
@@ -47,7 +48,8 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
                [&node] { node.reconciler().volumes().refresh_soon(); }),
       drives_(context_, node.drives()),
       run_(context_),
-      volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies) {
+      volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies),
+      network_(context_, node.network(), std::make_unique<adapters::LinuxNetworkProbe>()) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

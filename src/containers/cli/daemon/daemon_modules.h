@@ -6,6 +6,7 @@
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
@@ -21,7 +22,8 @@ class DaemonModules {
                 drivers::ContainerNode& node);
 
   drivers::ModuleSet set() {
-    return {&exec_, &logs_, &stats_, &images_, &volumes_, &drives_, &run_, &volume_jobs_};
+    return {&exec_,   &logs_, &stats_,       &images_, &volumes_,
+            &drives_, &run_,  &volume_jobs_, &network_};
   }
 
  private:
@@ -34,6 +36,7 @@ class DaemonModules {
   drivers::DrivesModule drives_;
   drivers::RunModule run_;
   drivers::VolumeJobsModule volume_jobs_;
+  drivers::NetworkModule network_;
 };
 
 }  // namespace app

@@ -5,6 +5,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/network/name_views.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/placement/runs.h"
@@ -17,7 +18,6 @@
 #include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
-#include "containers/model/network/name_views.h"
 
 namespace container {
 namespace {

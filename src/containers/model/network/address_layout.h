@@ -46,10 +46,10 @@ inline constexpr const char* kProbeInterface = "cld-probe";
 
 // Bits of the host's conntrack marks and packet marks. They differ from each other, because some
 // firewalls copy one mark to the other.
-inline constexpr std::uint32_t kIngressFlowMark = 1U << 24;   // The flow uses an ingress port.
-inline constexpr std::uint32_t kRoutedFlowMark = 1U << 25;    // It passes through the router.
-inline constexpr std::uint32_t kToRouterMark = 1U << 26;      // A request packet of such a flow.
-inline constexpr std::uint32_t kFromRouterMark = 1U << 27;    // A reply packet of such a flow.
+inline constexpr std::uint32_t kIngressFlowMark = 1U << 24;  // The flow uses an ingress port.
+inline constexpr std::uint32_t kRoutedFlowMark = 1U << 25;   // It passes through the router.
+inline constexpr std::uint32_t kToRouterMark = 1U << 26;     // A request packet of such a flow.
+inline constexpr std::uint32_t kFromRouterMark = 1U << 27;   // A reply packet of such a flow.
 
 inline constexpr const char* kUplinkOnHost = "cld-router";
 inline constexpr const char* kUplinkInRouter = "uplink";

@@ -33,16 +33,16 @@ std::optional<Flow> parse_flow(std::string_view line) {
   if (!client || !server || !backend) return std::nullopt;
   const auto protocol =
       flow_number<std::uint8_t>(line.substr(line.find_first_not_of(' ', line.find(' '))), "");
-  return Flow{
-      .protocol = protocol,
-      .client = *client,
-      .server = *server,
-      .backend = *backend,
-      .client_port = flow_number<std::uint16_t>(line, protocol == kIcmpProtocol ? " id=" : " sport="),
-      .server_port = flow_number<std::uint16_t>(line, " dport="),
-      .is_established =
-          protocol == kTcpProtocol && line.find(" ESTABLISHED ") != std::string_view::npos,
-      .is_ingress = (flow_number<std::uint32_t>(line, " mark=") & kIngressFlowMark) != 0};
+  return Flow{.protocol = protocol,
+              .client = *client,
+              .server = *server,
+              .backend = *backend,
+              .client_port =
+                  flow_number<std::uint16_t>(line, protocol == kIcmpProtocol ? " id=" : " sport="),
+              .server_port = flow_number<std::uint16_t>(line, " dport="),
+              .is_established =
+                  protocol == kTcpProtocol && line.find(" ESTABLISHED ") != std::string_view::npos,
+              .is_ingress = (flow_number<std::uint32_t>(line, " mark=") & kIngressFlowMark) != 0};
 }
 
 /// UDP has no end of a connection after which the client would get another backend.

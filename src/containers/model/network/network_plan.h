@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/core/ids.h"
-#include "containers/model/network/ipv4.h"
 #include "containers/model/network/dns/name_plan.h"
+#include "containers/model/network/ipv4.h"
 #include "containers/model/network/probe_plan.h"
 
 namespace container {

@@ -21,6 +21,7 @@
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/volume_jobs/job_routes.h"
@@ -289,6 +290,12 @@ Section network_section() {
   return {"Cluster network", {
     {kRead, "/v1/network", kViewer, kNoBody, from_view<network_status_json>,
      "Returns the state of the tunnel and of the floating IP.", {.response = "NetworkStatus"}},
+    {kRead, "/v1/network/checks", kViewer, kNoBody, with<show_network_checks>,
+     "Makes each reachable node send test packets through DNS, a virtual IP, its published ports "
+     "and each tunnel. Takes up to 15 seconds.", {.response = "{checks:[NetworkCheck]}"}},
+    {kRead, "/v1/stacks/{name}/ports", kViewer, kNoBody, with<show_stack_ports>,
+     "Asks the reachable nodes where the stack's fixed published ports are open, and why they are "
+     "closed elsewhere.", {.response = "{ports:[StackPort]}"}},
     {kRead, "/v1/networks", kViewer, kNoBody, from_view<networks_json>,
      "Lists the networks that span the cluster. Single-node Docker networks are not listed.",
      {.response = "{networks:[Network]}"}},

@@ -64,7 +64,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Service", "{id:str, stack:str, name:str, cluster_network:bool, endpoint_mode:'vip'|'dnsrr', "
     "replicas:uint, healthy:uint, networks:[{name:str, virtual_ip:str|null, names:[str]}], "
     "ports:[{published:uint, target:uint, protocol:str, mode:PortMode, host_ip:str}], "
-    "backends:[{instance:str, node:str, state:str, addresses:{*:str}}]}"},
+    "backends:[{instance:str, node:str, state:str, addresses:{*:str}, gets_traffic:bool}]}"},
   {"Instance", "{id:str, stack:str, service:str, slot:uint, node:str|null, epoch:uint, "
     "desired:'running'|'completed'|'stopped', state:str, ports:[str], outdated:bool, "
     "container:str|null, "
@@ -82,6 +82,10 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "memory_limit_bytes:uint|null, restarts:uint|null}"},
   {"NodeStats", "{name:str, cpus:num, cpu_percent:num|null, memory_bytes:uint|null, "
     "memory_limit_bytes:uint, containers:uint|null, restarts:uint|null}"},
+  {"NetworkCheck", "{node:str, step:str, result:'ok'|'failed'|'skipped', detail:str, "
+    "remedy:str|null}"},
+  {"StackPort", "{port:str, service:str, mode:'ingress'|'host', open_on:[str], "
+    "closed_on:[{node:str, reason:str}]}"},
   {"NetworkStatus", "{enabled:bool, mtu:uint, floating_ip:{address:str, holder:str|null, "
     "withdrawn:bool, used_by?:str|null}|null, "
     "nodes:[{name:str, id:uint, state:str, problem:str|null, "

@@ -4,6 +4,7 @@
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
@@ -12,7 +13,8 @@
 namespace drivers {
 
 std::vector<Module*> ModuleSet::all() const {
-  std::vector<Module*> modules{exec, logs, stats, images, volumes, drives, run, volume_jobs};
+  std::vector<Module*> modules{exec,   logs, stats,       images, volumes,
+                               drives, run,  volume_jobs, network};
   std::erase(modules, nullptr);
   return modules;
 }

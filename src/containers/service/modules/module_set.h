@@ -13,6 +13,7 @@ class VolumesModule;
 class DrivesModule;
 class RunModule;
 class VolumeJobsModule;
+class NetworkModule;
 
 /// The modules of a node. A daemon has all of them. A test may omit a module if it calls none of
 /// that module's routes.
@@ -25,6 +26,7 @@ struct ModuleSet {
   DrivesModule* drives = nullptr;
   RunModule* run = nullptr;
   VolumeJobsModule* volume_jobs = nullptr;
+  NetworkModule* network = nullptr;
 
   std::vector<Module*> all() const;
 };

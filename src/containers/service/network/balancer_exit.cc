@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "base/core/encoding/codec.h"
@@ -17,8 +16,7 @@ using ports::Task;
 namespace {
 
 // A node that has not confirmed within this time no longer holds up the stop.
-constexpr core::Time kConfirmTimeout = std::chrono::seconds(10);
-constexpr core::Time kConfirmPoll = std::chrono::milliseconds(25);
+constexpr core::Time kConfirmTimeout = NetworkKeeper::kConfigureTimeout;
 
 }  // namespace
 
@@ -99,13 +97,7 @@ Task<void> BalancerExit::ask(core::NodeId node, std::string name, core::Index in
 
 Task<core::Result<std::string>> BalancerExit::confirm(std::string request) {
   CO_TRY(const core::Index index, core::decoded<core::Index>(request));
-  const core::Time deadline = ports_.timers.now() + kConfirmTimeout;
-  while (!network_.has_configured(index)) {
-    if (ports_.timers.now() >= deadline) {
-      co_return core::fail(core::Errc::unavailable, "it has not updated its load balancing");
-    }
-    co_await ports_.timers.sleep_until(ports_.timers.now() + kConfirmPoll);
-  }
+  CO_TRY_VOID(co_await network_.await_configured(index));
   co_return std::string();
 }
 

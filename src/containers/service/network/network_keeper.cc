@@ -19,6 +19,7 @@ namespace {
 constexpr core::Time kCheckInterval = std::chrono::seconds(1);
 // Bounds the processor time that a burst of changes takes.
 constexpr core::Time kPauseBetweenPasses = std::chrono::milliseconds(50);
+constexpr core::Time kConfiguredPoll = std::chrono::milliseconds(25);
 
 }  // namespace
 
@@ -116,6 +117,22 @@ Task<void> NetworkKeeper::apply(StatePtr view) {
   facts_.unreached = std::move(status->unreached);
   if (!witness_.is_reliable(ports_.timers.now())) facts_.unreached.clear();
   facts_.blocked_ports = std::move(status->blocked_ports);
+  open_ports_.clear();
+  for (const container::IngressPort& port : plan_->ingress) {
+    std::string text = text_of(port);
+    if (std::ranges::count(facts_.blocked_ports, text) == 0) open_ports_.push_back(std::move(text));
+  }
+}
+
+Task<core::Result<void>> NetworkKeeper::await_configured(core::Index index) const {
+  const core::Time deadline = ports_.timers.now() + kConfigureTimeout;
+  while (facts_.public_key.empty() ? !is_ready() : configured_ < index) {
+    if (ports_.timers.now() >= deadline) {
+      co_return core::fail(core::Errc::unavailable, "it has not updated its load balancing");
+    }
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kConfiguredPoll);
+  }
+  co_return core::Result<void>();
 }
 
 Task<core::Result<void>> NetworkKeeper::attach(container::Addresses addresses) {

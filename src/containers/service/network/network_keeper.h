@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -39,10 +40,13 @@ class NetworkKeeper {
   const container::NodeNetwork& facts() const { return facts_; }
   const container::ResolverSettings& resolver() const { return resolver_; }
 
-  /// Whether the host balances connections as of that entry or a later one, or balances none.
-  bool has_configured(core::Index index) const {
-    return facts_.public_key.empty() ? is_ready() : configured_ >= index;
-  }
+  /// Waits until the host balances connections as of that entry or a later one, or balances none.
+  /// Fails after kConfigureTimeout.
+  ports::Task<core::Result<void>> await_configured(core::Index index) const;
+  static constexpr core::Time kConfigureTimeout = std::chrono::seconds(10);
+
+  /// The ingress ports, such as `80/tcp`, that the host had open after its last change.
+  const container::Words& open_ports() const { return open_ports_; }
 
   /// Whether facts() is complete enough for the node's first report.
   bool is_ready() const;
@@ -67,6 +71,7 @@ class NetworkKeeper {
   core::Index configured_{};                    // The newest view that the host was configured for.
   std::shared_ptr<const container::NetworkPlan> plan_;
   std::vector<container::Subnet> attached_;
+  container::Words open_ports_;
   std::uint64_t passes_begun_ = 0;
   std::uint64_t passes_done_ = 0;
   bool is_due_ = false;

@@ -133,7 +133,8 @@ void detach_agent() {
   (void)::prctl(PR_SET_NAME, "clouduler-net");
   (void)std::signal(SIGPIPE, SIG_IGN);
   const File nothing = File::open("/dev/null", O_RDWR);
-  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(nothing.fd(), stream);
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+    ::dup2(nothing.fd(), stream);
 }
 
 core::Result<DnsSockets> open_router_dns() {

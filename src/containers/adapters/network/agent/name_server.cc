@@ -210,7 +210,8 @@ std::vector<asio::ip::address> NameServer::upstream_of(const container::NameView
     if (!error && servers.size() < kMaxUpstreamServers) servers.push_back(server);
   }
   if (now < silent_until_) {
-    std::ranges::stable_partition(servers, [this](const auto& one) { return one != silent_server_; });
+    std::ranges::stable_partition(servers,
+                                  [this](const auto& one) { return one != silent_server_; });
   }
   return servers;
 }

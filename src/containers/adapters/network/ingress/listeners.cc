@@ -26,7 +26,8 @@ Listeners parse_listeners(std::string_view file, const std::string& table) {
   const std::string_view listening = protocol == "tcp" ? "0A" : "07";
   Listeners listeners;
   for (const std::string& line : split_words(table, "\n")) {
-    // A number, the local and the remote address, the state, 3 others, the user, 1 other, the inode.
+    // A number, the local and the remote address, the state, 3 others, the user, 1 other, the
+    // inode.
     const Words fields = split_words(line);
     if (fields.size() < 10 || fields[3] != listening || fields[7] == std::to_string(kAgentUser)) {
       continue;

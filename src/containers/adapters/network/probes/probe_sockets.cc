@@ -28,7 +28,7 @@ using container::kProbeLink;
 using std::chrono::milliseconds;
 
 constexpr int kProbeTries = 2;
-constexpr milliseconds kProbeWait{1000};
+constexpr milliseconds kProbeReplyWait{1000};
 
 File socket_in(const File& space, int type, int protocol) {
   const auto inside = InNamespace::enter(space);
@@ -55,7 +55,7 @@ int exchange_packets(const File& socket, const std::string& request,
   std::array<char, 1500> reply{};
   for (int tries = 0; tries < kProbeTries; ++tries) {
     if (::send(socket.fd(), request.data(), request.size(), 0) < 0) return errno;
-    const auto deadline = std::chrono::steady_clock::now() + kProbeWait;
+    const auto deadline = std::chrono::steady_clock::now() + kProbeReplyWait;
     while (await_socket(socket, POLLIN, deadline)) {
       const ssize_t size = ::recv(socket.fd(), reply.data(), reply.size(), 0);
       if (size < 0) return errno;
@@ -119,7 +119,8 @@ int connect_from(const File& from, Ipv4 to, std::uint16_t port) {
   const File socket = socket_in(from, SOCK_STREAM, 0);
   int error = connect_socket(socket, to, port);
   if (error != EINPROGRESS) return error;
-  if (!await_socket(socket, POLLOUT, std::chrono::steady_clock::now() + kProbeTries * kProbeWait)) {
+  if (!await_socket(socket, POLLOUT,
+                    std::chrono::steady_clock::now() + kProbeTries * kProbeReplyWait)) {
     return ETIMEDOUT;
   }
   socklen_t length = sizeof error;
@@ -152,10 +153,10 @@ core::Result<OutsideClient> OutsideClient::create() {
     }
     space = File::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
     // With an explicit hardware address, udev does not replace it.
-    made = run_ip(fmt::format(
-        "link add client type veth peer name {} address fe:cd:00:00:00:01 netns {}\n"
-        "address add {}/{} dev client\nlink set client up\n",
-        kProbeInterface, ::getpid(), client, kProbeLink.prefix));
+    made = run_ip(
+        fmt::format("link add client type veth peer name {} address fe:cd:00:00:00:01 netns {}\n"
+                    "address add {}/{} dev client\nlink set client up\n",
+                    kProbeInterface, ::getpid(), client, kProbeLink.prefix));
   }).join();
   TRY_VOID(made);
   OutsideClient outside(std::move(space));

@@ -130,7 +130,8 @@ ApiJson service_row_json(const State& state, const NetworkHealth& health, const 
     list.push_back(ApiJson{{"instance", text_of(*backend.key)},
                            {"node", node_name(state, backend.node)},
                            {"state", name_of(backend.state)},
-                           {"addresses", addresses_json(*backend.addresses)}});
+                           {"addresses", addresses_json(*backend.addresses)},
+                           {"gets_traffic", backend.gets_traffic()}});
   }
   const auto [first, last] = instance_range(state, key);
   return {{"id", key.stack + "." + key.service},

@@ -1,0 +1,117 @@
+#include "containers/service/modules/network/network_module.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
+#include "containers/service/api/names.h"
+#include "containers/service/modules/node_poll.h"
+
+namespace drivers {
+
+using container::ProbeResult;
+using ports::Task;
+
+namespace {
+
+constexpr core::Time kProbeRequestTimeout = std::chrono::seconds(15);
+constexpr core::Time kPortsRequestTimeout = std::chrono::seconds(12);
+
+const char* outcome_name(ProbeResult::Outcome outcome) {
+  if (outcome == ProbeResult::Outcome::ok) return "ok";
+  return outcome == ProbeResult::Outcome::failed ? "failed" : "skipped";
+}
+
+/// Nodes that have never started, or that the cluster has given up on, serve no traffic.
+std::set<core::NodeId> reachable_ids(const container::State& state) {
+  std::set<core::NodeId> ids = member_ids(state);
+  std::erase_if(ids, [&state](core::NodeId id) {
+    return !state.nodes.at(id).is_reachable || state.nodes.at(id).epoch == core::Epoch{};
+  });
+  return ids;
+}
+
+}  // namespace
+
+NetworkModule::NetworkModule(ModuleContext context, const NetworkKeeper& network,
+                             std::unique_ptr<ports::NetworkProbe> probe)
+    : context_(std::move(context)),
+      network_(network),
+      probe_(std::move(probe)),
+      probed_(context_.logic) {
+  context_.requests.handle(NodeRequest::network_probe,
+                           [this](core::NodeId, const std::string&) { return on_probe(); });
+  context_.requests.handle(NodeRequest::ports, [this](core::NodeId, std::string body) {
+    return on_ports(std::move(body));
+  });
+}
+
+ApiTask NetworkModule::checks() {
+  const container::StatePtr view = context_.service.view();
+  std::set<core::NodeId> nodes;
+  if (!view->network.networks.empty()) nodes = reachable_ids(*view);
+  auto polling = poll_nodes(context_, nodes, NodeRequest::network_probe, "", kProbeRequestTimeout);
+  const NodeResponses responses = co_await std::move(polling);
+  ApiJson list = ApiJson::array();
+  for (const auto& [node, response] : responses) {
+    auto results = response.and_then(core::decoded<std::vector<ProbeResult>>);
+    if (!results) {
+      results = std::vector<ProbeResult>{
+          {"test packets", ProbeResult::Outcome::skipped, results.error().context}};
+    }
+    for (const ProbeResult& one : *results) {
+      list.push_back(ApiJson{{"node", node_name(*view, node)},
+                             {"step", one.step},
+                             {"result", outcome_name(one.outcome)},
+                             {"detail", one.text},
+                             {"remedy", one.remedy.empty() ? ApiJson() : ApiJson(one.remedy)}});
+    }
+  }
+  co_return ApiJson{{"checks", std::move(list)}};
+}
+
+ApiTask NetworkModule::stack_ports(std::string stack) {
+  const container::StatePtr view = context_.service.view();
+  if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
+  const PortsRequest request{view->applied, published_ports_of(view->stacks.at(stack).spec)};
+  std::set<core::NodeId> nodes;
+  if (!request.ports.empty()) nodes = reachable_ids(*view);
+  auto polling =
+      poll_nodes(context_, nodes, NodeRequest::ports, core::encoded(request), kPortsRequestTimeout);
+  const NodeResponses responses = co_await std::move(polling);
+  PortsReports reports;
+  for (const auto& [node, response] : responses) {
+    reports.emplace(node, response.and_then(core::decoded<PortsReport>));
+  }
+  co_return stack_ports_json(*view, stack, reports);
+}
+
+Task<core::Result<std::string>> NetworkModule::on_probe() {
+  if (!std::exchange(is_probing_, true)) ports::spawn(context_.logic, run_probe());
+  co_await probed_.wait();
+  co_return core::encoded(results_);
+}
+
+Task<void> NetworkModule::run_probe() {
+  results_ = co_await probe_->probe();
+  is_probing_ = false;
+  probed_.notify_all();
+}
+
+Task<core::Result<std::string>> NetworkModule::on_ports(std::string body) {
+  CO_TRY(PortsRequest request, core::decoded<PortsRequest>(body));
+  if (network_.facts().problem.empty()) {
+    CO_TRY_VOID(co_await network_.await_configured(request.index));
+  }
+  PortsReport report{.open = network_.open_ports(), .users = {}};
+  std::ranges::sort(report.open);
+  std::erase_if(request.ports, [&report](const auto& one) {
+    return std::ranges::binary_search(report.open, one);
+  });
+  if (!request.ports.empty()) report.users = co_await probe_->port_users(request.ports);
+  co_return core::encoded(report);
+}
+
+}  // namespace drivers

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/ports/signal.h"
+#include "containers/ports/network_probe.h"
+#include "containers/service/api/api_call.h"
+#include "containers/service/modules/module.h"
+#include "containers/service/modules/network/port_reports.h"
+#include "containers/service/network/network_keeper.h"
+
+namespace drivers {
+
+/// The routes that ask the nodes whether the network works and whether a stack's ports are open.
+class NetworkModule final : public Module {
+ public:
+  NetworkModule(ModuleContext context, const NetworkKeeper& network,
+                std::unique_ptr<ports::NetworkProbe> probe);
+
+  ApiTask checks();
+  ApiTask stack_ports(std::string stack);
+
+ private:
+  ports::Task<core::Result<std::string>> on_probe();
+  ports::Task<void> run_probe();
+  ports::Task<core::Result<std::string>> on_ports(std::string body);
+
+  ModuleContext context_;
+  const NetworkKeeper& network_;
+  std::unique_ptr<ports::NetworkProbe> probe_;
+  bool is_probing_ = false;  // Requests that arrive meanwhile share the result.
+  std::vector<container::ProbeResult> results_;
+  ports::Signal probed_;
+};
+
+inline ApiTask show_network_checks(ApiCall& call) {
+  return call.options.modules.network->checks();
+}
+
+inline ApiTask show_stack_ports(ApiCall& call) {
+  return call.options.modules.network->stack_ports(call.name);
+}
+
+}  // namespace drivers
