@@ -76,14 +76,17 @@ CommandSpec network_inspect_command() {
 int create_network(const Invocation& invocation) {
   const auto is_internal = invocation.flags.on("internal");
   if (!is_internal) return complain("network create", is_internal.error());
-  return request_named(invocation,
-                       {.method = core::HttpMethod::put,
-                        .target = "/v1/networks",
-                        .body = {{"internal", *is_internal}}},
-                       [](const ApiJson& network) {
-                         return fmt::format("network {} has the subnet {}\n",
-                                            network.value("name", ""), network.value("subnet", ""));
-                       });
+  return request_named(
+      invocation,
+      {.method = core::HttpMethod::put,
+       .target = "/v1/networks",
+       .body = {{"internal", *is_internal}}},
+      [](const ApiJson& network) {
+        const std::string name = network.value("name", "");
+        const std::string docker_name = network.value("docker_name", name);
+        return fmt::format("network {} has the subnet {}\n", name, network.value("subnet", "")) +
+               (docker_name == name ? "" : fmt::format("Docker knows it as {}\n", docker_name));
+      });
 }
 
 CommandSpec network_create_command() {

@@ -13,6 +13,8 @@ export interface FloatingIp {
   address: string
   holder: string | null
   withdrawn: boolean
+  /** The hardware address of another machine that has the address. Earlier releases omit it. */
+  used_by?: string | null
 }
 
 export interface NetworkStatus {

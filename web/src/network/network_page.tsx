@@ -22,7 +22,8 @@ function OffNotice() {
   </Notice>
 }
 
-function Holder({ floating: { holder, withdrawn } }: { floating: FloatingIp }) {
+function Holder({ floating: { holder, withdrawn, used_by } }: { floating: FloatingIp }) {
+  if (used_by) return <Badge tone="bad">no node, because {used_by} uses the address</Badge>
   if (holder === null) return <Badge tone="bad">no node</Badge>
   return <><a href={linkTo("nodes", holder)}>{holder}</a> {withdrawn && <Badge tone="wait">handing over</Badge>}</>
 }

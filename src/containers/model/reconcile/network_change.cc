@@ -75,7 +75,8 @@ NetworkFit fit_of(const NetworkSpec& existing, const NetworkSpec& wanted) {
 bool is_usable_as(const Texts& labels, const std::string& subnet, const Texts& wanted_labels,
                   const std::string& wanted_subnet) {
   if (!is_cluster_bridge(wanted_labels)) return !is_cluster_bridge(labels);
-  return subnet == wanted_subnet && owner_of_network(labels) == owner_of_network(wanted_labels);
+  return subnet == wanted_subnet && owner_of_network(labels) == owner_of_network(wanted_labels) &&
+         from_labels(labels).cluster == from_labels(wanted_labels).cluster;
 }
 
 bool has_old_runs(const State& state, core::NodeId node, const std::string& stack) {

@@ -9,6 +9,7 @@
 #include <netpacket/packet.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <chrono>
 
@@ -128,6 +129,24 @@ TEST_F(FloatingAddressTest, AnAddressOutsideTheHostsSubnetsIsRefused) {
     const auto held = floating_.hold(container::make_ipv4(198, 51, 100, 1), timers_.time + 800s);
     ASSERT_FALSE(held);
     EXPECT_THAT(held.error().context, HasSubstr("subnet of 198.51.100.1"));
+  });
+}
+
+TEST_F(FloatingAddressTest, AProbeFindsTheMachineThatUsesTheAddress) {
+  on_host([this] {
+    EXPECT_EQ(probe_address(kAddress).value(), "");
+    ASSERT_TRUE(floating_.hold(kAddress, timers_.time + 800s));
+    EXPECT_EQ(probe_address(kAddress).value(), "");
+    ASSERT_TRUE(run_ip("link set lan address 02:00:00:00:00:01\n"));
+    EXPECT_EQ(probe_address(container::make_ipv4(192, 0, 2, 1)).value(), "02:00:00:00:00:01");
+
+    const pid_t host = ::gettid();
+    tests::in_private_namespace([host] {
+      ASSERT_TRUE(run_tool({"nsenter", "--net=/proc/" + std::to_string(host) + "/ns/net", "ip",
+                            "link", "set", "neighbor", "netns", std::to_string(::gettid())}));
+      ASSERT_TRUE(run_ip("address add 192.0.2.2/24 dev neighbor\nlink set neighbor up\n"));
+      EXPECT_EQ(probe_address(kAddress).value(), "02:00:00:00:00:01");
+    });
   });
 }
 

@@ -207,10 +207,10 @@ TEST_F(AllocationTest, ASubnetAvoidsTheRoutesOfAllNodes) {
   world_.deploy("shop", cluster_stack({networked("web")}));
   EXPECT_EQ(world_.network("shop_default").subnet, subnet("10.84.12.0/22"));
   world_.change_facts(2, [](NodeFacts& facts) {
-    facts.network.routes = {{subnet("10.0.0.0/8"), false}};
+    facts.network.routes = {{subnet("10.84.0.0/14"), false}};
   });
   EXPECT_THAT(refusal("other", cluster_stack({networked("web")})),
-              HasSubstr("no free /22 subnet outside the route to 10.0.0.0/8 on node b"));
+              HasSubstr("no free /22 subnet outside the route to 10.84.0.0/14 on node b"));
 }
 
 TEST_F(AllocationTest, ASubnetAvoidsTheAddressesOfAllNodes) {

@@ -127,7 +127,7 @@ TEST_F(DeployChoiceTest, OptionsOfASingleBridgeKeepAStackOffTheNetwork) {
 TEST_F(DeployChoiceTest, AShortageOfSubnetsMovesNoStackOffTheNetwork) {
   deploy(parsed_stack({networked("web")}));
   world_.change_facts(1, [](NodeFacts& facts) {
-    facts.network.routes = {{tests::subnet("10.0.0.0/8"), false}};
+    facts.network.routes = {{tests::subnet("10.84.0.0/14"), false}};
   });
   expect_fallback(parsed_stack({networked("web")}), "has no free /22 subnet", "other");
   StackSpec grown = parsed_stack({networked("web", 1, {"default", "more"})});

@@ -70,6 +70,28 @@ class FloatingIpTest : public testing::Test {
   tests::NetworkWorld world_;
 };
 
+TEST_F(FloatingIpTest, OnlyAnAddressThatAHolderFoundFreeIsTakenWithoutAProbe) {
+  const auto checked = [this](Ipv4 before = 0) {
+    return checked_floating_ip(world_.state(), NodeId{1}, before);
+  };
+  EXPECT_EQ(checked(), 0U);
+  world_.change_facts(2, [](NodeFacts& facts) { facts.network.floating = {kAddress, "02:00"}; });
+  EXPECT_EQ(checked(), 0U);
+  world_.change_facts(2, [](NodeFacts& facts) { facts.network.floating = {kAddress, ""}; });
+  EXPECT_EQ(checked(), kAddress);
+  world_.change_facts(2, [](NodeFacts& facts) { facts.network.floating = {}; });
+  EXPECT_EQ(checked(kAddress), kAddress);
+  set_address(kAddress + 1);
+  EXPECT_EQ(checked(kAddress), 0U);
+}
+
+TEST_F(FloatingIpTest, BeforeAnUpgradeIsFinalizedOnlyTheFirstHolderProbes) {
+  State state = world_.state();
+  state.cluster.format_level = feature::kComposeParity.level - 1;
+  EXPECT_EQ(checked_floating_ip(state, NodeId{1}, 0), kAddress);
+  EXPECT_EQ(checked_floating_ip(state, NodeId{2}, 0), 0U);
+}
+
 TEST_F(FloatingIpTest, ASilentHolderIsWithdrawnAfterItsFenceTimeout) {
   EXPECT_EQ(plan(15s), std::nullopt);
   EXPECT_EQ(plan(15s + 1us), withdrawal());

@@ -1,6 +1,7 @@
 """Turning the cluster network on, and hosts that cannot run it."""
 import json
 import os
+import re
 import shutil
 
 from conftest import wait_for
@@ -41,7 +42,7 @@ def test_nothing_changes_until_the_network_is_on_and_the_stack_is_deployed_again
             cluster.remove(stack)
         for node in (a, b):
             wait_for(f"the network to be removed from {node.name}", lambda: installed(node) == "")  # noqa: B023
-            wait_for("its bridges to be removed", lambda: "cldb-" not in node.host.run("ip", "-o", "link"))  # noqa: B023
+            wait_for("its bridges to be removed", lambda: not re.search("cldb-|br-cld", node.host.run("ip", "-o", "link")))  # noqa: B023
 
 
 def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_networks(tmp_path):

@@ -126,6 +126,6 @@ def test_clean_needs_root_and_a_stopped_daemon(cluster):
         assert not is_installed()
         assert cluster.first.host.run("ip", "netns", "list") == ""
         assert on_host(cluster, *clean)[1].startswith("nothing to remove")
-        assert json.loads(on_host(cluster, *clean, "--json")[1]) == {"removed": False}
+        assert json.loads(on_host(cluster, *clean, "--json")[1]) == {"removed": False, "docker_networks": []}
     wait_for("the daemon to install the rules again", is_installed)
     text(cluster, "network", "rm", "kept")

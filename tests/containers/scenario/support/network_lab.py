@@ -79,7 +79,7 @@ class Container:
     def addresses(self):
         """By the name of the cluster network, as Docker reports them."""
         networks = self.inspect()["NetworkSettings"]["Networks"]
-        return {name.rpartition(".")[0]: network["IPAddress"] for name, network in networks.items()}
+        return {re.sub(r"\.[0-9a-f]{8}$", "", name): network["IPAddress"] for name, network in networks.items()}
 
     def exec(self, script):
         """The output of a shell script in the container, or None if it fails."""

@@ -1,0 +1,90 @@
+// The names under which Docker knows cluster networks and single-node networks.
+
+#include <gtest/gtest.h>
+
+#include "containers/model/network/address_layout.h"
+#include "containers/model/network/deploy_choice.h"
+#include "containers/model/reconcile/network_change.h"
+#include "containers/model/spec/parts.h"
+#include "tests/containers/model/network/network_world.h"
+
+namespace container {
+namespace {
+namespace docker_names_test {
+
+class DockerNamesTest : public testing::Test {
+ protected:
+  /// Deploys a stack with one network, and returns Docker's name of that network.
+  std::string deploy(const std::string& stack, const NetworkSpec& network = {},
+                     bool has_compose_defaults = true) {
+    StackSpec spec = tests::parsed_stack({tests::networked("web")});
+    spec.networks["default"] = network;
+    spec.has_compose_defaults = has_compose_defaults;
+    choose_network(world_.state(), stack, spec);
+    EXPECT_TRUE(world_.run(tests::deploying(stack, spec)).holds());
+    const std::string name = network_name(spec, stack, "default");
+    return spec.networks["default"].is_cluster ? bridge(name).name : name;
+  }
+
+  NetworkSpec bridge(const std::string& name) const { return cluster_bridge(world_.state(), name); }
+
+  static NetworkSpec named(const std::string& name, bool is_external = false) {
+    NetworkSpec network;
+    network.name = name;
+    network.is_external = is_external;
+    return network;
+  }
+
+  void enable(bool is_on) {
+    world_.change_settings([is_on](NetworkSettings& settings) { settings.is_enabled = is_on; });
+  }
+
+  tests::NetworkWorld world_;
+};
+
+TEST_F(DockerNamesTest, ANewNetworkHasItsComposeNameAndABridgeThatFirewallsRecognize) {
+  EXPECT_EQ(deploy("shop"), "shop_default");
+  EXPECT_EQ(bridge("shop_default").driver_options.at("com.docker.network.bridge.name"),
+            "br-cld0a540000");
+  world_.apply(CreateNetwork{.name = "proxy"});
+  EXPECT_EQ(deploy("old", named("proxy", true), false), "proxy");
+}
+
+TEST_F(DockerNamesTest, AnExistingNetworkKeepsItsNameUntilTheStackIsRecreated) {
+  EXPECT_EQ(deploy("shop", {}, false), "shop_default.0a540000");
+  const NetworkSpec before = bridge("shop_default");
+  deploy("shop");
+  EXPECT_EQ(bridge("shop_default"), before);
+  world_.apply(RemoveStack{.name = "shop"});
+  EXPECT_EQ(deploy("shop"), "shop_default");
+}
+
+TEST_F(DockerNamesTest, NamesThatDockerReservesAreQualified) {
+  EXPECT_EQ(deploy("shop", named("host")), "host.0a540000");
+  EXPECT_EQ(deploy("blog", named("default")), "default.0a540400");
+}
+
+TEST_F(DockerNamesTest, AClusterNetworkDoesNotTakeTheNameOfASingleNodeNetwork) {
+  EXPECT_EQ(deploy("blog", named("proxy", true)), "proxy");
+  world_.apply(CreateNetwork{.name = "proxy"});
+  EXPECT_EQ(bridge("proxy").name, "proxy.0a540000");
+  enable(false);
+  EXPECT_EQ(deploy("shop"), "shop_default");
+  enable(true);
+  EXPECT_EQ(deploy("shop"), "shop_default.0a540400");
+}
+
+TEST_F(DockerNamesTest, ASingleNodeNetworkDoesNotTakeTheNameOfAClusterNetwork) {
+  deploy("shop", named("common"));
+  enable(false);
+  EXPECT_EQ(deploy("shop", named("common")), "common.single-node");
+  EXPECT_FALSE(world_.has_network("common"));
+  EXPECT_EQ(deploy("shop", named("common")), "common.single-node");
+  EXPECT_EQ(deploy("blog", named("common", true)), "common.single-node");
+  enable(true);
+  EXPECT_EQ(deploy("shop", named("common")), "common");
+}
+
+}  // namespace docker_names_test
+}  // namespace
+}  // namespace container
