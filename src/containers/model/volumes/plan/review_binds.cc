@@ -17,6 +17,35 @@ bool has_source_content(const Mount& mount) {
                              [](const auto& entry) { return !entry.second.content.empty(); });
 }
 
+/// `shown` is the source of a bind, or the name of another volume.
+void warn_of_separate_copies(PlanDraft& draft, const State& after, const WantedVolume& volume,
+                             const std::string& shown) {
+  const auto copies = copies_of(after.volumes, volume.name);
+  const Storage& storage = copies.empty() ? volume.declared.front() : copies.front().second.storage;
+  if (after.drive_ids.contains(storage.drive)) return;
+  const bool is_bind = find_bind_mount(after, draft.request.stack, volume.name) != nullptr;
+  for (const std::string& name : volume.services) {
+    const ServiceSpec& service = draft.plan.spec.services.at(name);
+    const auto nodes = std::ranges::count_if(after.nodes, [&](const auto& node) {
+      return allows_node(after, service, node.second.name);
+    });
+    // A global service is meant to have a named volume on each node.
+    if (nodes < 2 || (service.is_global ? !is_bind : service.replicas < 2)) continue;
+    draft.plan.warnings.push_back(fmt::format(
+        "warning: the instances of service {} get a separate copy of {} on each node, and do not "
+        "see each other's writes; {}, or use a replicated drive",
+        name, shown, is_bind ? "add :ro if they only read it" : "constrain them to one node"));
+  }
+}
+
+/// Whether the users of the volume would share it under docker compose, and may be on any node.
+bool is_shared_under_compose(const StackSpec& spec, const WantedVolume& volume) {
+  const auto declared = spec.volumes.find(volume.key);
+  const bool has_own_driver = declared != spec.volumes.end() && !declared->second.driver.empty();
+  return spec.has_compose_defaults && !spec.is_swarm && volume.kind == VolumeKind::named &&
+         !volume.declared.empty() && !has_own_driver;
+}
+
 class BindReviewer {
  public:
   BindReviewer(PlanDraft& draft, const State& after, const WantedVolume& volume, const Mount& mount)
@@ -45,7 +74,7 @@ class BindReviewer {
       }
     }
     for (const auto& [key, row] : copies_of(after_.volumes, volume_.name)) review_copy(key, row);
-    warn_of_separate_copies();
+    warn_of_separate_copies(draft_, after_, volume_, source());
   }
 
  private:
@@ -111,24 +140,6 @@ class BindReviewer {
     }
   }
 
-  void warn_of_separate_copies() {
-    const auto copies = copies_of(after_.volumes, volume_.name);
-    const Storage& storage =
-        copies.empty() ? volume_.declared.front() : copies.front().second.storage;
-    if (after_.drive_ids.contains(storage.drive)) return;
-    for (const std::string& name : volume_.services) {
-      const ServiceSpec& service = draft_.plan.spec.services.at(name);
-      const auto nodes = std::ranges::count_if(after_.nodes, [&](const auto& node) {
-        return allows_node(after_, service, node.second.name);
-      });
-      if (nodes < 2 || (!service.is_global && service.replicas < 2)) continue;
-      draft_.plan.warnings.push_back(fmt::format(
-          "warning: the instances of service {} get a separate copy of {} on each node, and do not "
-          "see each other's writes; add :ro if they only read it, or use a replicated drive",
-          name, source()));
-    }
-  }
-
   PlanDraft& draft_;
   const State& after_;
   const std::string& stack_;
@@ -144,7 +155,11 @@ class BindReviewer {
 
 void review_bind(PlanDraft& draft, const State& after, const WantedVolume& volume) {
   const Mount* mount = find_bind_mount(after, draft.request.stack, volume.name);
-  if (mount != nullptr) BindReviewer(draft, after, volume, *mount).review();
+  if (mount != nullptr) {
+    BindReviewer(draft, after, volume, *mount).review();
+  } else if (is_shared_under_compose(draft.plan.spec, volume)) {
+    warn_of_separate_copies(draft, after, volume, "volume " + volume.name);
+  }
 }
 
 }  // namespace container

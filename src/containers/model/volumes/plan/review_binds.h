@@ -6,7 +6,8 @@ namespace container {
 
 /// Compares the volume of a writable relative bind with its source, once the draft has all
 /// outcomes. Decides whether it follows the source, and completes its outcomes and warnings.
-/// `after` has the draft's edit and spec.
+/// Also warns if replicas get separate copies of a named volume. `after` has the draft's edit and
+/// spec.
 void review_bind(PlanDraft& draft, const State& after, const WantedVolume& volume);
 
 }  // namespace container

@@ -89,6 +89,13 @@ void warn_of_dropped_flags(const container::StackRow& before,
                     "enabled; to run the service, deploy with --profile {1}",
                     name, profile));
   }
+  for (const auto& [name, service] : before.spec.services) {
+    const bool is_defined =
+        parsed.spec.services.contains(name) || parsed.disabled_services.contains(name);
+    if (is_defined || !parsed.spec.has_compose_defaults) continue;
+    warnings.push_back(fmt::format(
+        "note: this deploy removes service {}, which the compose files no longer define", name));
+  }
   if (!before.inputs) return;
   const auto had = container::compose::settings_in_use(before.inputs->variables);
   const auto has = container::compose::settings_in_use(parsed.variables);

@@ -26,7 +26,7 @@ core::Result<void> set_restored_state(const container::State& state, const ApiJs
 /// choose_network() decides the mode.
 void warn_of_host_port_order(const container::StackSpec& spec, std::vector<std::string>& warnings);
 
-/// Warns if the deployed stack had a profile, merged files or --swarm, and this deploy does not.
+/// Warns if the deployed stack had a service, merged files or --swarm, and this deploy does not.
 void warn_of_dropped_flags(const container::StackRow& before,
                            const container::compose::ParsedStack& parsed,
                            std::vector<std::string>& warnings);
