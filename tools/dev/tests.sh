@@ -179,9 +179,10 @@ fuzzers() {
 OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
 CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
+PARITY=tests/containers/scenario/parity
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  network drives volumes install clone-debian-{12,13} docker-debian-{13,unstable} upgrade arm64
+  network drives volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -206,16 +207,20 @@ test_install() {
   SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/main/scenario/install_test.py -m long -k "not clone"
 }
 
-# test_docker SYSTEM: container scenarios with that system's Docker and systemd, and the packaged program.
-test_docker() {
-  local work folder=tests/containers/scenario
+# scenarios_on SYSTEM PYTEST_ARG...: with that system's Docker and systemd, and the packaged program.
+scenarios_on() {
+  local work
   make_packages
   work=$(mktemp -d)  # Test hosts see only the temporary directory.
   root_with_package "$1" "$work/root"
-  CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release \
-    $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
-    $folder/network/data_path_test.py $folder/volumes/{existing,moving}_data_test.py
+  CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release "${@:2}"
   rm -rf --one-file-system "$work"
+}
+
+test_docker() {
+  local folder=tests/containers/scenario
+  scenarios_on "$1" $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
+    $folder/network/data_path_test.py $folder/volumes/{existing,moving}_data_test.py
 }
 
 # Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.
@@ -246,6 +251,8 @@ long_part() {
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
+    parity-debian-12) scenarios release $PARITY -m long ;;
+    parity-*) SCENARIO_WORKERS=1 scenarios_on "${1#parity-}" $PARITY -m long ;;
     docker-*) test_docker "${1#docker-}" ;;
     upgrade) need libraft2; need_release 0.2.0; scenarios release tests/containers/scenario/container_upgrade_test.py -m long ;;
     arm64) test_arm64 ;;
