@@ -40,7 +40,7 @@ done
 echo "installed $("$prefix/bin/clouduler" --version) as $prefix/bin/clouduler"
 
 missing=
-for pair in ip:iproute2 nft:nftables wg:wireguard-tools dnsmasq:dnsmasq-base conntrack:conntrack; do
+for pair in ip:iproute2 nft:nftables wg:wireguard-tools conntrack:conntrack; do
   (PATH=$PATH:/usr/sbin:/sbin && command -v "${pair%:*}" >/dev/null) || missing="$missing ${pair#*:}"
 done
 if [ -n "$missing" ]; then

@@ -1,6 +1,6 @@
 """The cluster network on three real Docker hosts: failover times, the cost of a virtual IP, the time to apply a change, and memory.
 
-    ./dev bench network [ROUNDS]                   # three rounds by default, about six minutes; needs root
+    ./dev bench network [ROUNDS [PART...]]         # three rounds by default, about ten minutes; needs root
 
 The hosts are namespaces of this machine, so both ends of the tunnel and the load share its processors.
 """
@@ -49,7 +49,7 @@ def report(what: str, values: list[float], digits: int = 1) -> None:
 
 def memory_mib(node: Any) -> float:
     """The resident memory of the daemon and of the programs that it started for the network."""
-    programs = "^wireguard-go|^dnsmasq.*clouduler-network|^[^ ]* daemon --config"
+    programs = "^wireguard-go|^[^ ]* network-agent|^[^ ]* daemon --config"
     script = f"for pid in $(pgrep -f '{programs}'); do cat /proc/$pid/smaps_rollup; done"
     return sum(map(int, re.findall(r"^Rss:\s+(\d+)", node.host.run("sh", "-c", script), re.M))) / 1024
 
@@ -153,11 +153,32 @@ def one_change(cluster: Any, rounds: int) -> None:
     report("200 services, 1,000 backends: from a deploy request until all nodes serve the change, s", times, 2)
 
 
+def many_stacks(count: int = 200) -> None:
+    """One node. Each stack has its own network and port, and a health check that resolves a name."""
+    check = {"test": ["CMD", "wget", "-qO-", "http://tasks.web"], "interval": "60s"}
+    with network_cluster("a", settings=SETTINGS | {"node_timeout": "10m", "fence_timeout": "5m"}) as cluster:
+        host = cluster.first.host
+        begun = time.monotonic()
+        for number in range(count):
+            cluster.deploy(f"s{number}", json.dumps({"services": {"web": web(ports=[f"{10000 + number}:80"], healthcheck=check)}}))
+        wait_for("all stacks to be healthy", lambda: time.sleep(2) or  # type: ignore[func-returns-value]
+                 [one["state"] for one in cluster.first.get("/v1/instances")["instances"]] == ["running"] * count, 900)
+        report(f"{count} stacks on one node: until all are healthy, s", [time.monotonic() - begun], 0)
+        report("ports that respond", [sum(bool(fetch(host.address, 10000 + number)) for number in range(count))], 0)
+        memory = host.run("sh", "-c", "for pid in $(pgrep -x 'clouduler-net|wireguard-go'); do cat /proc/$pid/smaps_rollup; done")
+        for kind in ("Rss", "Pss"):
+            report(f"the network's processes, {kind}, MiB", [sum(map(int, re.findall(rf"^{kind}:\s+(\d+)", memory, re.M))) / 1024])
+
+
 def main() -> None:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 3
-    parts = sys.argv[2:] or ["failovers", "virtual_ip_cost", "one_change"]
+    parts = sys.argv[2:] or ["failovers", "virtual_ip_cost", "one_change", "many_stacks"]
+    print("| measurement | median | min | max |\n|---|--:|--:|--:|")
+    if "many_stacks" in parts:
+        many_stacks()
+    if parts == ["many_stacks"]:
+        return
     with network_cluster(settings=SETTINGS) as cluster:
-        print("| measurement | median | min | max |\n|---|--:|--:|--:|")
         services = {"web": web(replicas=None, ports=[{"target": 80, "published": 8080}])}
         memory = []
         for is_enabled in (False, True):

@@ -20,6 +20,7 @@
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
+#include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
@@ -28,6 +29,7 @@
 #include "sim/containers/modules/container_stats.h"
 #include "sim/containers/modules/exec_runner.h"
 #include "sim/containers/modules/images.h"
+#include "sim/containers/network/sim_network_probe.h"
 
 namespace {
 
@@ -85,7 +87,10 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::VolumesModule volumes(context, {&host.volumes(), &host.volumes(), &host.copies()},
                                  [] {});
   drivers::ContainerApiOptions options = api_options();
+  drivers::NetworkModule network(context, node.network(),
+                                 std::make_unique<sim::SimNetworkProbe>(world, host.network()));
   options.modules = {&exec, &logs, &stats, &images, &volumes, &drives, &runs};
+  options.modules.network = &network;
   for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());
   options.modules.volume_jobs = host.volume_jobs();  // The host runs it.
 

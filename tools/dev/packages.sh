@@ -30,12 +30,13 @@ fi
 BUILD_PACKAGES=(g++ cmake ninja-build ccache mold pkgconf "${LIBRARY_PACKAGES[@]}")
 GTEST_PACKAGES=(libgtest-dev libgmock-dev libbenchmark-dev)
 # The host programs of the cluster network. wireguard-go is for kernels without WireGuard.
-NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go dnsmasq-base conntrack)
+NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go conntrack)
 # Tests start their own servers from these packages.
 SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGES[@]}" iptables procps
-  busybox-static git python3)
+  busybox-static dnsmasq-base git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
   openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli)
+FIREWALL_PACKAGES=(ufw firewalld)
 CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common)
 LINT_PACKAGES=(clang-tidy-22 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)

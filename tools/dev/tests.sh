@@ -246,7 +246,10 @@ long_part() {
         --ignore=$APPLICATIONS ;;
     applications) need_kafka_applications; scenarios release $APPLICATIONS -m long ;;
     go-suites | librdkafka) scenario_group release "$1" ;;
-    network) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long ;;
+    network)
+      need "${FIREWALL_PACKAGES[@]}"
+      SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long
+      ;;
     volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/volumes -m long ;;
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
     install) test_install ;;

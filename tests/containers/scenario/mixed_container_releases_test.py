@@ -8,7 +8,7 @@ import requests
 from conftest import BINARY, wait_for
 from container_golden import content
 from docker_host import docker_network  # noqa: F401
-from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, NetworkCluster, web
+from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, NetworkCluster, fetch, web
 from released_binaries import may_build_a_release, previous_binary, releases  # noqa: F401
 
 pytestmark = may_build_a_release
@@ -54,6 +54,16 @@ class MixedCluster(NetworkCluster):
         """The result changes when a container is recreated or restarted."""
         return [node.host.docker("inspect", "-f", "{{.Id}} {{.State.StartedAt}}", *sorted(node.containers()))
                 for node in self.nodes.values()]
+
+    def check_traffic(self):
+        """Names, the virtual IP and the port lead to every instance from every node. The port stays closed for IPv6."""
+        containers = self.containers("shop")
+        hostnames = {one.hostname for one in containers}
+        for one in containers:
+            host = one.node.host
+            wait_for(f"all instances through {host.name}", lambda host=host: {fetch(host.address, 8080) for _ in range(3)} == hostnames)
+            assert set(one.exec("for i in 1 2 3; do wget -qO- http://web; done").split()) == hostnames
+            assert host.run("sh", "-c", "curl -s --max-time 5 'http://[::1]:8080'; echo $?") == "7\n"
 
     def levels(self):
         return {node.get("/v1/cluster")["format_level"] for node in self.nodes.values()}
@@ -114,6 +124,8 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
         check_operations(mixed, client, entry, target)
     for one, other in itertools.permutations(mixed.containers("shop"), 2):
         assert one.get(other.addresses["shop_default"], 30) == other.hostname
+    mixed.check_traffic()
+    assert "dnsmasq --conf-file=/dev/null --pid-file=/run/clouduler" not in a.host.run("ps", "-eo", "args")
     assert [mixed.deploy("shop", SHOP, at=node)["version"] for node in (a, b)] == [version] * 2
     if NEW_LEVEL > OLD_LEVEL:
         a.post("/v1/cluster/finalize-upgrade", {}, status=409)
@@ -127,6 +139,7 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
     mixed.install(previous_binary, a, b, c)
     mixed.wait_at_rest()
     assert (mixed.levels(), mixed.processes()) == ({OLD_LEVEL}, processes)
+    mixed.check_traffic()
 
     mixed.install(BINARY, a, b, c)
     a.run("node", "finalize-upgrade", "--api", a.url)
@@ -134,6 +147,7 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
     assert mixed.levels() == {NEW_LEVEL}
     assert mixed.deploy("shop", SHOP)["version"] == version
     check_operations(mixed, BINARY, a, b)
+    mixed.check_traffic()
     assert mixed.processes() == processes
     if NEW_LEVEL > OLD_LEVEL:
         assert c.terminate() == 0

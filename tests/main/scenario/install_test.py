@@ -40,7 +40,7 @@ def follow_both_tutorials(system):
 
 def network_parts(system):
     """The parts of the cluster network that exist on the host. wireguard-go runs only on a kernel without WireGuard."""
-    commands = {"router": "stat -c %i /run/netns/clouduler", "dnsmasq": "pgrep -x dnsmasq", "wireguard-go": "pgrep -x wireguard-go",
+    commands = {"router": "stat -c %i /run/netns/clouduler", "agent": "pgrep -x clouduler-net", "wireguard-go": "pgrep -x wireguard-go",
                 "rules": "nft list tables | grep clouduler"}
     return {part: found for part, command in commands.items() if (found := system.sh(f"{command} || true"))}
 
@@ -50,7 +50,7 @@ def move_the_stack_to_the_cluster_network(system, packages):
     system.apt_install(f"{packages} wireguard-go")
     wait_for("the daemon to find the programs", lambda: json.loads(system.sh("clouduler network status --json"))["nodes"][0]["public_key"])
     system.sh(f"cd demo; clouduler stack deploy hello; {PORT_RESPONDS}")
-    assert network_parts(system).keys() >= {"router", "dnsmasq", "rules"}
+    assert network_parts(system).keys() >= {"router", "agent", "rules"}
 
 
 def check_upgrade_restarts_only_the_daemon(system):

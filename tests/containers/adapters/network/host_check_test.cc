@@ -6,7 +6,7 @@
 #include <chrono>
 
 #include "base/adapters/process/process.h"
-#include "containers/adapters/network/firewall.h"
+#include "containers/adapters/network/docker_dns.h"
 
 namespace adapters::network {
 namespace {
@@ -44,18 +44,18 @@ TEST(HostCheckTest, TheLastSearchListAndAllOptionsOfResolvConfCount) {
       "search\ta.example b.example ; comment\noptions ndots:2 # comment");
   EXPECT_THAT(settings.search, ElementsAre("a.example", "b.example"));
   EXPECT_THAT(settings.options, ElementsAre("edns0", "ndots:2"));
+  EXPECT_THAT(settings.servers, ElementsAre("192.0.2.1"));
 }
 
-TEST(StaleBackendsTest, AConnectionIsStaleIfItsRepliesComeFromAnUnroutedBackend) {
-  const auto flow = [](const std::string& backend) {
-    return "udp      17 29 src=10.84.0.99 dst=10.84.0.16 sport=4000 dport=53 [UNREPLIED] src=" +
-           backend + " dst=10.84.0.99 sport=53 dport=4000 mark=0 use=1\n";
-  };
-  const std::string listing = flow("10.84.0.17") + flow("10.84.0.18") + flow("10.84.0.18") +
-                              flow("169.254.84.21") + flow("invalid") + "4 flow entries\n";
-  EXPECT_THAT(find_stale_backends(listing, {make_ipv4(10, 84, 0, 17)}),
-              ElementsAre(make_ipv4(10, 84, 0, 18)));
-  EXPECT_THAT(find_stale_backends("", {}), IsEmpty());
+TEST(HostCheckTest, DockersDnsSettingsComeFromItsFlagsAndItsConfigurationFile) {
+  const container::ResolverSettings settings =
+      parse_docker_dns({"dockerd", "--dns", "192.0.2.1", "--dns=192.0.2.2", "--dns-opt"},
+                       R"({"dns-search": ["a.example", 7], "dns-opts": null})");
+  EXPECT_THAT(settings.servers, ElementsAre("192.0.2.1", "192.0.2.2"));
+  EXPECT_THAT(settings.search, ElementsAre("a.example"));
+  EXPECT_THAT(settings.options, IsEmpty());
+  EXPECT_THAT(parse_docker_dns({}, R"({"dns": ["192.0.2.3"]})").servers, ElementsAre("192.0.2.3"));
+  EXPECT_THAT(parse_docker_dns({}, "{broken").servers, IsEmpty());
 }
 
 TEST(ProgramOutputTest, InputAndOutputMayExceedAPipesBuffer) {

@@ -29,11 +29,9 @@ std::string load(const std::string& script) {
 /// Both scripts must load, and each must replace the table of the other.
 void expect_loads(const NetworkPlan& plan, const std::string& in_router,
                   const std::string& on_host) {
-  std::map<std::string, std::uint16_t> dns_ports;
-  for (const container::NameView& view : plan.views) dns_ports.emplace(view.key, 28053);
   tests::in_private_namespace([&] {
-    EXPECT_THAT(load(router_rules(plan, dns_ports)), HasSubstr(in_router));
-    const std::string host = load(host_rules(plan, {}));
+    EXPECT_THAT(load(router_rules(plan)), HasSubstr(in_router));
+    const std::string host = load(host_rules(plan.subnets, plan.ingress));
     EXPECT_THAT(host, HasSubstr(on_host));
     EXPECT_THAT(host, Not(HasSubstr("chain forward")));
   });
@@ -59,9 +57,9 @@ TEST(RulesLoadTest, TcpAndUdpMayShareAPort) {
   plan.subnets = {kSubnet};
   plan.peers = {{core::NodeId{2}, "key", "b", false, backends}};
   plan.ingress = {{false, 53, 5353, backends},
-                  {true, 53, 5353, backends},
+                  {true, 53, 5353, backends, {backends.front()}},
                   {true, 65'535, 1, {backends.front()}}};
-  expect_loads(plan, "udp . 53 : goto ingress_udp_53", "udp . 53");
+  expect_loads(plan, "10.84.0.18", "udp . 53 : goto ingress_udp_53");
 }
 
 TEST(RulesLoadTest, TwoHundredServicesWithAThousandBackendsLoad) {
@@ -77,7 +75,7 @@ TEST(RulesLoadTest, TwoHundredServicesWithAThousandBackendsLoad) {
     remote.insert(remote.end(), backends.begin() + 1, backends.end());
     plan.virtual_ips.push_back({subnet.first + 16, backends});
     plan.ingress.push_back({false, static_cast<std::uint16_t>(1000 + service), 80, backends});
-    plan.views.push_back({text_of(subnet), true, {}, {backends.front()}, {}});
+    plan.shown_addresses[backends.front()] = subnet.first + 16;
   }
   expect_loads(plan, "4 : 10.87.28.21", "10.87.28.0/22 : goto guard_0a571c00");
 }
@@ -87,7 +85,7 @@ TEST(RulesLoadTest, OtherTablesSurviveAndAFailedScriptChangesNothing) {
     load("table ip operator {\n}\n");
     const std::string before = load(host_rules({}, {}));
     EXPECT_THAT(before, HasSubstr("table ip operator"));
-    EXPECT_FALSE(load_rules(router_rules({}, {}) + "delete table ip missing\n"));
+    EXPECT_FALSE(load_rules(router_rules({}) + "delete table ip missing\n"));
     EXPECT_EQ(load(""), before);
   });
 }

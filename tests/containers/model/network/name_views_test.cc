@@ -3,8 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "containers/model/network/rules.h"
-#include "sim/containers/network/name_lookup.h"
 #include "tests/containers/model/network/network_world.h"
 
 namespace container {
@@ -18,25 +16,34 @@ using tests::networked;
 
 class NameViewsTest : public testing::Test {
  protected:
-  std::vector<NameView> views() const {
-    return plan_name_views(world_.state(), NetworkHealth(world_.state()), core::NodeId{1});
+  NamePlan names() const {
+    return plan_names(world_.state(), NetworkHealth(world_.state()), core::NodeId{1});
   }
 
   /// The view of an instance on node 1.
   NameView view_of(const std::string& instance) const {
-    for (const NameView& view : views()) {
-      if (std::ranges::count(view.clients, world_.address(instance)) > 0) return view;
-    }
-    ADD_FAILURE() << instance << " has no view";
-    return {};
+    const NamePlan plan = names();
+    const NameView* view = find_view(plan, world_.address(instance));
+    EXPECT_NE(view, nullptr) << instance;
+    return view == nullptr ? NameView() : *view;
+  }
+
+  std::vector<Ipv4> resolve(Ipv4 client, const std::string& name) const {
+    const NamePlan plan = names();
+    const NameView* view = find_view(plan, client);
+    EXPECT_NE(view, nullptr);
+    const auto* found = view == nullptr ? nullptr : look_up_name(plan, *view, name);
+    return found == nullptr ? std::vector<Ipv4>() : *found;
   }
 
   std::vector<Ipv4> resolve(const std::string& client, const std::string& name) const {
-    std::vector<Ipv4> addresses;
-    for (const NameRecord& record : sim::visible_records(views(), view_of(client))) {
-      if (record.name == name) addresses.push_back(record.address);
-    }
-    return addresses;
+    return resolve(world_.address(client), name);
+  }
+
+  static StackSpec new_stack(std::vector<ServiceSpec> services) {
+    StackSpec spec = cluster_stack(std::move(services));
+    spec.has_compose_defaults = true;
+    return spec;
   }
 
   Ipv4 virtual_ip(const std::string& network, const ServiceKey& service) const {
@@ -94,7 +101,7 @@ TEST_F(NameViewsTest, AContainerSeesOnlyTheNamesOfItsNetworks) {
   for (const char* instance : {"shop.api.1", "shop.web.1", "shop.web.2", "shop.db.1"}) {
     world_.start(instance, 1);
   }
-  EXPECT_EQ(views().size(), 3U);
+  EXPECT_EQ(names().zones.size(), 2U);
   EXPECT_THAT(resolve("shop.web.1", "db"), IsEmpty());
   EXPECT_THAT(resolve("shop.web.1", "private"), IsEmpty());
   EXPECT_THAT(resolve("shop.web.1", "api"), ElementsAre(virtual_ip("shop_front", {"shop", "api"})));
@@ -122,14 +129,69 @@ TEST_F(NameViewsTest, TheNamesOfASharedNetworkAreStoredOnce) {
   StackSpec blog = world_.state().stacks.at("shop").spec;
   world_.deploy("blog", blog);
   world_.start("blog.app.1", 1);
-  const std::vector<NameView> all = views();
-  ASSERT_EQ(all.size(), 3U);
-  EXPECT_THAT(all[0].names, testing::Contains("other_db"));
-  for (const NameView& own : {all[1], all[2]}) {
-    EXPECT_EQ(own.next, all[0].key);
-    EXPECT_THAT(own.names, testing::Not(testing::Contains("other_db")));
-    EXPECT_THAT(servers_file(own, 28053), testing::StartsWith("server=169.254.84.21#28053\n"));
+  EXPECT_EQ(names().zones.size(), 3U);
+  EXPECT_EQ(view_of("shop.app.1").zones.back(), view_of("blog.app.1").zones.back());
+}
+
+TEST_F(NameViewsTest, WithTheComposeDefaultsAServicesOwnNameIsTheContainerItself) {
+  ServiceSpec web = networked("web", 2);
+  web.networks.front().aliases = {"site"};
+  StackSpec spec = new_stack({web, networked("db")});
+  world_.deploy("shop", spec);
+  world_.place("shop.web.1", 1);
+  world_.start("shop.web.2", 1);
+  world_.start("shop.db.1", 1);
+  const Ipv4 balanced = virtual_ip("shop_default", {"shop", "web"});
+  for (const std::string name : {"web", "site", "shop_web", "web.shop_default"}) {
+    EXPECT_THAT(resolve("shop.web.1", name), ElementsAre(world_.address("shop.web.1")));
+    EXPECT_THAT(resolve("shop.db.1", name), ElementsAre(balanced));
   }
+  spec.is_swarm = true;
+  world_.deploy("shop", spec);
+  EXPECT_THAT(resolve("shop.web.1", "web"), ElementsAre(balanced));
+}
+
+TEST_F(NameViewsTest, ADnsRoundRobinInstanceFindsItselfFirstAndThenItsPeers) {
+  ServiceSpec web = networked("web", 2);
+  web.is_dns_round_robin = true;
+  world_.deploy("shop", new_stack({web}));
+  world_.start("shop.web.1", 2);
+  world_.place("shop.web.2", 1);
+  EXPECT_THAT(resolve("shop.web.2", "web"),
+              ElementsAre(world_.address("shop.web.2"), world_.address("shop.web.1")));
+}
+
+TEST_F(NameViewsTest, AnEarlierStackDoesNotGetNetworkSuffixes) {
+  world_.deploy("shop", cluster_stack({networked("web")}));
+  world_.start("shop.web.1", 1);
+  EXPECT_THAT(resolve("shop.web.1", "web.shop_default"), IsEmpty());
+}
+
+TEST_F(NameViewsTest, TheContainersOfARemovedStackFindEachOtherUntilTheyHaveStopped) {
+  ServiceSpec db = networked("db");
+  db.networks.front().aliases = {"postgres"};
+  world_.deploy("shop", cluster_stack({networked("app"), db}));
+  world_.start("shop.app.1", 1);
+  const Run run = world_.start("shop.db.1", 2);
+  const Ipv4 app = world_.address("shop.app.1");
+  const Ipv4 database = world_.address("shop.db.1");
+  world_.apply(RemoveStack{.name = "shop"});
+  for (const std::string name : {"db", "postgres", "shop-db-1"}) {
+    EXPECT_THAT(resolve(app, name), ElementsAre(database));
+  }
+  world_.confirm(run);
+  EXPECT_THAT(resolve(app, "db"), IsEmpty());
+}
+
+TEST_F(NameViewsTest, ARunningContainerNeverGetsTheAddressOfAStoppingOne) {
+  world_.deploy("shop", cluster_stack({networked("app"), networked("job"), networked("db")}));
+  for (const char* instance : {"shop.app.1", "shop.job.1", "shop.db.1"}) world_.start(instance, 1);
+  const Ipv4 job = world_.address("shop.job.1");
+  const Ipv4 database = world_.address("shop.db.1");
+  world_.withdraw("shop.job.1");
+  world_.withdraw("shop.db.1");
+  EXPECT_THAT(resolve(job, "db"), ElementsAre(database));
+  EXPECT_THAT(resolve("shop.app.1", "db"), ElementsAre(virtual_ip("shop_default", {"shop", "db"})));
 }
 
 TEST_F(NameViewsTest, AHostNameDoesNotAddToAServiceName) {
@@ -142,7 +204,7 @@ TEST_F(NameViewsTest, AHostNameDoesNotAddToAServiceName) {
   EXPECT_THAT(resolve("shop.app.1", "tasks.db"), IsEmpty());
 }
 
-TEST_F(NameViewsTest, InvalidNamesNeverReachTheConfigurationFiles) {
+TEST_F(NameViewsTest, InvalidNamesAreLeftOut) {
   ServiceSpec web = networked("web");
   const std::string label(63, 'a');
   web.networks.front().aliases = {"",
@@ -161,13 +223,12 @@ TEST_F(NameViewsTest, InvalidNamesNeverReachTheConfigurationFiles) {
   web.hostname = "a\nserver=8.8.8.8";
   world_.deploy("s", cluster_stack({web}));
   world_.place("s.web.1", 1);
-  EXPECT_EQ(hosts_file(view_of("s.web.1")),
-            "10.84.0.17 s-web-1\n10.84.0.16 web\n10.84.0.16 s_web\n");
-  EXPECT_EQ(
-      servers_file(view_of("s.web.1"), 0),
-      "server=/s-web-1/\nserver=/*.s-web-1/#\nserver=/s_web/\nserver=/*.s_web/#\n"
-      "server=/tasks.s_web/\nserver=/*.tasks.s_web/#\nserver=/tasks.web/\nserver=/*.tasks.web/#\n"
-      "server=/web/\nserver=/*.web/#\n");
+  const Ipv4 balanced = tests::ip("10.84.0.16");
+  EXPECT_EQ(names().zones.at(0).records, (NameRecords{{"s-web-1", {tests::ip("10.84.0.17")}},
+                                                      {"web", {balanced}},
+                                                      {"s_web", {balanced}},
+                                                      {"tasks.web", {}},
+                                                      {"tasks.s_web", {}}}));
 }
 
 TEST_F(NameViewsTest, OnlyContainersWithAnOpenNetworkHaveQueriesForwarded) {

@@ -65,12 +65,11 @@ void expect_isolation(const NetworkPlan& plan) {
   for (const VirtualIp& one : plan.virtual_ips) {
     for (const Ipv4 backend : one.backends) EXPECT_EQ(subnet_of(backend), subnet_of(one.address));
   }
-  for (const NameView& view : plan.views) {
-    if (view.clients.empty()) continue;  // Checked as part of the chains that lead to it.
+  for (const NameView& view : plan.names.views) {
     std::set<Ipv4> subnets;
-    for (const Ipv4 client : view.clients) subnets.insert(subnet_of(client));
-    for (const NameRecord& record : sim::visible_records(plan.views, view)) {
-      EXPECT_TRUE(subnets.contains(subnet_of(record.address))) << record.name;
+    for (const Ipv4 client : view.addresses) subnets.insert(subnet_of(client));
+    for (const auto& [address, name] : sim::visible_records(plan.names, view)) {
+      EXPECT_TRUE(subnets.contains(subnet_of(address))) << name;
     }
   }
 }

@@ -1,4 +1,7 @@
 """Traffic on the cluster network of three real Docker hosts, while all nodes are healthy."""
+import collections
+import ipaddress
+import json
 import socket
 import subprocess
 
@@ -50,8 +53,9 @@ def test_a_virtual_ip_balances_over_the_replicas_on_all_nodes(cluster, client):
     assert virtual_ip not in addresses
     for name in ("one_web", "site.example.test", "web 127.0.0.11"):
         assert client.resolve(name) == [virtual_ip], name
-    for asker in (client, replicas[1]):
-        assert responders(lambda: asker.get("web")) == {one.hostname for one in replicas}  # noqa: B023
+    for asker, name in ((client, "web"), (replicas[1], virtual_ip)):
+        assert responders(lambda: asker.get(name)) == {one.hostname for one in replicas}  # noqa: B023
+    assert responders(lambda: replicas[1].get("web"), 3) == {replicas[1].hostname}
 
 
 def test_dnsrr_returns_the_addresses_of_the_instances(cluster, client):
@@ -68,7 +72,7 @@ def test_a_service_name_is_not_hidden_by_an_equal_container_name(cluster, client
     db = cluster.container("one.db.1")
     [virtual_ip] = client.resolve("db")
     assert virtual_ip != db.addresses["one_private"]
-    assert db.resolve("db") == [virtual_ip]
+    assert db.resolve("db") == [db.addresses["one_private"]]
     assert client.get("db") == "db"
 
 
@@ -140,6 +144,18 @@ def test_an_ingress_port_responds_on_every_node(cluster, client):
         assert client.get(f"{host.address}:8080") in replicas
 
 
+def test_only_a_backend_on_the_node_that_was_reached_sees_the_clients_address(cluster):
+    router = ipaddress.ip_interface(cluster.container("one.web.1").addresses["one_default"] + "/22").network[2]
+    seen = collections.Counter(fetch(cluster.first.host.address, 8080, "/cgi-bin/peer") for _ in range(6))
+    assert seen.keys() == {f"{cluster.network.prefix}.1", str(router)}
+
+
+def test_every_node_passes_its_checks(cluster):
+    checks = json.loads(cluster.first.run("network", "status", "--json", "--api", cluster.first.url))["checks"]
+    steps = ["dns", "virtual IP", "published port", "tunnel", "tunnel"]
+    assert [(one["node"], one["step"], one["result"]) for one in checks] == [(node, step, "ok") for node in "abc" for step in steps], checks
+
+
 def test_a_host_port_stays_local_and_keeps_the_clients_address(cluster):
     a, _, c = cluster.hosts
     assert fetch(c.address, 8081, "/cgi-bin/peer") == f"{cluster.network.prefix}.1"
@@ -182,6 +198,8 @@ def test_an_ingress_port_does_not_take_a_port_from_a_program_on_the_host(cluster
     wait_for("the port to be published", lambda: fetch(a.address, 2222) == hostname)
     wait_for("the warning", lambda: "ingress port 2222/tcp is not published on node b" in cluster.first.output())
     assert "Directory listing" in fetch(b.address, 2222)
+    [port] = cluster.first.get("/v1/stacks/git/ports")["ports"]
+    assert port["open_on"] == ["a", "c"] and port["closed_on"][0]["reason"].startswith("python3 (process ")
     program.kill()
     wait_for("the port to be published there too", lambda: fetch(b.address, 2222) == hostname)
     cluster.remove("git")

@@ -14,8 +14,9 @@ SHOP = {"proxy": web(ports=["8080:80"]), "db": web()}
 
 def installed(node):
     """The traces of the cluster network on a host."""
-    return node.host.run("sh", "-c", "{ ip -o link; ip netns; nft list tables; iptables -S; ls /run; ps -eo args; } "
-                         "| grep -E 'cld[-p]|^clouduler |^table ip clouduler|clouduler-network' | grep -v grep; true")
+    return node.host.run("sh", "-c", "{ ip -o link; ip netns; nft list tables; iptables -S; ip rule; ls /run; ps -eo args; } "
+                         "| grep -E 'cld[-p]|^clouduler |^table ip clouduler|clouduler-network|comment clouduler|lookup 8422' "
+                         "| grep -v grep; true")
 
 
 def test_nothing_changes_until_the_network_is_on_and_the_stack_is_deployed_again():
@@ -49,12 +50,12 @@ def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_netw
     with network_cluster("ab") as cluster:
         a, b = cluster.nodes.values()
         b.terminate()
-        b.env = os.environ | {"PATH": f"{tmp_path}:{hide_programs(tmp_path / 'rest', {'wg', 'dnsmasq'})}"}
+        b.env = os.environ | {"PATH": f"{tmp_path}:{hide_programs(tmp_path / 'rest', {'wg', 'conntrack'})}"}
         b.start().wait_ready()
         wait_for("b to report what it lacks", lambda: a.get("/v1/network")["nodes"][1]["state"] == "unsupported")
 
         warnings = cluster.up("pinned", {"proxy": web(on="b", ports=["8080:80"]), "db": web()})
-        assert any("node b" in one and "wireguard-tools dnsmasq-base" in one for one in warnings), warnings
+        assert any("node b" in one and "wireguard-tools conntrack" in one for one in warnings), warnings
         proxy = cluster.container("pinned.proxy.1")
         assert proxy.get("db") == cluster.container("pinned.db.1").hostname
         assert fetch(b.host.address, 8080) == proxy.hostname
@@ -62,7 +63,7 @@ def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_netw
         assert cluster.up("free", {"web": web(replicas=2)}) == []
         assert {one["node"] for one in cluster.instances("free")} == {"a"}
 
-        for program in ("wg", "dnsmasq"):
+        for program in ("wg", "conntrack"):
             (tmp_path / program).symlink_to(shutil.which(program))
         wait_for("b to notice the installation", lambda: a.get("/v1/network")["nodes"][1]["state"] == "up")
 

@@ -1,5 +1,6 @@
 """The cluster network of three real Docker hosts while daemons, rules, tunnels and links fail."""
 import signal
+import socket
 import time
 
 import pytest
@@ -22,6 +23,15 @@ for line in sys.stdin:
     connection.write(line)
     connection.flush()
     print(connection.readline(), end="")
+"""
+IDLE_READER = """
+import socket, sys
+connection = socket.create_connection((sys.argv[1], 80), timeout=50)
+print("connected")
+try:
+    connection.recv(1)
+except ConnectionResetError:
+    print("reset")
 """
 
 
@@ -117,20 +127,22 @@ def test_a_silent_node_leaves_load_balancing_but_keeps_its_connections_and_last_
 
 @pytest.mark.parametrize("damage", [
     "nft delete table ip clouduler",
-    "iptables -D FORWARD -o cld-router -j ACCEPT; iptables -P FORWARD DROP",
+    "iptables -S FORWARD | sed -n '/clouduler/s/-A/-D/p' | xargs iptables; iptables -P FORWARD DROP",
+    "ip rule delete fwmark 0x4000000/0x4000000",
     "ip netns exec clouduler nft flush ruleset",
     "ip link delete cld-router",
     "ip link set $(ip -o link | grep -o 'cldp-[0-9a-f]*') nomaster",
     "ip link delete $(ip -o link | grep -o 'cldp-[0-9a-f]*')",
     "ip -n clouduler link delete cld-tunnel",
     "ip netns delete clouduler",
-    "kill -9 $(cat /run/clouduler-network/dns-*/pid)",
+    "kill -9 $(pgrep -x clouduler-net)",
 ])
 def test_the_daemon_repairs_its_configuration(cluster, damage):
     node, client, only = cluster.nodes["a"], web_on(cluster, "a"), cluster.container("app.only.1")
 
     def works():
-        return fetch(node.host.address, 8080, timeout_sec=1) and client.get("only", timeout_sec=1) == only.hostname
+        reaches_all = all(fetch(node.host.address, 8080, timeout_sec=1) for _ in cluster.nodes)
+        return reaches_all and client.get("only", timeout_sec=1) == only.hostname
 
     def hardware_address():
         return in_router(node, "sh", "-c", "ip -brief link | awk '/^net-/ {print $3}'")
@@ -148,17 +160,15 @@ def test_the_daemon_repairs_its_configuration(cluster, damage):
     assert hardware_address() == known_to_containers
 
 
-def test_the_operators_firewall_rules_still_apply(cluster):
+def test_a_rule_in_docker_user_closes_a_port_for_local_and_remote_backends(cluster):
     host = cluster.nodes["a"].host
-    rule = ["DOCKER-USER", "-p", "tcp", "--dport", "8080", "-j", "DROP"]
+    rule = ["DOCKER-USER", "-i", "eth0", "-p", "tcp", "--dport", "80", "-j", "REJECT"]
     host.run("iptables", "-I", *rule)
     try:
-        cluster.up("other", {"web": web(on="a", ports=["8090:80"])})
-        wait_for("the other port to work", lambda: fetch(host.address, 8090))
-        assert fetch(host.address, 8080, timeout_sec=1) is None
+        assert {fetch(host.address, 8080, timeout_sec=1) for _ in range(6)} == {None}
+        assert host.run("curl", "-sS", "--max-time", 5, "http://127.0.0.1:8080")
     finally:
         host.run("iptables", "-D", *rule)
-    cluster.remove("other")
 
 
 def test_a_node_whose_tunnel_is_down_is_reported_and_gets_no_work(cluster):
@@ -168,6 +178,8 @@ def test_a_node_whose_tunnel_is_down_is_reported_and_gets_no_work(cluster):
         wait_for("the report", lambda: network_of(cluster, "b")["state"] == "down")
         wait_for("the others to be up", lambda: [network_of(cluster, name)["state"] for name in "ac"] == ["up", "up"])
         assert "UDP port 8422" in network_of(cluster, "b")["problem"]
+        tunnels = [one for one in cluster.first.get("/v1/network/checks")["checks"] if one["step"] == "tunnel" and one["node"] == "a"]
+        assert [(one["result"], one["remedy"]) for one in tunnels] == [("failed", "open UDP port 8422 between the nodes"), ("ok", None)]
         cluster.up("new", {"web": web(replicas=3), "local": web(on="b", network_mode="bridge")})
         assert {one["node"] for one in cluster.instances("new.web")} == {"a", "c"}
     finally:
@@ -232,6 +244,19 @@ def test_the_floating_ip_has_at_most_one_holder():
         holder = wait_holder(but=holder)
         cluster.first.put("/v1/settings/network", {"floating_ip": ""})
         wait_for("the address to go", lambda: not holder.has_address(address))
+
+
+def test_clients_that_only_read_get_a_reset_after_a_failover():
+    with network_cluster() as cluster:
+        cluster.up("app", {"client": web(on="a"), "server": web(on="c", ports=["8080:80"])})
+        client = cluster.container("app.client.1")
+        inside = [client.python(IDLE_READER, *client.resolve(name)) for name in ("server", "tasks.server")]
+        assert [one.stdout.readline() for one in inside] == ["connected\n"] * 2
+        with socket.create_connection((client.node.host.address, 8080), timeout=50) as outside:
+            cluster.nodes["c"].power_off()
+            with pytest.raises(ConnectionResetError):
+                outside.recv(1)
+        assert [one.stdout.readline() for one in inside] == ["reset\n"] * 2
 
 
 def test_an_unreachable_node_is_fenced_until_its_stale_containers_have_stopped():
