@@ -1,13 +1,60 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <list>
+
 #include "containers/model/state/features.h"
+#include "containers/service/modules/network/network_module.h"
+#include "sim/containers/network/sim_network_probe.h"
 #include "tests/containers/sim/container_network_world.h"
 
 namespace sim::container_network_test {
 namespace {
 
 using testing::HasSubstr;
+
+// ---- checks ------------------------------------------------------------------------------------
+
+/// Node 3 has no network module, like a node of an earlier release.
+class NetworkChecksTest : public ContainerNetworkTest {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(ContainerNetworkTest::SetUp());
+    for (const std::uint32_t node : {1U, 2U}) {
+      drivers::ContainerNode& daemon = *host(node).daemon();
+      modules_.emplace_back(daemon.module_context(), daemon.network(),
+                            std::make_unique<SimNetworkProbe>(world_, host(node).network()));
+    }
+    add("web", 1).ports = {{.host_ip = "", .host_port = 80, .container_port = 80}};
+    deploy(1);
+  }
+
+  drivers::ApiJson port() {
+    return world_.run(NodeId{1}, modules_.front().stack_ports("shop")).value()["ports"][0];
+  }
+
+  std::list<drivers::NetworkModule> modules_;
+};
+
+TEST_F(NetworkChecksTest, APortIsOpenExceptWhereAnotherProgramHasIt) {
+  EXPECT_EQ(port()["open_on"].dump(), R"(["n1","n2","n3"])");
+  for (const std::uint32_t node : {2U, 3U}) host(node).network().taken_ports["80/tcp"] = "nginx";
+  world_.run_for(3s);
+  EXPECT_EQ(port()["open_on"].dump(), R"(["n1"])");
+  EXPECT_EQ(port()["closed_on"].dump(),
+            R"([{"node":"n2","reason":"nginx has the port"},)"
+            R"({"node":"n3","reason":"another program has the port"}])");
+}
+
+TEST_F(NetworkChecksTest, EachNodeReportsItsOwnProbes) {
+  host(2).network().is_tunnel_blocked = true;
+  const drivers::ApiJson response = world_.run(NodeId{1}, modules_.front().checks()).value();
+  std::string results;
+  for (const drivers::ApiJson& one : response["checks"]) {
+    results += one.value("node", "") + " " + one.value("result", "") + "; ";
+  }
+  EXPECT_EQ(results, "n1 failed; n1 ok; n2 failed; n2 failed; n3 skipped; ");
+}
 
 // ---- early removal -----------------------------------------------------------------------------
 
