@@ -94,9 +94,11 @@ std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJso
     return Failure{id, "fails its health check", Failure::Logs::current};
   }
   // Only a new exit counts: a node keeps reporting the last one until a restart has lasted.
-  if (state == "waiting" && !container.empty() && container != history.exited_container) {
+  // A container that is started again keeps its ID.
+  const std::string exit = container + " " + json_field::text(instance, "seen_at");
+  if (state == "waiting" && !container.empty() && exit != history.last_exit) {
     if (history.exits == 0) history.first_exit = now;
-    history.exited_container = container;
+    history.last_exit = exit;
     history.exits = std::max(history.exits + 1, json_field::number(instance, "restarts"));
     if (history.exits >= kCrashLoopExits && now - history.first_exit >= kCrashLoopTime &&
         !excuses.others_are_starting) {

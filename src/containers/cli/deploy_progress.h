@@ -49,7 +49,7 @@ class DeployProgress {
   /// What has been observed of one placement of an instance.
   struct History {
     std::uint64_t epoch = 0;
-    std::string exited_container;  // The latest one.
+    std::string last_exit;  // Identifies the latest report of an exit.
     std::uint64_t exits = 0;
     core::Time first_exit{};
     std::uint64_t excused_start_failures = 0;

@@ -133,6 +133,19 @@ TEST(DeployProgressTest, ACrashLoopFailsAtAnExitAndNotWhileARestartMayBeRunning)
   EXPECT_EQ(progress.failures().at(0).reason, "keeps restarting; it last exited with code 3");
 }
 
+TEST(DeployProgressTest, TheExitsOfOneContainerAreACrashLoopToo) {
+  DeployProgress progress;
+  const auto exited_at = [](int second) {
+    ApiJson row = exited(1);
+    row["seen_at"] = std::to_string(second);
+    return stack({row});
+  };
+  EXPECT_EQ(end_after(progress, exited_at(1), 1), End::open);
+  EXPECT_EQ(end_after(progress, exited_at(2), 2), End::open);
+  EXPECT_EQ(end_after(progress, exited_at(2), 12), End::open);
+  EXPECT_EQ(end_after(progress, exited_at(13), 13), End::failed);
+}
+
 TEST(DeployProgressTest, AContainerMayKeepExitingWhileAnotherOneStarts) {
   DeployProgress progress;
   const ApiJson db = instance("shop.db.1", "starting", "a", nullptr);

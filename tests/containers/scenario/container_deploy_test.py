@@ -98,7 +98,7 @@ def test_a_crash_loop_on_another_node_fails_the_deploy_with_its_exit_code_and_lo
     output = cluster.fails(web("bad", **ON_B))
     assert "exited with code 3" in output and "cannot open the database" in output
     logs = cluster.cli("instance", "logs", f"{cluster.stack}.app.1", "--exited")
-    assert logs.stdout == "cannot open the database\n", logs.stderr
+    assert set(logs.stdout.splitlines()) == {"cannot open the database"}, logs.stderr
 
 
 def test_a_container_that_exits_after_two_seconds_is_not_up(cluster):

@@ -290,7 +290,8 @@ class Planner {
               .container = found.id,
               .why = fmt::format("the container exited with code {}", found.exit_code),
               .exit_code = found.exit_code,
-              .restarts = std::bit_floor(tried.restarts)};
+              // With the same container, only this number shows that an exit is new.
+              .restarts = found.reruns > 0 ? tried.restarts : std::bit_floor(tried.restarts)};
     if (!goes_on && found.is_uncertain) return;
     if (!goes_on) seen.state = has_failed ? RunState::failed : RunState::completed;
     // What it did was asked of an earlier version: the present one is still to run.

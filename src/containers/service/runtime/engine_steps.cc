@@ -248,6 +248,7 @@ Task<void> EngineSteps::renew_graces() {
 }
 
 Task<Result<void>> EngineSteps::act(container::StartContainer step) {
+  if (!step.rerun.empty()) co_await save_log(step.run, step.id);
   const auto started = co_await ports_.engine.start(std::move(step.id));
   if (step.rerun.empty()) co_return started;
   reruns_[step.rerun] += 1;
@@ -288,7 +289,7 @@ Task<Result<void>> EngineSteps::kill(std::string start) {
 }
 
 Task<Result<void>> EngineSteps::act(container::RemoveContainer step) {
-  if (!killed_.contains(step.start)) co_await before_removal(step.run, step.id);
+  if (!killed_.contains(step.start)) co_await save_log(step.run, step.id);
   CO_TRY_VOID(co_await volumes_.adopt(step.id));
   CO_TRY_VOID(co_await ports_.engine.remove(step.id));
   co_await forget(step.start);

@@ -94,8 +94,8 @@ class EngineSteps {
   /// Makes it so.
   ports::Task<void> renew_graces();
 
-  /// Called for a container that has stopped, while Docker still has its log.
-  std::function<ports::Task<void>(container::Run, std::string id)> before_removal;
+  /// Called for a container that has stopped, before it is removed or started again.
+  std::function<ports::Task<void>(container::Run, std::string id)> save_log;
 
  private:
   ports::Task<core::Result<void>> act(container::PullImage step);

@@ -52,7 +52,7 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkK
       list_wanted_(ports.executor) {
   flusher_.on_flushed = [this] { wake(); };
   flusher_.log_warning = [this](const std::string& line) { log_warning(line); };
-  steps_.before_removal = [this](container::Run run, std::string id) {
+  steps_.save_log = [this](container::Run run, std::string id) {
     return exit_logs_.save(std::move(run), std::move(id));
   };
 }

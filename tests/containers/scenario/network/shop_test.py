@@ -48,7 +48,8 @@ def test_the_shop_serves_through_power_offs_a_partition_and_restarts():
         image_from_programs(cluster.hosts, "shop:1", programs, ["sh", "/start"], WEB)
         address = f"{cluster.network.prefix}.200"
         cluster.first.put("/v1/settings/network", {"floating_ip": address})
-        assert cluster.deploy("shop", json.dumps(SHOP))["warnings"] == []
+        [warning] = cluster.deploy("shop", json.dumps(SHOP))["warnings"]
+        assert "services.web: other services resolve this name to one virtual IP" in warning
         cluster.wait_stack("shop")
         assert {one["node"] for one in cluster.instances("shop.web")} == {"a", "b", "c"}
         virtual_ips = [service["networks"] for service in cluster.first.get("/v1/services")["services"]]

@@ -119,7 +119,7 @@ def test_a_log_driver_that_cannot_be_read_is_named(cluster):
 
 
 def test_a_follower_gets_every_line_once_across_crashes_an_update_and_a_move(cluster):
-    deploy(cluster, "crash", app=service("for i in $(seq 300); do echo $HOSTNAME $i; done; exit 3"))
+    deploy(cluster, "crash", app=service("read start </proc/sys/kernel/random/uuid; for i in $(seq 300); do echo $start $i; done; exit 3"))
     with follow(cluster, "service", "logs", "crash.app") as follower:
         follower.wait(" 300", count=3)
         assert cluster.first.get("/v1/stacks/crash/stats")["instances"][0]["restarts"] >= 2
@@ -135,8 +135,8 @@ def test_a_follower_gets_every_line_once_across_crashes_an_update_and_a_move(clu
         cluster.remove("crash")
         assert follower.process.wait(PATIENCE_SEC) == 0
     numbers = {}
-    for _, _, container, number in (line.split() for line in follower.lines if line[-1].isdigit()):
-        numbers.setdefault(container, []).append(int(number))
+    for _, _, start, number in (line.split() for line in follower.lines if line[-1].isdigit()):
+        numbers.setdefault(start, []).append(int(number))
     assert len(numbers) >= 3
     assert all(sequence == list(range(1, 301)) for sequence in list(numbers.values())[:-1])
     assert [line for line in follower.lines if not line[-1].isdigit()][:3] == [
@@ -154,7 +154,7 @@ def test_the_log_of_a_bad_release_outlives_its_rollback(cluster):
         return row["stable"] and not row["outdated"] and row["container"] != first
     wait_for("the rollback", is_rolled_back, PATIENCE_SEC)
     assert cli(cluster, "instance", "logs", "release.app.1").stdout == "good\n"
-    assert cli(cluster, "instance", "logs", "release.app.1", "--previous").stdout == "broken config\n"
+    assert set(cli(cluster, "instance", "logs", "release.app.1", "--previous").stdout.splitlines()) == {"broken config"}
     cluster.remove("release")
 
 

@@ -114,7 +114,7 @@ def test_a_container_whose_exit_docker_reports_late_does_not_become_stable(clust
         assert (exited["state"], exited["stable"]) == ("running", False)
     finally:
         node.host.run("sh", "-c", f"kill -CONT {shim}")
-    wait_for("a new container", lambda: node.instance("late.web.1")["container"] not in (None, exited["container"]))
+    wait_for("a restart", lambda: node.get("/v1/stacks/late/stats")["instances"][0]["restarts"])
 
 
 def test_an_update_continues_across_a_leader_change(cluster):  # Q62

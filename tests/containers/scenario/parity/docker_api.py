@@ -39,7 +39,7 @@ class Inspected:
         return sorted(network["IPAddress"] for network in self.info["NetworkSettings"]["Networks"].values())
 
     def exec(self, script):
-        request = {"Cmd": ["sh", "-c", script], "AttachStdout": True, "AttachStderr": True}
+        request = {"Cmd": ["sh", "-c", f"exec 2>&1\n{script}"], "AttachStdout": True, "AttachStderr": True}
         created = call_docker(self.host, "POST", f"/containers/{self.info['Id']}/exec", request)
         if created is None:
             return "the container does not run"

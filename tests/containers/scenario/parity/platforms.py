@@ -111,7 +111,7 @@ class Clouduler(Platform):
         self.env["CLOUDULER_API"] = cluster.first.url
 
     def up(self, name, flags, detach, fails):
-        return [BINARY, "stack", "deploy", name, "--timeout", "2m", *flags, *(["--detach"] if detach else [])]
+        return [BINARY, "stack", "deploy", name, "--timeout", "90s", *flags, *(["--detach"] if detach else [])]
 
     def stop(self, name):
         return [BINARY, "stack", "stop", name]
