@@ -111,6 +111,6 @@ root_with_package() {
   cp -a "build/tools/roots/$1" "$2"
   cp build/dist/"$(dpkg --print-architecture)"/*.deb "$2/clouduler.deb"
   chroot "$2" sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@"' sh \
-    /clouduler.deb curl python3 busybox-static tcpdump "${NETWORK_PACKAGES[@]}" >/dev/null 2>&1 ||
+    /clouduler.deb curl python3 busybox-static dnsmasq-base tcpdump "${NETWORK_PACKAGES[@]}" >/dev/null 2>&1 ||
     die "cannot install the package in $2"
 }

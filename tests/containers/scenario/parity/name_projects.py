@@ -202,7 +202,7 @@ def names_outside(p):
         """)
     p.see_in("web", "addresses www.example.test", UPSTREAM_ADDRESS)
     p.see_in("web", "ping -c 1 -W 1 -t 1 -I lo intranet 2>&1 | grep -o '(192[0-9.]*)'", f"({UPSTREAM_ADDRESS})")
-    p.see_in("web", "hostname; hostname -f; grep search /etc/resolv.conf", "mail\nmail.example.org\nsearch corp.test")
+    p.see_in("web", "hostname; hostname -f; grep ^search /etc/resolv.conf", "mail\nmail.example.org\nsearch corp.test")
     p.see_in("web", "grep -e legacy -e docker.internal /etc/hosts | sort", re.compile("host.docker.internal\n192.0.2.5\tlegacy"))
 
 
