@@ -11,16 +11,27 @@ namespace adapters {
 
 class LinuxNetworkProbe final : public ports::NetworkProbe {
  public:
-  ports::Task<std::vector<container::ProbeResult>> probe() override {
-    return workers_.run([] { return network::run_probes(); });
+  using Results = std::vector<container::ProbeResult>;
+  using Users = std::map<std::string, std::string>;
+
+  ports::Task<Results> probe() override {
+    return or_empty(workers_.run([]() -> core::Result<Results> { return network::run_probes(); }));
   }
 
-  ports::Task<std::map<std::string, std::string>> port_users(
-      std::vector<std::string> ports) override {
-    return workers_.run([ports = std::move(ports)] { return network::find_port_users(ports); });
+  ports::Task<Users> port_users(std::vector<std::string> ports) override {
+    return or_empty(workers_.run([ports = std::move(ports)]() -> core::Result<Users> {
+      return network::find_port_users(ports);
+    }));
   }
 
  private:
+  /// The workers fail only while the process shuts down.
+  template <class T>
+  static ports::Task<T> or_empty(ports::Task<core::Result<T>> task) {
+    auto result = co_await std::move(task);
+    co_return std::move(result).value_or(T());
+  }
+
   WorkerPool workers_{2};  // A deploy does not wait for a probe.
 };
 
