@@ -199,6 +199,19 @@ TEST_P(ContainerEngineContract, ItReportsWhetherAnImageIsPresent) {
   EXPECT_FALSE(run(engine().has_image("clouduler/no-such-image:1")).value());
 }
 
+TEST_P(ContainerEngineContract, AContainerHasTheIdOfItsImage) {
+  const ContainerConfig sleeper = config(Does::sleep);
+  const std::string id = run(engine().create(sleeper)).value();
+  const std::string image_id = run(engine().image_id(sleeper.image)).value();
+  EXPECT_NE(image_id, "");
+  const auto& [label, value] = *sleeper.labels.begin();
+  const auto listed = run(engine().list(label, value)).value();
+  const auto found = std::ranges::find(listed, id, &ports::ContainerSeen::id);
+  ASSERT_NE(found, listed.end());
+  EXPECT_EQ(found->image_id, image_id);
+  EXPECT_EQ(run(engine().image_id("clouduler/no-such-image:1")).error().code, Errc::not_found);
+}
+
 TEST_P(ContainerEngineContract, HealthIsInTheList) {
   ContainerConfig checked = config(Does::sleep);
   checked.health = ContainerConfig::Health{{"CMD", "true"}, 100ms, 30s, 0s, 3};

@@ -36,6 +36,21 @@ class ContainerDeployTest : public ContainerNodeWorld {
   }
 };
 
+TEST_F(ContainerDeployTest, ANodeReportsAServiceWhoseLocalImageWasRetagged) {
+  start_all();
+  deploy(on_second("good"));
+  ASSERT_TRUE(wait([&] { return is_stable(seen()); }));
+  const auto retagged = [this](const std::string& stack) {
+    return world_.run(NodeId{1}, host(1).daemon()->retagged_services(NodeId{2}, stack)).value();
+  };
+  EXPECT_EQ(retagged("shop"), container::Words());
+  host(2).machine().retags["good"] = 1;
+  EXPECT_EQ(retagged("shop"), container::Words{"writer"});
+  EXPECT_EQ(retagged("other"), container::Words());
+  host(2).machine().images.erase("good");
+  EXPECT_EQ(retagged("shop"), container::Words()) << "no image has the name";
+}
+
 TEST_F(ContainerDeployTest, AContainerIsStableAfterFiveSecondsAndIsNotReportedAgain) {
   start_all();
   deploy(on_second("good"));

@@ -34,8 +34,9 @@ class ContainerOneOffTest : public ContainerRolloutTest {
   }
 
   /// A run on node 2 that ends after a second. Returns before its container is created.
-  void submit_task() {
+  void submit_task(bool awaits_client = false) {
     ServiceSpec& task = add("task", 2);
+    task.awaits_client = awaits_client;
     task.restart.when = container::RestartWhen::never;
     task.runs_once = true;
     task.labels[kOneOffLabel] = "1";
@@ -74,6 +75,14 @@ class ContainerOneOffTest : public ContainerRolloutTest {
     EXPECT_STREQ(name_of(view()->instances.at({"shop", "task", 1}).seen.state), name_of(state));
   }
 };
+
+TEST_F(ContainerOneOffTest, ARunThatAwaitsAClientStartsOnceAfterTheClientHasAttached) {
+  submit_task(true);
+  world_.run_for(30s);
+  EXPECT_TRUE(started("task").empty());
+  host(2).daemon()->module_context().set_attached(task_seen().container, true);
+  expect_one_start_and(RunState::completed);
+}
 
 TEST_F(ContainerOneOffTest, ARunIsNotRepeatedAfterAShortPowerCut) {
   start_task();

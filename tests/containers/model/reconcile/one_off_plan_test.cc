@@ -45,7 +45,9 @@ class OneOffPlanTest : public testing::Test {
                                .found = found,
                                .busy = busy,
                                .drives = drives,
-                               .now = now_};
+                               .now = now_,
+                               .at_ms = at_ms_,
+                               .attached = &attached_};
     for (const InstanceReport& report : plan_reconcile(facts, tries_).reports) seen() = report.seen;
     const ReconcilePlan plan = plan_reconcile(facts, tries_);
     EXPECT_TRUE(plan.reports.empty());
@@ -77,7 +79,30 @@ class OneOffPlanTest : public testing::Test {
   State state_;
   Tries tries_;
   core::Time now_{};
+  core::WallMs at_ms_ = 0;
+  std::set<std::string> attached_;
 };
+
+TEST_F(OneOffPlanTest, ARunThatAwaitsAClientStartsOnlyWhileOneIsAttachedToItsContainer) {
+  state_.stacks["shop"].spec.services["task"].awaits_client = true;
+  attached_ = {"earlier"};
+  EXPECT_TRUE(steps({created("a")}).empty());
+  attached_ = {"a"};
+  EXPECT_EQ(steps({created("a")}), start("a"));
+}
+
+TEST_F(OneOffPlanTest, ARunWhoseClientDoesNotComeFailsAndNeverStarts) {
+  state_.stacks["shop"].spec.services["task"].awaits_client = true;
+  steps({created("a")});
+  at_ms_ = 59'999;
+  steps({created("a")});
+  EXPECT_EQ(seen().state, RunState::preparing);
+  at_ms_ = 60'000;
+  steps({created("a")});
+  EXPECT_EQ(seen().state, RunState::failed);
+  attached_ = {"a"};
+  EXPECT_TRUE(steps({created("a")}).empty());
+}
 
 TEST_F(OneOffPlanTest, AContainerWhoseNetworkWasMissingIsReplaced) {
   fail_start("a", Errc::not_found);

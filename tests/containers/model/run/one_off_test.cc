@@ -58,6 +58,19 @@ class OneOffTest : public testing::Test {
   OneOffRequest request{.stack = "shop", .service = "db", .key = "k"};
 };
 
+TEST_F(OneOffTest, TheServicesLoggingCannotHoldBackOrRotateTheOutputThatAClientReads) {
+  spec.services["db"].logging = {.driver = "local", .options = {{"max-size", "1k"}}};
+  deploy(0);
+  const auto service = [this] { return plan().value().spec.services.begin()->second; };
+  EXPECT_EQ(service().logging, spec.services["db"].logging);
+  request.output = OneOffOutput::log;
+  EXPECT_EQ(service().logging, (Logging{"json-file", {{"max-size", "1000t"}}}));
+  EXPECT_FALSE(service().awaits_client);
+  request.output = OneOffOutput::attach;
+  EXPECT_EQ(service().logging, (Logging{"local", {{"max-size", "1k"}, {"mode", "non-blocking"}}}));
+  EXPECT_TRUE(service().awaits_client);
+}
+
 TEST_F(OneOffTest, ARunHasTheServicesSecretsAndEnvironmentButNoPortsOrRestarts) {
   ServiceSpec& db = spec.services["db"];
   db.environment = {{"A", "1"}, {"B", "2"}};

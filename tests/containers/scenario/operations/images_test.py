@@ -128,6 +128,64 @@ def test_a_build_is_uploaded_once_and_only_a_changed_build_restarts(cluster, tmp
     cluster.remove("built")
 
 
+def build_variant(node, name, text):
+    folder = node.dir / "variant"
+    folder.mkdir(exist_ok=True)
+    (folder / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\n")
+    node.host.docker("build", "-q", "-t", name, str(folder))
+
+
+def wait_for_text(cluster, service, text):
+    """Waits until the first instance of the service runs the image that sets TEXT so."""
+    def has_text():
+        words = [BINARY, "instance", "exec", "--api", cluster.first.url, f"{service}.1", "--", "sh", "-c", "echo $TEXT"]
+        return subprocess.run(words, capture_output=True, text=True, check=False).stdout.strip() == text
+    wait_for(f"{service} to run {text}", has_text, PATIENCE_SEC)
+
+
+def test_a_dry_run_and_a_deploy_agree_on_retagged_and_sent_images(cluster, tmp_path):
+    name = f"{REGISTRY}/variant"
+    service = {"image": name, "pull_policy": "never"} | on("a")
+
+    def predict_and_deploy(*flags):
+        plan = deploy(cluster, tmp_path, "same", service, "--dry-run", *flags)
+        deploy(cluster, tmp_path, "same", service, "--detach", *flags)
+        return plan
+
+    for text, flags, change in [("one", [], "created"), ("two", [], "new local image"), ("three", ["--send-images"], "new image ID")]:
+        build_variant(cluster.first, name, text)
+        plan = predict_and_deploy(*flags)
+        assert change in plan and "uploading" not in plan
+        wait_for_text(cluster, "same.web", text)
+        container = container_of(cluster, "same")[1]
+        assert "same.web: unchanged" in predict_and_deploy(*flags)
+        assert container_of(cluster, "same")[1] == container
+    build_variant(cluster.first, name, "four")
+    plan = predict_and_deploy()
+    assert "same.web: unchanged" in plan and "keeps the image" in plan
+    assert "same.web: restarts" in predict_and_deploy("--pull")
+    wait_for_text(cluster, "same.web", "four")
+    cluster.remove("same")
+
+
+def test_a_service_that_names_a_built_image_is_updated_with_it(cluster, tmp_path):
+    name = f"{REGISTRY}/both"
+    services = {"web": SLEEPER | {"build": ".", "image": name}, "job": SLEEPER | {"image": f"{name}:latest"} | on("b")}
+    (tmp_path / "compose.yaml").write_text(json.dumps({"services": services}))
+    words = ["stack", "deploy", "-c", tmp_path / "compose.yaml", "both", "--detach"]
+    for text, flags, effect in [("one", [], "created"), ("two", ["--build"], "restarts both.job.1")]:
+        (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\n")
+        tagged = cluster.first.host.docker("images", "-q", name)
+        assert f"both.job: {effect}" in cli(cluster, *words, *flags, "--dry-run")
+        assert cluster.first.host.docker("images", "-q", name) == tagged
+        cli(cluster, *words, *flags)
+        wait_for_text(cluster, "both.web", text)
+        wait_for_text(cluster, "both.job", text)
+    for flags in [], ["--build"]:
+        assert cli(cluster, *words, *flags, "--dry-run").count(": unchanged") == 2
+    cluster.remove("both")
+
+
 def test_an_archive_cannot_set_tags_or_claim_another_id(cluster):
     node = cluster.nodes["b"]
     before = node.host.docker("images", "-q", IMAGE)

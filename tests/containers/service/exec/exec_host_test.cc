@@ -53,9 +53,13 @@ class ExecHostTest : public testing::Test {
   sim::SimTimers timers{world};
   tests::FakeContainerService service{world.executor(kHost)};
   std::vector<container::Found> containers;
+  std::vector<std::pair<std::string, bool>> attachments;
   sim::FakeExecRunner runner{world.executor(kHost)};
   ExecHost host{{world.executor(kHost), timers, world.random(), service,
-                 [this]() -> const std::vector<container::Found>& { return containers; }},
+                 [this]() -> const std::vector<container::Found>& { return containers; },
+                 [this](const std::string& id, bool is_attached) {
+                   attachments.emplace_back(id, is_attached);
+                 }},
                 runner};
 };
 
@@ -67,6 +71,17 @@ TEST_F(ExecHostTest, OnlyTheRunningContainerOfTheCurrentRunIsUsed) {
   EXPECT_EQ(command().container, "current");
   containers[1].is_dead = true;
   EXPECT_THAT(try_open().error().context, HasSubstr("has no running container"));
+}
+
+TEST_F(ExecHostTest, AClientAttachesOnlyToAContainerThatHasNotStarted) {
+  const ExecAttach attach{run, {.command = {}}};
+  EXPECT_THAT(request(attach).error().context, HasSubstr("awaits a client"));
+  containers[0].state = container::Found::State::created;
+  for (std::size_t i = 0; i < ExecHost::kMaxSessions; ++i) ASSERT_TRUE(request(attach));
+  attachments.clear();
+  EXPECT_TRUE(request(attach)) << "the limit of exec sessions refuses no run";
+  EXPECT_THAT(attachments, testing::ElementsAre(testing::Pair("current", true),
+                                                testing::Pair("current", false)));
 }
 
 TEST_F(ExecHostTest, AFencedNodeStartsNothing) {

@@ -156,7 +156,14 @@ core::Result<void> set_requested_images(const ApiJson& asked,
   for (auto& [name, service] : parsed.spec.services) {
     const auto build = parsed.builds.find(name);
     if (build == parsed.builds.end() || (pulls && build->second.has_image)) continue;
-    if (service.image_id.empty()) service.image_id = deployed_image_id(before, service);
+    const std::string id = deployed_image_id(before, service);
+    if (id.empty()) continue;
+    service.image_id = id;
+    if (!asked.contains("image_ids") || unbuilt.contains(name)) continue;
+    warnings.push_back(fmt::format(
+        "warning: service {} keeps the image that an earlier deploy sent as {}; deploy with "
+        "--build to build it again",
+        name, service.image));
   }
   share_built_images(parsed);
   if (!pulls) keep_sent_images(asked, before, unbuilt, parsed, warnings);
