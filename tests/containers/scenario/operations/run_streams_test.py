@@ -112,6 +112,16 @@ def test_a_lost_client_kills_a_run_only_if_its_input_is_incomplete(cluster):
         assert remove_ended_run(cluster) == status
 
 
+@pytest.mark.long
+def test_a_run_gets_all_the_input_that_its_lost_client_had_sent(cluster, tmp_path):
+    size = 300_000  # More than the container's pipe holds.
+    (tmp_path / "input").write_bytes(bytes(size))
+    script = f"sleep 1; echo ready; sleep 1; seq 100000; sleep 1; [ $(wc -c) = {size} ]"
+    with (tmp_path / "input").open() as data, started(cluster.first.url, "-i", "job.unlogged", "--", "sh", "-c", script, stdin=data) as client:
+        assert client.stdout.readline() == b"ready\n"
+    assert remove_ended_run(cluster) == 0
+
+
 def test_output_that_stdout_does_not_take_is_a_failure(cluster):
     with open("/dev/full", "wb") as full, started(cluster.first.url, "job.unlogged", "--", "echo", "x", stdout=full) as client:
         assert b"exited with status 0, but its output is incomplete" in client.stderr.read()

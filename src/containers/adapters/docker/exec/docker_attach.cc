@@ -45,6 +45,14 @@ ports::Task<void> kill_and_detach(DockerApi& api, std::string path,
   streams->close();
 }
 
+/// If Docker cannot deliver output, it discards the input that the command has not read yet.
+ports::Task<void> discard_output(std::shared_ptr<DockerStreams> streams) {
+  for (;;) {
+    const auto output = co_await streams->read();
+    if (!output || output->bytes.empty()) co_return;
+  }
+}
+
 class AttachedContainer final : public ports::ExecProcess {
  public:
   AttachedContainer(DockerApi& api, ports::Timers& timers, std::string id,
@@ -54,13 +62,13 @@ class AttachedContainer final : public ports::ExecProcess {
         id_(std::move(id)),
         path_("/containers/" + docker::encoded(id_)),
         has_terminal_(options.has_terminal),
-        is_input_open_(options.has_stdin),
+        input_(options.has_stdin ? Input::open : Input::none),
         streams_(std::make_shared<DockerStreams>(api, options.has_terminal)) {}
 
   ports::Task<core::Result<void>> connect() {
     std::string target =
         fmt::format("{}/attach?stream=1&stdout=1&stderr=1&stdin={:d}&detachKeys={}", path_,
-                    is_input_open_, docker::encoded(kUnusedDetachKeys));
+                    input_ == Input::open, docker::encoded(kUnusedDetachKeys));
     CO_TRY_VOID(co_await streams_->open(std::move(target), std::string()));
     // Only this order proves that no output came before the connection.
     CO_TRY(const AttachedStatus status, co_await inspect_attached(api_, path_));
@@ -92,17 +100,21 @@ class AttachedContainer final : public ports::ExecProcess {
   ports::Task<core::Result<ports::ExecOutput>> read() override {
     (void)is_running();
     loss_.on_read_begin(timers_.now());
-    CO_TRY(ports::ExecOutput output, co_await streams_->read());
-    loss_.on_read_end(timers_.now(), output.bytes.size());
-    if (!output.bytes.empty()) co_return output;
-    is_input_open_ = false;
+    is_reading_ = true;
+    auto output = co_await streams_->read();
+    is_reading_ = false;
+    if (discards_output_) ports::spawn(api_.executor(), discard_output(streams_));
+    if (!output) co_return output;
+    loss_.on_read_end(timers_.now(), output->bytes.size());
+    if (!output->bytes.empty()) co_return output;
+    input_ = Input::none;
     if (!loss_.is_possible()) co_return output;
     co_return core::fail(core::Errc::unknown,
                          "the output was read too slowly, and Docker may have discarded its end");
   }
 
   ports::Task<core::Result<void>> write(std::string bytes) override {
-    if (bytes.empty() && !has_terminal_) is_input_open_ = false;
+    if (bytes.empty() && !has_terminal_ && input_ == Input::open) input_ = Input::ended;
     return streams_->write(std::move(bytes));
   }
 
@@ -132,20 +144,29 @@ class AttachedContainer final : public ports::ExecProcess {
   }
 
   void hang_up() override {
-    if (std::exchange(is_input_open_, false)) {
-      ports::spawn(api_.executor(), kill_and_detach(api_, path_, streams_));
-    } else {
-      streams_->close();
+    switch (std::exchange(input_, Input::none)) {
+      case Input::none: streams_->close(); break;
+      case Input::open:
+        ports::spawn(api_.executor(), kill_and_detach(api_, path_, streams_));
+        break;
+      case Input::ended:
+        discards_output_ = true;
+        if (!is_reading_) ports::spawn(api_.executor(), discard_output(streams_));
+        break;
     }
   }
 
  private:
+  enum class Input : std::uint8_t { none, open, ended };
+
   DockerApi& api_;
   ports::Timers& timers_;
   const std::string id_;
   const std::string path_;
   const bool has_terminal_;
-  bool is_input_open_;
+  Input input_;
+  bool is_reading_ = false;
+  bool discards_output_ = false;
   const std::shared_ptr<DockerStreams> streams_;
   ContainerProcess process_;
   mutable OutputLoss loss_;
