@@ -105,7 +105,7 @@ def test_a_terminal_has_the_local_size_and_is_restored(cluster):
 
 
 def test_a_lost_client_kills_a_run_only_if_its_input_is_incomplete(cluster):
-    for flags, script, status in [(["-i"], "echo ready; cat", 137), ([], "echo ready; sleep 1; seq 500000", 0)]:
+    for flags, script, status in [(["-i"], "echo ready; cat", LOST), ([], "echo ready; sleep 1; seq 500000", 0)]:
         with started(cluster.first.url, *flags, "job.unlogged", "--", "sh", "-c", script, stdin=subprocess.PIPE) as client:
             assert client.stdout.readline() == b"ready\n"
             client.kill()

@@ -28,10 +28,7 @@ constexpr const char* kLocalWeb = "web: {image: app, pull_policy: never}";
 
 class DeployImagesTest : public ContainerApiTest {
  protected:
-  DeployImagesTest() {
-    upgrade_nodes();
-    service.digests = {{"app", sha('a')}};
-  }
+  DeployImagesTest() { service.digests = {{"app", sha('a')}}; }
 
   ApiJson put(const ApiJson& body) {
     return json_of(call(HttpMethod::put, "/v1/stacks/shop", body.dump()));
@@ -144,6 +141,7 @@ TEST_F(DeployImagesTest, ARetaggedLocalImageReplacesItsContainersOnce) {
 }
 
 TEST_F(DeployImagesTest, ARetagThatCannotBeCheckedOrStoredIsAWarning) {
+  upgrade_nodes();
   service.world.apply(
       container::SetFormatLevel{.level = container::feature::kComposeParity.level - 1});
   deploy(kLocalWeb);
