@@ -87,7 +87,8 @@ std::optional<DeployProgress::Failure> DeployProgress::find_failure(const ApiJso
     return Failure{id,
                    "exited with code 0, but its ports or health check mark it as a server; to "
                    "start it again, run `clouduler service restart " +
-                       id.substr(0, id.rfind('.')) + "`",
+                       id.substr(0, id.rfind('.')) +
+                       "`, or if it is a job, set `deploy.mode: replicated-job`",
                    Failure::Logs::exited};
   }
   if (state == "unhealthy" && !excuses.others_are_starting) {
