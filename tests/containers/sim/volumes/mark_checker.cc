@@ -74,7 +74,9 @@ void MarkChecker::start(ContainerHost& host, const SimMachine::Span& span) {
       fail(fmt::format("{} finds the '{}' at {}", text_of(instance), name, mount.target));
     }
     // Docker finishes a start that the killed daemon had requested, possibly with a new series.
-    if (host.daemon() == nullptr) series.failed_nodes.insert(core::raw(host.id()));
+    if (host.daemon() == nullptr) {
+      series.failed_nodes.insert(static_cast<std::uint32_t>(core::raw(host.id())));
+    }
     check_overlap(writer);
     write(writer);
     const std::string kind = mount.target.substr(mount.target.rfind('/') + 1);
