@@ -34,6 +34,8 @@ class Project:
         except Exception:
             deployment.record.error = traceback.format_exc()
         for one in reversed(deployment.all):
+            if one.patience_sec == PATIENCE_AFTER_MISS_SEC:
+                one.command(platform.logs(one.name))
             one.command(platform.down(one.name))
         return deployment.record
 

@@ -105,7 +105,7 @@ def second_deploy(p):
     p.see_state("job", "exited with 0")
     started_at = p.started_at("same")
     p.sh("server", "kill 1")
-    p.see_state("server", "exited with 0")
+    p.see("the listed exits", lambda: p.command(p.platform.ps(p.name)).stdout.lower().count(b"exited"), "2")
     p.edit("first", "second")
     p.up()
     p.see_in("same", "get edited", "second")

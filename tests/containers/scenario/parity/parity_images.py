@@ -26,8 +26,8 @@ wait $!""",
 }
 
 
-def import_app(hosts, folder):
-    with image(hosts, folder, "app", 'CMD ["serve"]', "ENV FROM_IMAGE=image", "ENV PATH=/bin") as root:
+def import_app(hosts, folder, name="app", *changes):
+    with image(hosts, folder, name, 'CMD ["serve"]', "ENV FROM_IMAGE=image", "ENV PATH=/bin", *changes) as root:
         for path, text in {"seed/file": "from the image\n", "etc/passwd": "root:x:0:0::/root:/bin/sh\n"}.items():
             (root / path).parent.mkdir()
             (root / path).write_text(text)
@@ -55,9 +55,11 @@ def import_images(hosts, names):
         # Traefik needs the dynamic loader, which ldd lists only for a program that has libraries.
         "traefik": ({"traefik": ROOT / "build/tools/traefik/bin/traefik", "env": shutil.which("env")}, ["traefik"]),
     }
+    importers = {"app": import_app, "app-with-volume": lambda *where: import_app(*where, "app-with-volume", "VOLUME /seed"),
+                 "postgres": import_database}
     for name in sorted(names):
         if name in programs:
             image_from_programs(hosts, name, *programs[name])
             continue
         with tempfile.TemporaryDirectory() as folder:
-            {"app": import_app, "postgres": import_database}[name](hosts, pathlib.Path(folder))
+            importers[name](hosts, pathlib.Path(folder))

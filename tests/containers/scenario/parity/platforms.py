@@ -101,6 +101,9 @@ class Compose(Platform):
     def logs(self, name):
         return [COMPOSE, "logs"]
 
+    def ps(self, name):
+        return [COMPOSE, "ps", "--all"]
+
 
 class Clouduler(Platform):
     is_judge = False
@@ -123,13 +126,16 @@ class Clouduler(Platform):
         return [BINARY, "stack", "rm", "--wait", name]
 
     def run(self, name, service, flags):
-        return [BINARY, "service", "run", f"{name}.{service}", *flags, "--"]
+        return [BINARY, "service", "run", "-i", f"{name}.{service}", *flags, "--"]
 
     def exec(self, name, service):
         return [BINARY, "instance", "exec", "-i", f"{name}.{service}.1", "--"]
 
     def logs(self, name):
         return [BINARY, "stack", "logs", name]
+
+    def ps(self, name):
+        return [BINARY, "stack", "ps", name]
 
 
 @contextlib.contextmanager

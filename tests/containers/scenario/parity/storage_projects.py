@@ -157,23 +157,24 @@ def repeated_target(p):
     p.see_in("web", "cat /etc/app.conf", "local")
 
 
-@project()
+@project(images=("app-with-volume",))
 def backup_sidecar(p):
     p.up("""
         services:
           db:
-            image: app
+            image: app-with-volume
             volumes: ["data:/data"]
           backup:
             image: app
             volumes_from: [db]
         volumes: {data: {}}
         """)
-    p.see_in("db", "echo row | tee /data/table", "row")
+    p.see_in("db", "echo row | tee /data/table /seed/file", "row")
     p.see_in("backup", "cat /data/table", "row")
+    p.see_in("backup", "cat /seed/file", "row", Differs("Inherited volumes", "from the image"))
 
 
-@project(warnings=["cannot fence", ANY_NODE])
+@project(warnings=["cannot be fenced", ANY_NODE])
 def volume_options(p):
     """Docker mounts these volumes itself, as it does with NFS. Two services share a socket directory in memory."""
     p.write("media/film", "film")
