@@ -64,12 +64,13 @@ core::Result<void> Router::sync(const PlanPtr& plan, const TunnelKey& key,
       checks_all || host_changed || router_changed || !has_same_links(*plan, *plan_);
   const bool is_other = is_new || plan != plan_;
 
+  const Words blocked_before = status_.blocked_ports;
+  // First, because an old agent keeps a deleted namespace alive, and because the rules of an
+  // earlier release pass queries to dnsmasq only until they are replaced.
+  const auto agent = sync_agent(*plan, is_new || (is_other && plan->names != plan_->names), now);
   if (checks_links) {
     TRY(status_.attached, sync_links(*plan));
   }
-  const Words blocked_before = status_.blocked_ports;
-  // Before the rules, which pass the queries of an earlier release to dnsmasq until then.
-  const auto agent = sync_agent(*plan, is_new || (is_other && plan->names != plan_->names), now);
   // Until the router has routes, it forwards nothing. A new router therefore gets its rules first.
   const bool lost_rules = router_rules_.take_change() || is_new;
   if (is_other || lost_rules) TRY_VOID(sync_router_rules(*plan, lost_rules));

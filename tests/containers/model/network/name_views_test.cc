@@ -172,7 +172,7 @@ TEST_F(NameViewsTest, TheContainersOfARemovedStackFindEachOtherUntilTheyHaveStop
   db.networks.front().aliases = {"postgres"};
   world_.deploy("shop", cluster_stack({networked("app"), db}));
   world_.start("shop.app.1", 1);
-  const Run run = world_.start("shop.db.1", 2);
+  const container::Run run = world_.start("shop.db.1", 2);
   const Ipv4 app = world_.address("shop.app.1");
   const Ipv4 database = world_.address("shop.db.1");
   world_.apply(RemoveStack{.name = "shop"});

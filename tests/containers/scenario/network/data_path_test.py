@@ -51,8 +51,11 @@ def test_a_virtual_ip_balances_over_the_replicas_on_all_nodes(cluster, client):
     wait_for("all replicas to be listed", lambda: client.resolve("tasks.web") == addresses)
     [virtual_ip] = client.resolve("web")
     assert virtual_ip not in addresses
-    for name in ("one_web", "site.example.test", "web 127.0.0.11"):
+    for name in ("one_web", "site.example.test"):
         assert client.resolve(name) == [virtual_ip], name
+    # Docker's own server knows the containers on its node, and forwards the other names.
+    assert client.resolve("web 127.0.0.11") == [one.addresses["one_default"] for one in replicas if one.node is client.node]
+    assert client.resolve("direct 127.0.0.11") == client.resolve("direct") != []
     for asker, name in ((client, "web"), (replicas[1], virtual_ip)):
         assert responders(lambda: asker.get(name)) == {one.hostname for one in replicas}  # noqa: B023
     assert responders(lambda: replicas[1].get("web"), 3) == {replicas[1].hostname}

@@ -115,7 +115,7 @@ def test_a_container_reaches_its_own_port_through_the_hosts_address(cluster):
 
 def test_a_backend_sees_the_address_that_its_clients_name_resolves_to(cluster):
     client, server = cluster.container("new.client.1"), cluster.container("new.web.1")
-    [address] = server.resolve("client")
+    [address] = server.resolve("client.")  # The dot keeps nslookup from adding the search domain.
     assert client.get("web.new_default/cgi-bin/peer") == address
     assert "name = client" in server.exec(f"nslookup {address}")
 
@@ -134,7 +134,7 @@ def test_dockers_dns_settings_apply_and_an_alias_hides_no_txt_record(cluster):
     client = cluster.container("new.client.1")
     assert client.resolve("up.test") == ["192.0.2.99"]
     assert "search site.test" in client.exec("cat /etc/resolv.conf")
-    assert client.resolve("shop.test") == client.resolve("web")
+    assert client.resolve("shop.test") == client.resolve("web.")
     assert "v=spf1" in client.exec("nslookup -type=txt shop.test")
     ask = ("import socket, sys; s = socket.create_connection((sys.argv[1], 53), 5); "
            "s.sendall(b'\\0\\x19ab\\1\\0\\0\\1\\0\\0\\0\\0\\0\\0\\2up\\4test\\0\\0\\1\\0\\1'); print(list(s.recv(99)[-4:]))")

@@ -25,7 +25,7 @@ class LinuxNetworkProbe final : public ports::NetworkProbe {
   }
 
  private:
-  /// The workers fail only while the process shuts down.
+  /// A task fails only if it is cancelled.
   template <class T>
   static ports::Task<T> or_empty(ports::Task<core::Result<T>> task) {
     auto result = co_await std::move(task);
