@@ -41,7 +41,7 @@ RELEASES = (
     Release("0.1.0", "61fb52e", (1, 1), None, reports_commit=False),
     Release("0.2.0", "a12c56b", (2, 7), (1, 4), reports_commit=False),
     Release("0.3.0", "004ce64", (2, 10), (1, 7)),
-    Release("0.4.0", "", (2, 11), (1, 9)),
+    Release("0.4.0", "", (2, 11), (1, 10)),
 )
 PREVIOUS, CURRENT = RELEASES[-2:]
 

@@ -38,6 +38,8 @@ def use_own_resolver(host):
     """Gives the host a resolver on its loopback interface, as systemd-resolved does, so that no query leaves the test."""
     (host.dir / "resolv.conf").write_text("nameserver 127.0.0.53\n")
     host.run("mount", "--bind", host.dir / "resolv.conf", "/etc/resolv.conf")
+    # Docker reads this file when it sees that address, and would fall back to public servers without it.
+    host.run("install", "-D", host.dir / "resolv.conf", "/run/systemd/resolve/resolv.conf")
     host.run("dnsmasq", "--conf-file=/dev/null", "--pid-file=/run/resolver.pid", "--no-resolv", "--no-hosts", "--bind-interfaces",
              "--listen-address=127.0.0.53", "--local=/#/", f"--address=/test/{UPSTREAM_ADDRESS}")
 
