@@ -198,8 +198,8 @@ def test_a_stack_stops_dependents_first_across_nodes(cluster):
         script = f"trap 'sleep {delay}; touch /data/$$(ls /data | wc -l)-{name}; exit 0' TERM; sleep 100000 & wait"
         return LOCAL | {"command": ["sh", "-c", script], "stop_grace_period": "30s", "network_mode": "none",
                         "volumes": [f"drive:shared/{cluster.stack}:/data"], "x-clouduler": {"shared_writers": True},
-                        "deploy": {"placement": {"constraints": [f"node.hostname == {node}"]}}}
-    cluster.up({"db": service("db", "a", 0), "app": service("app", "b", 2) | {"depends_on": ["db"]}})
+                        "deploy": {"placement": {"constraints": [f"node.id == {node}"]}}}
+    cluster.up({"db": service("db", 1, 0), "app": service("app", 2, 2) | {"depends_on": ["db"]}})
     assert cluster.cli("stack", "rm", cluster.stack, "--wait").returncode == 0
     assert sorted(path.name for path in (cluster.shared / cluster.stack).iterdir()) == ["0-app", "1-db"]
 

@@ -97,10 +97,11 @@ TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
                            "floating-ip-moved"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
-  for (const char* what : {"restart", "scale", "bad image", "serving run", "update rolled_back",
-                           "update completed", "two containers of an instance", "one-off completed",
-                           "one-off failed", "instance-unhealthy", "drive hangs",
-                           "drive stalls everywhere", "drive-fenced", "drive-attached"}) {
+  for (const char* what :
+       {"restart", "scale", "bad image", "serving run", "update rolled_back", "update completed",
+        "two containers of an instance", "one-off completed", "one-off failed",
+        "instance-unhealthy", "drive hangs", "drive stalls everywhere", "drive-fenced",
+        "drive-attached", "compose defaults"}) {
     EXPECT_GT(reached[what], 0u) << "no run reached this: " << what;
   }
 }

@@ -8,6 +8,7 @@
 #include "containers/model/reconcile/conditions.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_table.h"
 
 namespace container {
 namespace {
@@ -57,14 +58,14 @@ bool keeps_networks(const StackSpec& before, const StackSpec& after, const Servi
   });
 }
 
-/// An instance of a dependency that is still to be replaced. A paused update is not waited for.
+/// An instance of a dependency that is still to be replaced.
+/// An optional dependency whose update is paused does not count.
 const InstanceKey* find_outdated_dependency(const State& state, const InstanceKey& key) {
   for (const Dependency& dependency : find_spec(state, key)->depends_on) {
     const UpdateRow* update = find_open_update(state.stacks.at(key.stack), dependency.service);
-    if (update == nullptr || update->phase == UpdatePhase::paused ||
-        update->phase == UpdatePhase::rollback_paused) {
-      continue;
-    }
+    const bool is_paused = update != nullptr && (update->phase == UpdatePhase::paused ||
+                                                 update->phase == UpdatePhase::rollback_paused);
+    if (is_paused && !dependency.is_required) continue;
     const auto end = state.instances.upper_bound({key.stack, dependency.service, ~0ULL});
     for (auto at = state.instances.lower_bound({key.stack, dependency.service, 0}); at != end;
          ++at) {

@@ -22,8 +22,9 @@ core::HttpResponse with_diagnostics(JsonResult result, ApiJson diagnostics) {
 core::Result<void> parse_without_dry_run(ApiCall& call) {
   TRY(const bool is_dry, call.parse_change());
   if (!is_dry) return {};
-  return core::fail(core::Errc::invalid,
-                    "'dry_run' is supported only for deploys, scaling, configs and secrets");
+  return core::fail(
+      core::Errc::invalid,
+      "'dry_run' is supported only for deploys, rollbacks, scaling, configs and secrets");
 }
 
 }  // namespace

@@ -51,7 +51,6 @@ core::Result<RollbackRequest> read_rollback_request(const std::string& stack,
   TRY_VOID(check_names(asked, {"version", "pull_wait", "new_volumes", "adopt_volumes",
                                "allow_foreign_writers", "dry_run"}));
   RollbackRequest request;
-  TRY(request.is_dry_run, flag_in(asked, "dry_run", false));
   request.stack = stack;
   TRY(request.pull_wait, pull_wait_in(asked));
   const auto version = asked.find("version");

@@ -30,7 +30,6 @@ struct RollbackRequest {
   std::string stack;
   std::optional<core::Index> version;
   std::optional<core::Time> pull_wait;
-  bool is_dry_run = false;
 };
 core::Result<RollbackRequest> read_rollback_request(const std::string& stack, const ApiJson& asked);
 

@@ -314,6 +314,34 @@ ApiTask propose_scale(const ApiCall& call, ServiceAddress id, std::uint32_t repl
   }
 }
 
+ApiTask propose_rollback(const ApiCall& call, RollbackRequest request, bool is_dry) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY_VOID(view->cluster.require(container::feature::kOperations.named("a rollback")));
+  DeployRequest draft;
+  CO_TRY(draft.command, plan_rollback(*view, request.stack, request.version));
+  const core::Index restores = draft.command.cause.restores;
+  if (restores != draft.command.base) encrypt_environments(call, draft.command);
+  draft.warnings = rollback_warnings(view->stacks.at(request.stack), draft.command);
+  const Words homes = home_warnings(*view, request.stack, draft.command.spec);
+  draft.warnings.insert(draft.warnings.end(), homes.begin(), homes.end());
+  const Words lost = lost_image_warnings(view->stacks.at(request.stack).spec, draft.command.spec);
+  draft.warnings.insert(draft.warnings.end(), lost.begin(), lost.end());
+  CO_TRY_VOID(co_await settle_volumes(call, draft, is_dry));
+  CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
+  if (is_dry) {
+    CO_TRY(const ApiJson services, co_await preview_services(call, draft, Words()));
+    ApiJson preview{{"name", request.stack},
+                    {"restores", core::raw(restores)},
+                    {"warnings", draft.warnings},
+                    {"services", services}};
+    preview.update(draft.volumes);
+    co_return preview;
+  }
+  CO_TRY(ApiJson response, co_await pull_and_propose(call, std::move(draft), request.pull_wait));
+  response["restores"] = core::raw(restores);
+  co_return response;
+}
+
 }  // namespace
 
 core::Result<ApiTask> deploy_stack(ApiCall& call) {
@@ -328,33 +356,10 @@ core::Result<ApiTask> scale_service(ApiCall& call) {
   return propose_scale(call, std::move(id), replicas, is_dry);
 }
 
-ApiTask roll_back_stack(ApiCall& call) {
-  CO_TRY(const RollbackRequest request, read_rollback_request(call.name, call.body));
-  const container::StatePtr view = call.service.view();
-  CO_TRY_VOID(view->cluster.require(container::feature::kOperations.named("a rollback")));
-  DeployRequest draft;
-  CO_TRY(draft.command, plan_rollback(*view, request.stack, request.version));
-  const core::Index restores = draft.command.cause.restores;
-  if (restores != draft.command.base) encrypt_environments(call, draft.command);
-  draft.warnings = rollback_warnings(view->stacks.at(request.stack), draft.command);
-  const Words homes = home_warnings(*view, request.stack, draft.command.spec);
-  draft.warnings.insert(draft.warnings.end(), homes.begin(), homes.end());
-  const Words lost = lost_image_warnings(view->stacks.at(request.stack).spec, draft.command.spec);
-  draft.warnings.insert(draft.warnings.end(), lost.begin(), lost.end());
-  CO_TRY_VOID(co_await settle_volumes(call, draft, request.is_dry_run));
-  CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
-  if (request.is_dry_run) {
-    CO_TRY(const ApiJson services, co_await preview_services(call, draft, Words()));
-    ApiJson preview{{"name", request.stack},
-                    {"restores", core::raw(restores)},
-                    {"warnings", draft.warnings},
-                    {"services", services}};
-    preview.update(draft.volumes);
-    co_return preview;
-  }
-  CO_TRY(ApiJson response, co_await pull_and_propose(call, std::move(draft), request.pull_wait));
-  response["restores"] = core::raw(restores);
-  co_return response;
+core::Result<ApiTask> roll_back_stack(ApiCall& call) {
+  TRY(const bool is_dry, call.parse_change());
+  TRY(RollbackRequest request, read_rollback_request(call.name, call.body));
+  return propose_rollback(call, std::move(request), is_dry);
 }
 
 ApiTask restart_service(ApiCall& call) {

@@ -8,7 +8,7 @@ namespace drivers {
 
 core::Result<ApiTask> deploy_stack(ApiCall& call);
 core::Result<ApiTask> scale_service(ApiCall& call);
-ApiTask roll_back_stack(ApiCall& call);
+core::Result<ApiTask> roll_back_stack(ApiCall& call);
 ApiTask restart_service(ApiCall& call);
 
 }  // namespace drivers
