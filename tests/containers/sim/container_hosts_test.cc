@@ -81,6 +81,7 @@ TEST_F(ContainerHostsTest, ANetworkOfTheSameNameThatIsInUseIsReportedAndNeverJoi
   leave_network("shop_default", "172.18.0.0/16");
   ports::ContainerConfig other;
   other.image = "good";
+  host(1).machine().images.insert("good");
   other.networks["shop_default"];
   const std::string id = host(1).machine().run_foreign(other);
   add("web", 1);
@@ -129,15 +130,19 @@ TEST_F(ContainerHostsTest, ARollingUpdateMovesAStackOffTheClusterNetworkAndBack)
   web.replicas = 2;
   web.updates_at_once = 1;
   deploy(2);
-  const auto uses_only = [this](const std::string& network) {
-    return wait([&] { return docker_networks() == container::Words{network}; });
+  const auto both_run_on = [this](const std::string& network) {
+    const auto is_on_it = [&network](const SimMachine::Span& span) {
+      return !span.ended && span.config.networks.contains(network);
+    };
+    return wait([&] { return std::ranges::count_if(host(1).machine().spans(), is_on_it) == 2; });
   };
   enable(false);
   deploy_without_waiting();
-  EXPECT_TRUE(uses_only("shop_default.single-node "));
+  EXPECT_TRUE(both_run_on("shop_default.single-node"));
+  ASSERT_TRUE(wait([&] { return view()->network.networks.empty(); }));
   enable(true);
   deploy_without_waiting();
-  EXPECT_TRUE(uses_only("shop_default 10.84.0.32/27"));
+  EXPECT_TRUE(both_run_on("shop_default"));
 }
 
 TEST_F(ContainerHostsTest, TheOnlyReplicaLeavesANodeWithABlockedTunnelAndDoesNotReturn) {

@@ -142,9 +142,9 @@ TEST_F(NetworkApiTest, AStandaloneNetworkIsCreatedOnceAndRemovedWhenUnused) {
   EXPECT_THAT(refusal(HttpMethod::put, edge), HasSubstr("409 the cluster network is off"));
   enable();
   const ApiJson created = put(edge, R"({"internal":true})");
-  EXPECT_EQ(created.dump(),
-            R"({"name":"edge","subnet":"10.84.0.0/22","internal":true,)"
-            R"("standalone":true,"stacks":[],"free_addresses":1007,"services":[]})");
+  EXPECT_EQ(created.dump(), R"({"name":"edge","subnet":"10.84.0.0/22","internal":true,)"
+                            R"("standalone":true,"stacks":[],"free_addresses":1007,"services":[],)"
+                            R"("docker_name":"edge"})");
   EXPECT_EQ(put(edge, R"({"internal":true})"), created);
   EXPECT_THAT(refusal(HttpMethod::put, edge),
               HasSubstr("409 network edge already exists and is internal"));
@@ -249,7 +249,7 @@ TEST_F(NetworkApiTest, TheFloatingIpIsShownWithItsHolder) {
   EXPECT_EQ(get("/v1/network")["floating_ip"], nullptr);
   set(R"({"floating_ip":"192.168.1.50"})");
   EXPECT_EQ(get("/v1/network")["floating_ip"].dump(),
-            R"({"address":"192.168.1.50","holder":null,"withdrawn":false})");
+            R"({"address":"192.168.1.50","holder":null,"withdrawn":false,"used_by":null})");
   service.world.apply(
       container::GrantFloatingIp{.lead = service.world.lead(), .node = core::NodeId{2}});
   EXPECT_EQ(get("/v1/network")["floating_ip"]["holder"], "b");
