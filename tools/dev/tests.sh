@@ -220,7 +220,7 @@ scenarios_on() {
 test_docker() {
   local folder=tests/containers/scenario
   scenarios_on "$1" $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
-    $folder/network/data_path_test.py $folder/volumes/{existing,moving}_data_test.py
+    $folder/network/data_path_test.py $folder/volumes/{existing_data,moving_data,mount_options}_test.py
 }
 
 # Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.

@@ -135,6 +135,49 @@ TEST(DockerJsonTest, AContainerIsCreatedInItsFirstNetworkAndWithItsMountsAndPort
                                                  {"HostIp":"127.0.0.1","HostPort":"8080"}]})"));
 }
 
+TEST(DockerJsonTest, MountsHaveTheirSubpathPropagationAndTmpfsOptions) {
+  using Kind = ContainerConfig::Mount::Kind;
+  ContainerConfig config;
+  config.mounts = {
+      {.kind = Kind::volume, .source = "v", .target = "/a", .is_uncopied = true, .subpath = "x/y"},
+      {.kind = Kind::bind, .source = "/", .target = "/b", .propagation = "rslave"},
+      {.kind = Kind::tmpfs,
+       .source = "",
+       .target = "/c",
+       .read_only = true,
+       .tmpfs_bytes = 4096,
+       .tmpfs_options = "exec,uid=7"}};
+  const Json host = Json::parse(create_body(config))["HostConfig"];
+  EXPECT_EQ(host["Mounts"], Json::parse(R"([
+      {"Type":"volume","Source":"v","Target":"/a","ReadOnly":false,
+       "VolumeOptions":{"NoCopy":true,"Subpath":"x/y"}},
+      {"Type":"bind","Source":"/","Target":"/b","ReadOnly":false,
+       "BindOptions":{"Propagation":"rslave"}}])"));
+  EXPECT_EQ(host["Tmpfs"], Json::parse(R"({"/c":"exec,uid=7,size=4096,ro"})"));
+}
+
+TEST(DockerJsonTest, DockerMountsSubpathsFromVersion26) {
+  const auto has_subpaths = [](const char* version) {
+    const Json info{{"ServerVersion", version}, {"NCPU", 1}, {"MemTotal", 1}};
+    return facts_of(info.dump()).value().has_subpaths;
+  };
+  EXPECT_FALSE(has_subpaths("25.0.5"));
+  EXPECT_FALSE(has_subpaths("dev"));
+  EXPECT_TRUE(has_subpaths("26.1.5+dfsg1"));
+}
+
+TEST(DockerJsonTest, AnErrorOmitsTheOptionsOfAFailedMount) {
+  const auto reported = [](const char* message) {
+    DockerAnswer answer;
+    answer.status = 500;
+    answer.body = Json{{"message", message}}.dump();
+    return docker::error_of(answer).context;
+  };
+  EXPECT_EQ(reported("mount //nas/a:/b, data: user=u,password=a: b: permission denied"),
+            "Docker: mount //nas/a:/b: permission denied");
+  EXPECT_EQ(reported("mount //nas/a:/b, data: password=a"), "Docker: mount //nas/a:/b");
+}
+
 TEST(DockerJsonTest, OptionsThatNobodyGaveAreLeftToDocker) {
   const Json body = Json::parse(create_body(ContainerConfig{}));
   for (const char* name : {"Ulimits", "Dns", "ShmSize", "PidMode", "Runtime", "OomScoreAdj",

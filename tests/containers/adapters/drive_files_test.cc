@@ -63,6 +63,26 @@ TEST_F(DriveFilesTest,
   EXPECT_EQ(wait(files.prepare("lost", "x")).error().code, core::Errc::unavailable);
 }
 
+TEST_F(DriveFilesTest, ASubpathMustExistAndItsLinksMustStayInTheVolume) {
+  const fs::path root = fs::canonical(scratch.path("empty"));
+  fs::create_directories(root / "full/empty");
+  fs::create_directory(root.string() + "2");
+  fs::create_directory_symlink("full/empty", root / "inside");
+  fs::create_directory_symlink("../empty2", root / "beside");
+  fs::create_directory_symlink("/", root / "absolute");
+  const auto find = [&](const std::string& path) {
+    const auto found = wait(files.find_subpath(root, path));
+    if (!found) return found.error().context;
+    return found->absolute.substr(root.string().size()) + (found->is_empty ? ", empty" : "");
+  };
+  EXPECT_EQ(find("full"), "/full");
+  EXPECT_EQ(find("inside"), "/full/empty, empty");
+  EXPECT_EQ(find("beside"), "a symbolic link leads out of the volume");
+  EXPECT_EQ(find("absolute/etc"), "a symbolic link leads out of the volume");
+  EXPECT_EQ(find("missing"), "it does not exist");
+  EXPECT_FALSE(fs::exists(root / "missing"));
+}
+
 // Q33: whoever of an earlier generation still has the drive finds it with the next look.
 TEST_F(DriveFilesTest, AReplicatedDriveBearsTheLatestGenerationThatHadIt) {
   const auto generation_seen_by = [&](std::uint64_t generation) {

@@ -49,6 +49,7 @@ constexpr const char* kOtherValues = R"({
   "/services/web/volumes/5/type": {"type": "volume"},
   "/services/web/volumes/6/type": {"type": "tmpfs"},
   "/services/web/configs/0/source": {"source": "file"},
+  "/services/store/volumes": {"volumes": ["/srv/other:/store"]},
   "/volumes/drive/driver": {"driver": "local", "driver_opts": null},
   "/configs/kept/external": {"external": false, "file": "app.env"},
   "/secrets/kept/external": {"external": false, "file": "app.env"}

@@ -307,13 +307,16 @@ class Planner {
   bool may_rerun(const Run& run, const Found& found) const {
     const StackSpec& stack = facts_.state.stacks.at(run.instance.stack).spec;
     if (!stack.has_compose_defaults || stack.is_swarm || has_lost_network(found)) return false;
-    // Fencing relies on an exited container to stay exited.
-    const auto is_drive = [](const Mount& mount) { return mount.kind == MountKind::drive; };
+    // Fencing relies on an exited container to stay exited. The links in a subpath are checked
+    // only for a new container.
+    const auto needs_new = [](const Mount& mount) {
+      return mount.kind == MountKind::drive || !mount.subpath.empty();
+    };
     // The others would stay in the old network namespace. A new container replaces them too.
     const auto joins_it = [&run](const auto& other) {
       return network_owner(other.second) == run.instance.service;
     };
-    return std::ranges::none_of(find_spec(facts_.state, run.instance)->mounts, is_drive) &&
+    return std::ranges::none_of(find_spec(facts_.state, run.instance)->mounts, needs_new) &&
            std::ranges::none_of(stack.services, joins_it) &&
            find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, false).empty();
   }

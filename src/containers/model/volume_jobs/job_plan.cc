@@ -259,6 +259,12 @@ core::Result<VolumeJob> plan_transfers(const State& state, const VolumeTransfer&
   VolumeJob job{.kind = JobKind::move, .transfers = {first}};
   for (std::size_t i = 0; i < job.transfers.size(); ++i) {
     const VolumeTransfer one = job.transfers[i];
+    if (is_driver_volume(state, one.volume)) {
+      return refuse_job(
+          "volume {} has a driver or driver options and cannot be fenced, so it must stay on node "
+          "{}; copy its files with the tools of that storage",
+          one.volume.name, one.volume.node);
+    }
     TRY_VOID(check_job_phase(state, one.volume, job.kind));
     TRY_VOID(check_transfer(state, one));
     for (const InstanceKey& user : current_users(state, one.volume)) {

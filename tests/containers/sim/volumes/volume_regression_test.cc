@@ -85,6 +85,32 @@ TEST_F(VolumeScriptTest, TheStartAfterARestoreAsksAboutAServiceThatWasRenamedAnd
   EXPECT_TRUE(change_with_advice(core::HttpMethod::post, "/v1/stacks/shop/start", {}));
 }
 
+TEST_F(VolumeScriptTest, OnlyOneMachineEverGetsAVolumeWithADriver) {
+  Json project = project_with({"db"});
+  Json& web = project["services"]["web"];
+  web = {
+      {"image", project["services"]["db"]["image"]}, {"volumes", {"share:/share"}}, {"scale", 3}};
+  project["volumes"]["share"] = {{"driver", "plugin"}, {"driver_opts", {{"size", "1"}}}};
+  project["services"].erase("db");
+  deploy_up(project);
+  const auto holders = [this] {
+    std::vector<std::uint32_t> nodes;
+    for (std::uint32_t node = 1; node <= ApiCluster::kNodes; ++node) {
+      if (cluster.host(node).machine().volumes.contains("shop_share")) nodes.push_back(node);
+    }
+    return nodes;
+  };
+  const std::uint32_t home = holders().at(0);
+  const ports::VolumeConfig volume = cluster.host(home).machine().volumes.at("shop_share");
+  EXPECT_EQ(volume.driver, "plugin");
+  EXPECT_EQ(volume.driver_options.at("size"), "1");
+  cluster.cut_power(home);
+  cluster.world().run_for(std::chrono::minutes(2));
+  cluster.start_all();
+  EXPECT_EQ(settle(), "");
+  EXPECT_THAT(holders(), testing::ElementsAre(home));
+}
+
 TEST_F(VolumeScriptTest, ARestoreUndoesARenameWithoutStoppingTheStack) {
   deploy_up(project_with({"db"}));
   const core::FileTree backup = saved_backup();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/volumes/binds/bind_seeds.h"
+#include "containers/model/volumes/plan/review_driver.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -40,10 +41,8 @@ void warn_of_separate_copies(PlanDraft& draft, const State& after, const WantedV
 
 /// Whether the users of the volume would share it under docker compose, and may be on any node.
 bool is_shared_under_compose(const StackSpec& spec, const WantedVolume& volume) {
-  const auto declared = spec.volumes.find(volume.key);
-  const bool has_own_driver = declared != spec.volumes.end() && !declared->second.driver.empty();
   return spec.has_compose_defaults && !spec.is_swarm && volume.kind == VolumeKind::named &&
-         !volume.declared.empty() && !has_own_driver;
+         !volume.declared.empty();
 }
 
 class BindReviewer {
@@ -157,7 +156,7 @@ void review_bind(PlanDraft& draft, const State& after, const WantedVolume& volum
   const Mount* mount = find_bind_mount(after, draft.request.stack, volume.name);
   if (mount != nullptr) {
     BindReviewer(draft, after, volume, *mount).review();
-  } else if (is_shared_under_compose(draft.plan.spec, volume)) {
+  } else if (is_shared_under_compose(draft.plan.spec, volume) && !involves_driver(after, volume)) {
     warn_of_separate_copies(draft, after, volume, "volume " + volume.name);
   }
 }

@@ -24,6 +24,7 @@ void warn_of_changed_options(PlanDraft& draft, const WantedVolume& volume, const
   const auto found = draft.reported(key, row.storage);
   const bool is_replaced = std::ranges::count(draft.plan.changes.retired, key) > 0;
   if (!found || !found->exists || volume.is_external || is_replaced) return;
+  if (volume.with_driver == nullptr && row.stack != draft.request.stack) return;
   const VolumeSpec declared = volume.with_driver != nullptr ? *volume.with_driver : VolumeSpec();
   if (without_default_tag(found->driver) == without_default_tag(declared.driver) &&
       found->sealed_options == declared.sealed_options) {
@@ -37,6 +38,19 @@ void warn_of_changed_options(PlanDraft& draft, const WantedVolume& volume, const
                         : "pass --new-volume " + volume.name +
                               ", which keeps the present data as "
                               "a retired copy"));
+}
+
+/// A declared driver never took effect on a volume that existed. Returns whether the request has
+/// removed that declaration, so that the volume can move again.
+bool release_plain_volume(PlanDraft& draft, const State& after, const WantedVolume& volume) {
+  const auto copies = copies_of(after.volumes, volume.name);
+  if (volume.with_driver != nullptr || copies.empty()) return false;
+  const auto& [key, row] = copies.front();
+  const auto found = draft.reported(key, row.storage);
+  if (!found || !found->exists || found->has_driver) return false;
+  if (row.stack != draft.request.stack || row.job != core::Index{}) return false;
+  draft.plan.changes.put.try_emplace(key, row).first->second.has_driver = false;
+  return true;
 }
 
 }  // namespace
@@ -55,6 +69,7 @@ void review_driver(PlanDraft& draft, const State& after, const WantedVolume& vol
     nodes.push_back(key.node);
     warn_of_changed_options(draft, volume, key, row);
   }
+  if (release_plain_volume(draft, after, volume)) return;
   if (nodes.size() > 1) {
     draft.refusals.emplace(
         volume.name, fmt::format("has copies on the nodes {}, but a volume with a driver can be on "

@@ -52,11 +52,12 @@ void check_now_shared(PlanDraft& draft, const std::vector<WantedVolume>& wanted,
   if (earlier == nullptr || draft.is_chosen(draft.request.choices.new_volumes, volume)) return;
   draft.refusals.emplace(
       volume.name,
-      fmt::format(
-          "would replace the data of service {0} at {1}, because `volumes_from` shares "
-          "that path. Stop the service and run `clouduler volume export {2} | clouduler "
-          "volume import {3}` first, or pass --new-volume {3} to start with an empty volume",
-          service, mount.target, earlier->first.name, volume.name));
+      fmt::format("would replace the data of service {0} at {1}, because `volumes_from` shares "
+                  "that path. Stop the service and run `clouduler volume export {2} | clouduler "
+                  "volume import {3}{4}` first, or pass --new-volume {3} to start with an empty "
+                  "volume",
+                  service, mount.target, earlier->first.name, volume.name,
+                  earlier->first.node.empty() ? "" : " --node " + earlier->first.node));
 }
 
 void check_no_longer_shared(PlanDraft& draft, const std::vector<WantedVolume>& wanted,

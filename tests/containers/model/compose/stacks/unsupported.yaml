@@ -4,7 +4,6 @@ services:
   changes:
     image: busybox
     label_file: labels
-    volumes_from: [other]
     external_links: [other]
     cgroup_parent: x
     credential_spec: {file: x}
@@ -15,7 +14,6 @@ services:
     pre_start: [{command: x}]
     pre_stop: [{command: x}]
     provider: {type: x}
-    storage_opt: {size: 1G}
     use_api_socket: true
   harmless:
     image: busybox
@@ -27,12 +25,8 @@ services:
     blkio_config: {weight: 300}
     cpu_count: 1
     cpu_percent: 50
-    cpu_period: 10
-    cpu_quota: 10
     cpu_rt_period: 10
     cpu_rt_runtime: 10
-    memswap_limit: 2g
-    oom_kill_disable: true
   built:
     build: .
   empty: {}

@@ -12,9 +12,9 @@ services:
       - undeclared:/h
       - /data:relative
       - /data:/i:rwx
-      - /data:/j:rshared
+      - local:/j:rshared
       - /one:/k
-      - /two:/k/
+      - ./written.conf:/o:rslave
       - a:b:c:d
       - local:/
       - nfs:/l
@@ -27,7 +27,7 @@ services:
         source: local
         target: /a
         volume:
-          subpath: below
+          subpath: ../beside
       - type: bind
         target: /b
       - type: npipe
@@ -40,8 +40,11 @@ services:
         target: /e
       - type: tmpfs
         target: /f
-        tmpfs: {mode: 0700}
-    tmpfs: /run:uid=1000
+        tmpfs: {mode: 017777}
+      - {type: volume, target: /g, volume: {subpath: anonymous}}
+      - {type: volume, source: local, target: /h, volume: {subpath: /etc}}
+      - /srv:/both
+    tmpfs: ["/run:uid=me", "/tmp:mode=999,bind", /both]
 volumes:
   local:
   nfs:
@@ -51,6 +54,7 @@ volumes:
       device: ":/export"
   cloud:
     driver: rexray
+    external: true
   odd:
     driver: clouduler
     driver_opts: {disk: shared}
