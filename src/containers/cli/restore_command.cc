@@ -99,12 +99,14 @@ AdminTask restore(AdminCall& call) {
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const bool is_confirmed, call.flags.on("yes"));
   CO_TRY(const bool pulls, call.flags.on("pull"));
-  CO_TRY(container::Backup backup, read_source(call));
-  if (pulls) {
-    for (auto& [name, stack] : backup.stacks) stack.images.clear();
-  }
+  CO_TRY(const container::Backup backup, read_source(call));
   const std::vector<std::string> stacks = call.flags.list("stack");
   CO_TRY(auto steps, drivers::restore_steps(backup, {stacks.begin(), stacks.end()}));
+  for (drivers::RestoreStep& step : steps) {
+    if (!pulls || step.kind != drivers::RestoreStep::Kind::stack) continue;
+    step.body.erase("images");
+    step.body["resolve_images"] = true;  // A moved tag then counts as a difference.
+  }
   drivers::ClusterRestorer restorer(call.client, adapters::text_patch,
                                     [](const std::string& line) { tell("{}\n", printable(line)); });
   if (!is_dry) CO_TRY_VOID(co_await restorer.check_quorum());

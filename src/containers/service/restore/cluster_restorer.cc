@@ -125,7 +125,7 @@ ports::Task<core::Result<void>> compare_content(AdminClient& client, ClusterRest
   }
   ApiJson request = step.body;
   request["dry_run"] = true;
-  if (request.contains("compose")) request["resolve_images"] = false;
+  if (request.contains("compose")) request.emplace("resolve_images", false);
   if (!step.volumes.rows.empty()) request["saved_volumes"] = volumes_object(step.volumes);
   CO_TRY(const ApiJson response,
          co_await client.change(HttpMethod::put, step.target, std::move(request)));
