@@ -6,7 +6,7 @@ import textwrap
 import time
 import traceback
 
-from docker_api import find_container
+from docker_api import count_containers, find_container
 from network_lab import fetch
 from platforms import ipv6_of
 from verdict import Observation, Record, matches
@@ -90,6 +90,7 @@ class Deployment:
             self.write("compose.yaml", compose)
         done = self.command(self.platform.up(self.name, flags, detach, fails))
         self.record.deploy_output += (done.stdout + done.stderr).decode()
+        self.record.containers = [count_containers(host, self.name) for host in self.platform.hosts]
         self.see("the deploy", "fails" if done.returncode else "succeeds", "fails" if fails else "succeeds")
         assert fails or done.returncode == 0, "the deploy failed"
 
@@ -106,10 +107,7 @@ class Deployment:
 
     def find(self, service, number=1):
         """Returns None if the container does not exist. `=NAME` selects one by its `container_name`."""
-        found = find_container(self.platform.hosts, service[1:] if service.startswith("=") else f"{self.name}-{service}-{number}")
-        if found:
-            self.record.hosts.add(found.host.name)
-        return found
+        return find_container(self.platform.hosts, service[1:] if service.startswith("=") else f"{self.name}-{service}-{number}")
 
     def sh(self, service, script, number=1):
         found = self.find(service, number)

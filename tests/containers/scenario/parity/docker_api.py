@@ -3,6 +3,7 @@ import dataclasses
 import http.client
 import json
 import socket
+import urllib.parse
 
 
 def call_docker(host, method, path, body=None):
@@ -47,6 +48,11 @@ class Inspected:
 
     def log(self):
         return text_of_frames(call_docker(self.host, "GET", f"/containers/{self.info['Id']}/logs?stdout=1&stderr=1"))
+
+
+def count_containers(host, project):
+    filters = urllib.parse.quote(json.dumps({"label": [f"com.docker.compose.project={project}"]}))
+    return len(json.loads(call_docker(host, "GET", f"/containers/json?all=1&filters={filters}")))
 
 
 def find_container(hosts, name):

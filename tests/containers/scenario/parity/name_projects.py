@@ -23,7 +23,7 @@ def own_name(p):
     p.see_in("client", "get broker:9092", "broker")
     p.see_in("client", f"get broker.{p.name}_default:9092; get {p.name}-broker-1:9092; get BROKER:9092", "broker\nbroker\nbroker")
     network = f"--network={p.name}_default"
-    p.see("docker run --network", lambda: p.docker(p.find("client").host, "run", "--rm", network, "app", "get", "broker:9092"), "broker")
+    p.see("docker run --network", lambda: p.docker(p.find("broker").host, "run", "--rm", network, "app", "get", "broker:9092"), "broker")
 
 
 @project(ci=True)
@@ -164,7 +164,9 @@ def trusted_proxy(p):
         """)
     p.see_in("proxy", "get web", "web")
     peer = p.sh("proxy", "get web/cgi-bin/peer")
-    p.see("the proxy's name has the peer's address", p.sh("web", "addresses proxy") == peer, "True")
+    # Across nodes, the peer has its container's address. No host of docker compose has that case.
+    name = "proxy" if p.find("web").host is p.find("proxy").host else "tasks.proxy"
+    p.see("the proxy's name has the peer's address", p.sh("web", f"addresses {name}") == peer, "True")
     name = p.sh("web", f"nslookup {peer} | sed -n 's/.*name = //p'")
     p.see("the peer's reverse name names the proxy", "proxy" in name, "True")
     p.see("that name has the peer's address", p.sh("web", f"addresses {name}") == peer, "True")

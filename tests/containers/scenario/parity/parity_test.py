@@ -52,7 +52,9 @@ def check_projects(projects):
 
 def assert_spread(records):
     """The files have no constraints, so only the scheduler spreads them."""
-    assert sum(len(record.hosts) > 1 for record in records.values()) >= len(records) / 5
+    is_spread = [max(one.containers) < sum(one.containers) for one in records.values() if sum(one.containers) > 1]
+    print(f"{sum(is_spread)} of the {len(is_spread)} projects with several containers ran on several nodes")
+    assert sum(is_spread) >= len(is_spread) / 2 > 0
 
 
 def test_the_main_projects_behave_as_under_docker_compose():

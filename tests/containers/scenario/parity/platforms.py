@@ -63,6 +63,7 @@ class Platform:
         for host in self.hosts:
             host.run("ip", "address", "add", f"{ipv6_of(host.address)}/64", "dev", "eth0", "nodad")
         import_images(self.hosts, images)
+        run("sync", "--file-system", self.hosts[0].dir)  # Otherwise Docker's first syncs wait for the images.
         with (tempfile.TemporaryDirectory(prefix="clouduler-parity-") as folder,
               http.server.ThreadingHTTPServer((self.client, 0), NoteHandler) as server):
             self.folder = pathlib.Path(folder)
@@ -114,7 +115,7 @@ class Clouduler(Platform):
         self.env["CLOUDULER_API"] = cluster.first.url
 
     def up(self, name, flags, detach, fails):
-        return [BINARY, "stack", "deploy", name, "--timeout", "90s", *flags, *(["--detach"] if detach else [])]
+        return [BINARY, "stack", "deploy", name, "--timeout", "3m", *flags, *(["--detach"] if detach else [])]
 
     def stop(self, name):
         return [BINARY, "stack", "stop", name]

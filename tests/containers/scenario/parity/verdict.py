@@ -39,7 +39,7 @@ class Record:
     deploy_output: str = ""
     transcript: str = ""
     error: str = ""  # Why the run ended early.
-    hosts: set = dataclasses.field(default_factory=set)  # The names of those that ran its containers.
+    containers: list = dataclasses.field(default_factory=list)  # Their number on each host, after the last deploy.
 
 
 def check_judge(record):
