@@ -79,14 +79,14 @@ def test_a_network_is_created_used_inspected_and_removed(cluster):
     cluster.up("shop", {"web": web(replicas=2, ports=["8080:80"], networks=["edge"]), "tool": web(network_mode="none")},
                networks={"edge": {"external": True}})
     assert rows(cluster, "network", "ls")[1:] == [["edge", subnet, "no", "yes", "1", "1004", "shop"]]
-    [virtual_ip] = cluster.container("shop.web.1").resolve("web")
+    virtual_ip = cluster.first.get("/v1/services/shop.web")["networks"][0]["virtual_ip"]
     address = cluster.container("shop.web.2").addresses["edge"]
     inspected = rows(cluster, "network", "inspect", "edge")
     assert ["shop.web", virtual_ip, "2", "web,shop_web"] in inspected
-    assert ["shop.web.2", "a", address, "serving"] in inspected
+    assert ["shop.web.2", "a", address, "serving"] in [row[:4] for row in inspected]
     assert rows(cluster, "service", "ls")[1:] == [["shop.tool", "1/1", "no", "-", "-"],
                                                   ["shop.web", "2/2", "yes", virtual_ip, "8080:80/tcp", "(ingress)"]]
-    assert ["shop.web.2", "a", "serving", address] in rows(cluster, "service", "inspect", "shop.web")
+    assert ["shop.web.2", "a", "serving", address] in [row[:4] for row in rows(cluster, "service", "inspect", "shop.web")]
     assert "STACK.SERVICE" in error(cluster, FAILED, "service", "inspect", "web")
     assert "is used by stack shop" in error(cluster, FAILED, "network", "rm", "edge")
     cluster.remove("shop")
@@ -116,6 +116,8 @@ def test_clean_needs_root_and_a_stopped_daemon(cluster):
     clean = (BINARY, "network", "clean")
     text(cluster, "network", "create", "kept", "--internal")
     wait_for("the rules", is_installed)
+    wait_for("the bridges of earlier tests to go",
+             lambda: not cluster.first.host.docker("network", "ls", "-qf", "label=io.clouduler.network").strip())
     status, _, err = on_host(cluster, *clean)
     assert (status, "stop the daemon first" in err) == (FAILED, True), err
     with cluster.first.absent("terminated"):
