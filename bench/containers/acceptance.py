@@ -1,6 +1,6 @@
 """The share of the compose files that `docker compose config` accepts which `stack check` accepts too.
 
-    ./dev bench acceptance DIRECTORY...      # checkouts of compose collections; a minute for 700 files
+    ./dev bench acceptance DIRECTORY...      # checkouts of compose collections; three minutes for 1,800 files
 
 Each compose.yaml and docker-compose.yml below the directories is checked by itself, in its own directory, with an empty
 home directory and no variables. docs/reference/benchmarks.md has the figures.

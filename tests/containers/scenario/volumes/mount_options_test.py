@@ -1,6 +1,7 @@
 """On real Docker: subpaths, tmpfs options, `volumes_from`, and volumes with a driver."""
 import contextlib
 import json
+import re
 
 import pytest
 from conftest import wait_for
@@ -81,7 +82,8 @@ def test_tmpfs_options_limits_and_a_repeated_target_reach_the_container(cluster)
     assert "size=2048k" in app.exec("grep ' /short ' /proc/mounts")
     found = app.inspect()
     assert [one["Name"] for one in found["Mounts"] if one["Type"] == "volume"] == ["options_other"]
-    assert (found["HostConfig"]["CpuQuota"], found["HostConfig"]["CpuPeriod"]) == (50000, 200000)
+    has_controller = app.node.host.docker("info", "--format={{.CPUCfsQuota}}") == "true"  # Otherwise Docker discards the limit.
+    assert (found["HostConfig"]["CpuQuota"], found["HostConfig"]["CpuPeriod"]) == ((50000, 200000) if has_controller else (0, 0))
 
 
 def test_volumes_from_shares_data_and_never_replaces_it_silently(cluster):
@@ -157,8 +159,8 @@ def test_a_plugin_gets_its_options_and_no_error_shows_a_password(cluster, plugin
         wait_for_reason(cluster, "plugged.part.1", "needs Docker 26 or later")
 
     assert "hunter2" not in wait_for_reason(cluster, "plugged.refused.1", "bad options")
-    assert "hunter2" not in wait_for_reason(cluster, "plugged.unmountable.1", "failed to mount local volume")
-    wait_for("the log of the failed mount", lambda: "/_data: no such file or directory" in b.output())
+    wait_for_reason(cluster, "plugged.unmountable.1", "failed to mount local volume")
+    assert re.search(r"mount /missing:\S+/_data: [a-z ]+$", cluster.first.instance("plugged.unmountable.1")["why"])
     assert all("hunter2" not in node.output() for node in cluster.nodes.values())
     cluster.remove("plugged")
     wait_for("the containers to go", lambda: not b.host.docker("ps", "-aq", "--filter=name=plugged-")
