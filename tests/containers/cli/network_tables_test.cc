@@ -27,6 +27,7 @@ TEST(NetworkTablesTest, TheServiceListHasOneLineForEachService) {
 TEST(NetworkTablesTest, AServiceHasATableForEachListThatIsNotEmpty) {
   ApiJson service = ApiJson::parse(kService);
   service["networks"].clear();
+  service["backends"][0]["gets_traffic"] = true;
   EXPECT_EQ(service_text(service),
             "id               shop.web\n"
             "healthy          1/2\n"
@@ -37,8 +38,18 @@ TEST(NetworkTablesTest, AServiceHasATableForEachListThatIsNotEmpty) {
             "80         81      tcp       ingress  -\n"
             "any        53      udp       host     1.2.3.4\n"
             "\nbackends:\n"
-            "instance    node  state    addresses\n"
-            "shop.web.1  a     serving  10.84.0.17\n");
+            "instance    node  state    addresses   gets_traffic\n"
+            "shop.web.1  a     serving  10.84.0.17  yes\n");
+}
+
+TEST(NetworkTablesTest, AFailedCheckIsFollowedByItsRemedy) {
+  const ApiJson status = ApiJson::parse(R"({"enabled": true, "mtu": 1420, "nodes": [],
+      "floating_ip": null, "checks": [
+        {"node": "a", "step": "dns", "result": "ok", "detail": "resolved", "remedy": null},
+        {"node": "b", "step": "tunnel", "result": "failed", "detail": "lost", "remedy": "open it"}]})");
+  EXPECT_THAT(network_status_text(status),
+              testing::EndsWith("b     tunnel  failed  lost\n"
+                                "warning: the tunnel check failed on node b: open it\n"));
 }
 
 TEST(NetworkTablesTest, TheStatusDescribesEachPhaseOfTheFloatingIp) {

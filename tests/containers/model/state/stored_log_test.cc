@@ -64,7 +64,8 @@ EngineOptions full_engine() {
           .cpu_set = "0-1",
           .oom_score = -5,
           .swappiness = 60,
-          .exposed = {}};
+          .exposed = {},
+          .unset_variables = {}};
 }
 
 /// Nothing is left at its default.

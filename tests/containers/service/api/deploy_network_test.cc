@@ -101,6 +101,7 @@ TEST_F(DeployNetworkTest, BeforeTheUpgradeIsFinalizedTheSpecIsUnchanged) {
 
 TEST_F(DeployNetworkTest, WithTheNetworkOffTheSpecIsUnchanged) {
   upgrade();
+  deploy(kPortFile, {{"compose_defaults", false}});  // As a stack of an earlier release.
   expect_spec_of_earlier_releases();
 }
 
@@ -112,7 +113,7 @@ TEST_F(DeployNetworkTest, WithTheNetworkOffTheWarningsEndWithOneHint) {
                           HasSubstr("ingress mode is ignored"), HasSubstr("deploy.endpoint_mode"),
                           HasSubstr("overlay network is created as a bridge"),
                           HasSubstr("run `clouduler settings set network.enabled=true`")));
-  EXPECT_THAT(deploy(kPortFile), IsEmpty());
+  EXPECT_THAT(deploy(kPortFile), ElementsAre(HasSubstr("this deploy removes service db")));
 }
 
 TEST_F(DeployNetworkTest, OnTheNetworkTheModesAreStoredAndThoseWarningsAreDropped) {

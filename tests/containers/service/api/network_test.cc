@@ -184,9 +184,9 @@ TEST_F(NetworkApiTest, AServiceListsItsAddressesPortsAndBackends) {
       R"({"published":8080,"target":80,"protocol":"tcp","mode":"ingress","host_ip":""},)"
       R"({"published":9000,"target":90,"protocol":"udp","mode":"host","host_ip":"127.0.0.1"}],)"
       R"("backends":[{"instance":"shop.web.1","node":"b","state":"serving",)"
-      R"("addresses":{"shop_default":"10.84.0.17"}},)"
+      R"("addresses":{"shop_default":"10.84.0.17"},"gets_traffic":true},)"
       R"({"instance":"shop.web.2","node":"c","state":"suspect",)"
-      R"("addresses":{"shop_default":"10.84.0.18"}}]})");
+      R"("addresses":{"shop_default":"10.84.0.18"},"gets_traffic":false}]})");
   EXPECT_EQ(get("/v1/services/shop.db.main")["endpoint_mode"], "dnsrr");
   for (const std::string id : {"web", "shop.", "shop.web.1", "other.web"}) {
     EXPECT_THAT(refusal(HttpMethod::get, "/v1/services/" + id), StartsWith("404 service"));
