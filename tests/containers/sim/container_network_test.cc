@@ -15,7 +15,7 @@ using testing::HasSubstr;
 
 // ---- checks ------------------------------------------------------------------------------------
 
-/// Node 3 has no network module, like a node of an earlier release.
+/// Node 3 has no network module, so it responds to no request for a check.
 class NetworkChecksTest : public ContainerNetworkTest {
  protected:
   void SetUp() override {
@@ -37,13 +37,21 @@ class NetworkChecksTest : public ContainerNetworkTest {
 };
 
 TEST_F(NetworkChecksTest, APortIsOpenExceptWhereAnotherProgramHasIt) {
-  EXPECT_EQ(port()["open_on"].dump(), R"(["n1","n2","n3"])");
-  for (const std::uint32_t node : {2U, 3U}) host(node).network().taken_ports["80/tcp"] = "nginx";
+  EXPECT_EQ(port()["open_on"].dump(), R"(["n1","n2"])");
+  host(2).network().taken_ports["80/tcp"] = "nginx";
   world_.run_for(3s);
   EXPECT_EQ(port()["open_on"].dump(), R"(["n1"])");
-  EXPECT_EQ(port()["closed_on"].dump(),
-            R"([{"node":"n2","reason":"nginx has the port"},)"
-            R"({"node":"n3","reason":"another program has the port"}])");
+  EXPECT_EQ(port()["closed_on"][0].dump(), R"({"node":"n2","reason":"nginx has the port"})");
+}
+
+TEST_F(NetworkChecksTest, ANodeOfAnEarlierReleaseIsJudgedByItsReportToTheCluster) {
+  container::State state = *view();
+  container::NodeFacts& facts = state.nodes.at(NodeId{3}).facts;
+  facts.newest_format = 7;
+  const drivers::PortsReports reports{{NodeId{3}, core::fail(core::Errc::unavailable, "unknown")}};
+  EXPECT_EQ(drivers::stack_ports_json(state, "shop", reports)["ports"][0]["open_on"][0], "n3");
+  facts.network.blocked_ports = {"80/tcp"};
+  EXPECT_TRUE(drivers::stack_ports_json(state, "shop", reports)["ports"][0]["open_on"].empty());
 }
 
 TEST_F(NetworkChecksTest, EachNodeReportsItsOwnProbes) {

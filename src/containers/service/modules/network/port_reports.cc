@@ -5,6 +5,7 @@
 #include <set>
 
 #include "containers/model/spec/parts.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
 #include "containers/service/api/names.h"
 
@@ -20,7 +21,7 @@ std::optional<std::string> ingress_obstacle(const container::NodeRow& node,
   const container::NodeNetwork& facts = node.facts.network;
   if (!facts.missing.empty()) return facts.missing;
   if (!facts.problem.empty()) return facts.problem;
-  if (!report && report.error().code == core::Errc::conflict) {
+  if (node.facts.newest_format < container::feature::kComposeParity.level) {
     // A node of an earlier release only reports its blocked ports to the cluster.
     if (std::ranges::count(facts.blocked_ports, port) == 0) return std::nullopt;
     return "another program has the port";
