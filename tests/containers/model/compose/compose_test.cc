@@ -197,7 +197,8 @@ TEST(ComposeNetworkTest, NoEndpointModeIsAnError) {
 
 TEST(ComposeNetworkTest, TheReplicaWarningIsUnconditionalIfThePortCannotBeAnIngressPort) {
   const auto applies_to = [](const std::string& keys) {
-    return parse("services: {web: {image: a, scale: 2, " + keys + "}}").messages.at(0).applies_to;
+    // A warning about the service as a whole comes before that about its ports.
+    return parse("services: {web: {image: a, scale: 2, " + keys + "}}").messages.back().applies_to;
   };
   EXPECT_EQ(applies_to("ports: ['80:80', '0.0.0.0:81:81', '127.0.0.1::82']"),
             AppliesTo::host_ports);

@@ -55,7 +55,8 @@ TEST(ComposeProjectTest, UploadNamesAreSafePathsAndReversible) {
 TEST(ComposeProjectTest, FurtherFilesAreMergedAndStoredWithTheStack) {
   const ParsedStack parsed = parse(
       "services: {a: {image: one, command: [x, y], environment: [A=1, B=2], ports: ['80:80'],"
-      " cap_add: [KILL], volumes: ['/a:/data', '/b:/b']}}",
+      " cap_add: [KILL], volumes: ['/a:/data', '/b:/b'],"
+      " deploy: {placement: {constraints: [node.name == a]}}}}",
       {{"more.yaml",
         "services: {a: {command: [z], environment: {B: '3'}, ports: !reset [],"
         " cap_add: !override [CHOWN], volumes: ['/c:/data']}}"}},
