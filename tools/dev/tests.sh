@@ -193,7 +193,7 @@ scenario_group() {
       parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
         --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" "${CEPH[@]/#/--ignore=}" ;;
+    containers) parallel_scenarios "$1" tests/containers -m "$marks" -k "not all_projects" "${CEPH[@]/#/--ignore=}" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac

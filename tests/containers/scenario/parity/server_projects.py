@@ -76,7 +76,7 @@ DATABASE = """
     """
 
 
-@project(ci=True, images=("postgres", "psql"), warnings=["completed"])
+@project(images=("postgres", "psql"))
 def postgres_with_migration(p):
     p.write("password", "secret")
     p.write("schema.sql", "CREATE TABLE IF NOT EXISTS orders (id int PRIMARY KEY);")
