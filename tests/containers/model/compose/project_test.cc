@@ -55,13 +55,13 @@ TEST(ComposeProjectTest, UploadNamesAreSafePathsAndReversible) {
 TEST(ComposeProjectTest, FurtherFilesAreMergedAndStoredWithTheStack) {
   const ParsedStack parsed = parse(
       "services: {a: {image: one, command: [x, y], environment: [A=1, B=2], ports: ['80:80'],"
-      " cap_add: [KILL], volumes: ['/a:/data', '/b:/b'],"
-      " deploy: {placement: {constraints: [node.name == a]}}}}",
+      " cap_add: [KILL], volumes: ['/a:/data', '/b:/b']}}",
       {{"more.yaml",
         "services: {a: {command: [z], environment: {B: '3'}, ports: !reset [],"
         " cap_add: !override [CHOWN], volumes: ['/c:/data']}}"}},
       {{"CLOUDULER_COMPOSE_OVERRIDES", "more.yaml\n"}});
-  ASSERT_EQ(messages_of(parsed), "");
+  ASSERT_EQ(parsed.messages.size(), 1U);
+  EXPECT_EQ(parsed.messages[0].applies_to, AppliesTo::several_nodes);  // About the host paths.
   const ServiceSpec& service = parsed.spec.services.at("a");
   EXPECT_EQ(service.command, Words{"z"});
   EXPECT_EQ(service.environment, (Texts{{"A", "1"}, {"B", "3"}}));

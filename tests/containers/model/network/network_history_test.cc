@@ -77,7 +77,7 @@ void expect_isolation(const NetworkPlan& plan) {
 // Q52, Q53.
 TEST(NetworkHistoryTest, NoHistoryGivesAnAddressTwoHoldersOrConnectsTwoNetworks) {
   std::size_t reused = 0;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     core::Random random(seed);
     tests::NetworkWorld world;
     world.use_small_subnets();
