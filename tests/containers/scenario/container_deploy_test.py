@@ -187,7 +187,8 @@ def test_a_failed_migration_leaves_the_old_container_running(cluster):
 
 def test_a_deploy_starts_a_server_that_has_exited(cluster):
     exits_once = "[ -e /data/tried ] && exec sleep 100000; touch /data/tried"
-    services = {"web": LOCAL | {"command": ["sh", "-c", exits_once], "ports": ["8097:80"], "volumes": [f"drive:shared/{cluster.stack}:/data"]}}
+    services = {"web": LOCAL | {"command": ["sh", "-c", exits_once], "ports": ["8097:80"],
+                "volumes": [f"drive:shared/{cluster.stack}:/data"]}}
     assert "web.1 exited with code 0" in cluster.fails(services)
     cluster.up(services)
     assert len(cluster.running()) == 1

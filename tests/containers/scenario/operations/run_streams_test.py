@@ -117,7 +117,8 @@ def test_a_run_gets_all_the_input_that_its_lost_client_had_sent(cluster, tmp_pat
     size = 300_000  # More than the container's pipe holds.
     (tmp_path / "input").write_bytes(bytes(size))
     script = f"sleep 1; echo ready; sleep 1; seq 100000; sleep 1; [ $(wc -c) = {size} ]"
-    with (tmp_path / "input").open() as data, started(cluster.first.url, "-i", "job.unlogged", "--", "sh", "-c", script, stdin=data) as client:
+    with (tmp_path / "input").open() as data, started(cluster.first.url, "-i", "job.unlogged", "--", "sh", "-c", script,
+          stdin=data) as client:
         assert client.stdout.readline() == b"ready\n"
     assert remove_ended_run(cluster) == 0
 
