@@ -8,7 +8,7 @@ import requests
 from conftest import BINARY, wait_for
 from container_golden import content
 from docker_host import docker_network  # noqa: F401
-from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, NetworkCluster, fetch, web
+from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, Load, NetworkCluster, fetch, web
 from released_binaries import may_build_a_release, previous_binary, releases  # noqa: F401
 
 pytestmark = may_build_a_release
@@ -119,7 +119,12 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
     mixed.wait_stack("shop")
 
     processes = mixed.processes()
-    mixed.install(BINARY, a)
+    with Load(a.host.address, 8080, interval_sec=0.02, timeout_sec=30) as load:
+        begun = load.wait_steady()
+        mixed.install(BINARY, a)
+        wait_for("the new rules", lambda: "open_ports" in a.host.run("nft", "list", "ruleset"))
+        load.wait_steady()
+    assert load.failures(begun) == []
     for client, (entry, target) in itertools.product((previous_binary, BINARY), ((a, b), (b, a))):
         check_operations(mixed, client, entry, target)
     for one, other in itertools.permutations(mixed.containers("shop"), 2):

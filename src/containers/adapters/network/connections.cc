@@ -1,5 +1,6 @@
 #include "containers/adapters/network/connections.h"
 
+#include <fmt/format.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/netlink.h>
@@ -71,8 +72,10 @@ std::string stray_segment(const Flow& flow) {
 
 }  // namespace
 
-core::Result<std::vector<Flow>> list_flows() {
-  TRY(const std::string listing, run_tool({"conntrack", "-L", "-f", "ipv4"}));
+core::Result<std::vector<Flow>> list_flows(std::uint32_t mark) {
+  Words command{"conntrack", "-L", "-f", "ipv4"};
+  if (mark != 0) command.insert(command.end(), {"--mark", fmt::format("{0}/{0}", mark)});
+  TRY(const std::string listing, run_tool(command));
   return container::parse_flows(listing);
 }
 

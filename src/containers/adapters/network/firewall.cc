@@ -51,16 +51,41 @@ IngressRuleChange plan_ingress_rule(const std::string& listing) {
 
 core::Result<void> allow_ingress() {
   if (!has_tool("iptables")) return {};  // Then Docker uses nftables, and sets no such policy.
-  TRY(const std::string listing, run_iptables("-S FORWARD"));
-  const IngressRuleChange change = plan_ingress_rule(listing);
-  if (change.insert_at == 0) return {};
-  // One transaction, so that the rule is never missing.
-  std::string script = "*filter\n";
-  for (std::size_t i = 0; i < change.deletions; ++i)
-    script += "-D FORWARD " + ingress_rule() + "\n";
-  script += fmt::format("-I FORWARD {} {}\nCOMMIT\n", change.insert_at, ingress_rule());
-  TRY_VOID(run_tool({"iptables-restore", "--wait", "5", "--noflush"}, script));
+  // Docker may have moved its rules between the listing and the change.
+  constexpr int kMaxCorrections = 3;
+  for (int i = 0; i < kMaxCorrections; ++i) {
+    TRY(const std::string listing, run_iptables("-S FORWARD"));
+    const IngressRuleChange change = plan_ingress_rule(listing);
+    if (change.insert_at == 0) break;
+    // One transaction, so that the rule is never missing.
+    std::string script = "*filter\n";
+    for (std::size_t copy = 0; copy < change.deletions; ++copy) {
+      script += "-D FORWARD " + ingress_rule() + "\n";
+    }
+    script += fmt::format("-I FORWARD {} {}\nCOMMIT\n", change.insert_at, ingress_rule());
+    const auto changed = run_tool({"iptables-restore", "--wait", "5", "--noflush"}, script);
+    if (!changed && i + 1 == kMaxCorrections) return tl::unexpected(changed.error());
+  }
   return {};
+}
+
+Words parse_internal_bridges(const std::string& listing) {
+  Words bridges;
+  for (const std::string& line : split_words(listing, "\n")) {
+    // Such as: -A DOCKER-ISOLATION-STAGE-1 ! -d 172.18.0.0/16 -i br-1a2b -j DROP
+    const Words words = split_words(line);
+    const bool isolates = line.starts_with("-A DOCKER-I") && line.ends_with(" -j DROP") &&
+                          words.size() == 9 && words[3] == "-d" && words[5] == "-i";
+    if (isolates && words[6].find_first_of("\"\\*") == std::string::npos)
+      bridges.push_back(words[6]);
+  }
+  std::ranges::sort(bridges);
+  return bridges;
+}
+
+core::Result<Words> find_internal_bridges() {
+  if (!has_tool("iptables")) return Words();
+  return run_iptables("-S").map(parse_internal_bridges);
 }
 
 bool has_docker_nftables() {

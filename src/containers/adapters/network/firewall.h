@@ -26,6 +26,11 @@ struct IngressRuleChange {
 };
 IngressRuleChange plan_ingress_rule(const std::string& listing);
 
+/// The bridges of Docker's internal networks, in the output of `iptables -S`. allow_ingress() comes
+/// before the rules that isolate them, so their packets must not be translated.
+Words parse_internal_bridges(const std::string& listing);
+core::Result<Words> find_internal_bridges();
+
 /// Whether Docker filters with nftables directly. Its table then drops all packets that the host
 /// forwards to a port which Docker has not published, and no rule of ours can prevent that.
 bool has_docker_nftables();

@@ -100,11 +100,13 @@ core::Result<void> Router::sync(const PlanPtr& plan, const TunnelKey& key,
 }
 
 core::Result<void> Router::sync_agent(const NetworkPlan& plan, bool has_new_names, core::Time now) {
-  TRY(const AgentResponse response,
-      agent_.update(plan.names, has_new_names, upstream_, claims_.to_hold(plan.ingress)));
-  const auto blocked = claims_.find_blocked(plan.ingress, response.in_use, read_listeners, now);
+  const std::vector<HeldPort> ports = claims_.to_hold(plan.ingress);
+  const auto response = agent_.update(plan.names, has_new_names, upstream_, ports);
+  // Without the agent, any of the ports may belong to another program.
+  const auto blocked =
+      claims_.find_blocked(plan.ingress, response ? response->in_use : ports, read_listeners, now);
   status_.blocked_ports.assign(blocked.begin(), blocked.end());
-  return {};
+  return response.map([](const AgentResponse&) {});
 }
 
 core::Result<void> Router::sync_router_rules(const NetworkPlan& plan, bool is_forced) {

@@ -93,12 +93,13 @@ std::vector<Flow> stale_host_flows(const NetworkPlan& plan,
   }
   std::erase_if(flows, [&](const Flow& flow) {
     if (flow.is_ingress && !std::ranges::binary_search(routed, flow.backend)) return false;
+    // Earlier releases passed flows to the router's address. Only open connections still work.
+    if (flow.backend == kUplinkRouter) return flow.is_established;
     if (flow.protocol != kUdpProtocol) return true;
     const auto port = udp_ports.find(flow.server_port);
     if (port == udp_ports.end()) return !flow.is_ingress;
     if (flow.is_ingress) return !should_move(flow, port->second->backends);
-    // Earlier releases passed flows to the router's address, and those keep working.
-    return flow.backend == kUplinkRouter || std::ranges::count(host_addresses, flow.server) == 0;
+    return std::ranges::count(host_addresses, flow.server) == 0;
   });
   return flows;
 }

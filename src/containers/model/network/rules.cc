@@ -138,6 +138,9 @@ void add_isolation(const NetworkPlan& plan, Ruleset& rules) {
   rules.add_chain("input",
                   {"type filter hook input priority 0; policy accept;", "ip protocol icmp accept",
                    "ct direction reply accept",
+                   // An earlier release's host rules lead here until they are replaced. The client
+                   // then repeats its SYN.
+                   fmt::format("iifname \"{}\" drop", kUplinkInRouter),
                    fmt::format("iifname \"{}*\" meta l4proto {{ tcp, udp }} th dport {} accept",
                                kRouterPrefix, kDnsPort),
                    "goto refuse"});
@@ -203,10 +206,12 @@ void add_ingress_ports(const std::vector<IngressPort>& ports, Ruleset& rules) {
   }
   rules.add_set("map", "open_ports", "inet_proto . inet_service : verdict", open);
   rules.add_set("set", "closed_ports", "inet_proto . inet_service", closed);
+  rules.add_set("set", "internal_bridges", "ifname", {});  // The adapter adds the elements.
   const std::string balance = "fib daddr type local meta l4proto . th dport vmap @open_ports";
   // After Docker's chains, so that a port which Docker publishes on this host takes precedence.
   rules.add_chain("prerouting", {"type nat hook prerouting priority -90; policy accept;",
-                                 fmt::format("iifname != \"{}\" {}", kUplinkOnHost, balance)});
+                                 fmt::format("iifname != \"{}\" iifname != @internal_bridges {}",
+                                             kUplinkOnHost, balance)});
   rules.add_chain("output", {"type nat hook output priority -90; policy accept;", balance});
   // Otherwise the socket that holds the port would accept the connection.
   add_refusal(rules);

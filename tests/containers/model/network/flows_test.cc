@@ -74,10 +74,17 @@ TEST_F(FlowsTest, OnlyUdpLeavesAnUnhealthyBackendAndOnlyForAnotherOne) {
 TEST_F(FlowsTest, TheHostKeepsSessionsWhoseBackendStillGetsTraffic) {
   EXPECT_THAT(on_host(flow(kUdpProtocol, host_, healthy_, true)), IsEmpty());
   EXPECT_THAT(on_host(flow(kTcpProtocol, host_, unhealthy_, true), false), IsEmpty());
-  EXPECT_THAT(on_host(flow(kUdpProtocol, host_, kUplinkRouter)), IsEmpty());
   EXPECT_EQ(on_host(flow(kUdpProtocol, host_, unhealthy_, true)).size(), 1U);
   EXPECT_EQ(on_host(flow(kUdpProtocol, host_, healthy_, true), false).size(), 1U);
   EXPECT_EQ(on_host(flow(kTcpProtocol, host_, gone_, true)).size(), 1U);
+}
+
+TEST_F(FlowsTest, OfAnEarlierReleasesFlowsOnlyOpenConnectionsStay) {
+  EXPECT_EQ(on_host(flow(kUdpProtocol, host_, kUplinkRouter)).size(), 1U);
+  Flow connection = flow(kTcpProtocol, host_, kUplinkRouter);
+  EXPECT_EQ(on_host(connection).size(), 1U);
+  connection.is_established = true;
+  EXPECT_THAT(on_host(connection), IsEmpty());
 }
 
 TEST_F(FlowsTest, ANewUdpPortTakesOverEarlierFlowsToItButNotThoseToOtherMachines) {

@@ -113,6 +113,23 @@ def test_a_container_reaches_its_own_port_through_the_hosts_address(cluster):
         assert server.get(f"{server.node.host.address}:{port}") == server.hostname
 
 
+def test_a_container_on_an_internal_network_reaches_no_published_port(cluster):
+    host = cluster.first.host
+    cluster.up("closed", {"app": web(networks=["inner"])}, networks={"inner": {"internal": True}})
+    host.docker("network", "create", "--internal", "--subnet", "172.31.0.0/24", "inner")
+    try:
+        inside = cluster.container("closed.app.1")
+        gateway = inside.exec("awk '/nameserver/ {print $2}' /etc/resolv.conf").removesuffix("2") + "1"
+        assert [inside.get(f"{gateway}:{port}", 1) for port in (8080, 8081)] == [None, None]
+        wait_for("the rule", lambda: host.run("nft", "list", "set", "ip", "clouduler", "internal_bridges").count('"br-') == 2)
+        probe = "timeout 1 wget -qO- http://172.31.0.1:8080 2>/dev/null || echo closed"
+        assert host.docker("run", "--rm", "--network", "inner", IMAGE, "sh", "-c", probe) == "closed"
+        assert host.docker("run", "--rm", IMAGE, "sh", "-c", probe) == cluster.container("new.web.1").hostname
+    finally:
+        host.docker("network", "rm", "inner")
+        cluster.remove("closed")
+
+
 def test_a_backend_sees_the_address_that_its_clients_name_resolves_to(cluster):
     client, server = cluster.container("new.client.1"), cluster.container("new.web.1")
     [address] = server.resolve("client.")  # The dot keeps nslookup from adding the search domain.

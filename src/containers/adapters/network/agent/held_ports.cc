@@ -47,7 +47,7 @@ class HeldPorts::Holder {
       udp_ = std::make_shared<udp::socket>(owner.executor_);
       error = bind(*udp_, port.has_ipv6 ? udp::v6() : udp::v4(), port);
       if (!error && port.has_ipv6) {
-        ports::spawn(owner.executor_, relay_datagrams(udp_, owner.relays_));
+        ports::spawn(owner.executor_, relay_datagrams(udp_, owner.udp_relays_));
       }
       return error;
     }
@@ -55,7 +55,7 @@ class HeldPorts::Holder {
     error = bind(*tcp_, port.has_ipv6 ? tcp::v6() : tcp::v4(), port);
     if (!error) tcp_->listen(tcp::acceptor::max_listen_connections, error);
     if (!error) {
-      ports::spawn(owner.executor_, accept_on_held_port(tcp_, port.has_ipv6, owner.relays_));
+      ports::spawn(owner.executor_, accept_on_held_port(tcp_, port.has_ipv6, owner.tcp_relays_));
     }
     return error;
   }

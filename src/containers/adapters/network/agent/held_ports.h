@@ -23,7 +23,8 @@ class HeldPorts {
 
   const ports::asio::any_io_executor executor_;
   std::map<HeldPort, std::shared_ptr<Holder>> holders_;  // `has_ipv6` selects the IP version.
-  std::size_t relays_ = 0;
+  std::size_t tcp_relays_ = 0;
+  std::size_t udp_relays_ = 0;
 };
 
 }  // namespace adapters::network

@@ -21,6 +21,8 @@ using ports::Task;
 constexpr std::size_t kMaxRelays = 16'384;
 constexpr std::size_t kRelayBufferBytes = std::size_t{16} * 1024;
 constexpr std::size_t kMaxDatagramBytes = 65'535;
+// A single exchange, such as a DNS query, must not occupy a relay for long.
+constexpr core::Time kUdpExchangeIdle = std::chrono::seconds(30);
 constexpr core::Time kUdpFlowIdle = std::chrono::seconds(120);  // As in conntrack.
 
 /// An error resets both connections, so that no side mistakes it for the end of the data.
@@ -83,7 +85,7 @@ class DatagramRelay : public std::enable_shared_from_this<DatagramRelay> {
   struct RelayedFlow {
     udp::socket backend;
     DatagramEnds ends;
-    bool is_active = true;
+    std::uint64_t datagrams = 0;  // In both directions.
   };
 
   /// The agent has one thread, and no datagram stays here across a suspension.
@@ -114,7 +116,7 @@ class DatagramRelay : public std::enable_shared_from_this<DatagramRelay> {
       ports::spawn(socket_->get_executor(), run_flow(shared_from_this(), ends.client));
     }
     flow->second.ends = ends;
-    flow->second.is_active = true;
+    flow->second.datagrams += 1;
     (void)::send(flow->second.backend.native_handle(), buffer().data(), size, MSG_DONTWAIT);
   }
 
@@ -126,7 +128,11 @@ class DatagramRelay : public std::enable_shared_from_this<DatagramRelay> {
   }
 
   static Task<void> await_idle(RelayedFlow& flow) {
-    while (std::exchange(flow.is_active, false)) co_await sleep_for(kUdpFlowIdle);
+    co_await sleep_for(kUdpExchangeIdle);
+    if (flow.datagrams <= 2) co_return;
+    for (std::uint64_t seen = 0; std::exchange(seen, flow.datagrams) != flow.datagrams;) {
+      co_await sleep_for(kUdpFlowIdle);
+    }
   }
 
   Task<void> return_replies(RelayedFlow& flow) {
@@ -134,7 +140,7 @@ class DatagramRelay : public std::enable_shared_from_this<DatagramRelay> {
       const ssize_t size =
           ::recv(flow.backend.native_handle(), buffer().data(), buffer().size(), MSG_DONTWAIT);
       if (size >= 0) {
-        flow.is_active = true;
+        flow.datagrams += 1;
         iovec data{buffer().data(), static_cast<std::size_t>(size)};
         const msghdr message = flow.ends.header(data);
         (void)::sendmsg(socket_->native_handle(), &message, MSG_DONTWAIT);

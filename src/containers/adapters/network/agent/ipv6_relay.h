@@ -9,7 +9,7 @@
 namespace adapters::network {
 
 // These functions pass the traffic of an IPv6 socket to the same port on 127.0.0.1. `relays` counts
-// the connections and UDP flows of all ports, which have a common limit.
+// the connections, or the UDP flows, of all ports, which have a common limit.
 
 /// Returns when both sides have closed the connection, or one has failed.
 ports::Task<void> relay_connection(ports::asio::ip::tcp::socket client, std::size_t& relays);

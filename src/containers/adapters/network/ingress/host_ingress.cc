@@ -1,5 +1,7 @@
 #include "containers/adapters/network/ingress/host_ingress.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "containers/adapters/network/connections.h"
@@ -48,12 +50,26 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
     ports.push_back(port);
     if (has_docker_nftables_) ports.back().direct.clear();
   }
-  if (may_be_flushed || ports != ports_ || plan.subnets != subnets_) {
-    TRY_VOID(load_rules(host_rules(plan.subnets, ports)));
+  Words internal = internal_bridges_;
+  if (may_be_flushed || checks_all) {
+    TRY(internal, find_internal_bridges());
+  }
+  if (may_be_flushed || ports != ports_ || plan.subnets != subnets_ ||
+      internal != internal_bridges_) {
+    std::string script = host_rules(plan.subnets, ports);
+    for (const std::string& bridge : internal) {
+      script += fmt::format("add element {} internal_bridges {{ \"{}\" }}\n",
+                            container::kRulesTable, bridge);
+    }
+    TRY_VOID(load_rules(script));
+    internal_bridges_ = std::move(internal);
     (void)rules_.take_change();
     // Someone may have flushed the rules between the two calls above.
     is_fresh_ = !run_tool({"nft", "list", "chain", container::kRulesTable, "guard"});
-    has_udp_changes_ = has_udp_changes_ || udp_ports_of(ports) != udp_ports_of(ports_);
+    // A flow that began while the table was missing ends at the socket that holds its port.
+    const std::vector<IngressPort> udp_ports = udp_ports_of(ports);
+    has_udp_changes_ = has_udp_changes_ || udp_ports != udp_ports_of(ports_) ||
+                       (may_be_flushed && !udp_ports.empty());
     had_ports_ = had_ports_ || !ports.empty();
     ports_ = std::move(ports);
     subnets_ = plan.subnets;
@@ -67,7 +83,7 @@ core::Result<void> HostIngress::end_stale_flows(const container::NetworkPlan& pl
   // Listing the flows takes time on a busy host.
   if (!has_udp_changes_ && !(has_lost_addresses && had_ports_)) return {};
   TRY(const auto addresses, list_host_addresses());
-  TRY(auto flows, list_flows());
+  TRY(auto flows, list_flows(has_udp_changes_ ? 0 : container::kIngressFlowMark));
   TRY_VOID(end_flows(stale_host_flows(plan, ports_, addresses, std::move(flows))));
   has_udp_changes_ = false;
   return {};

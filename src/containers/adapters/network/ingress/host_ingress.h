@@ -32,6 +32,7 @@ class HostIngress {
   bool has_docker_nftables_ = false;
   bool has_udp_changes_ = true;
   bool had_ports_ = false;
+  std::vector<std::string> internal_bridges_;
   std::vector<container::Subnet> subnets_;
   std::vector<container::IngressPort> ports_;  // The open ones.
 };
