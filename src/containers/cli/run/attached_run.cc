@@ -135,7 +135,10 @@ Task<Result<void>> AttachedRun::copy_session() {
     if (keeps_log_) co_return Result<void>();
     const auto opened = co_await streams_.connection().open(wish_.nodes, target, body);
     if (opened) break;
-    if (is_first && opened.error().code == Errc::invalid) {
+    // A proxy refuses an upgrade with one of these, or drops the header, which the node refuses.
+    const int status = opened.error().status;
+    const bool is_refused = status == 403 || status == 405 || status == 426 || status == 501;
+    if (is_first && (is_refused || opened.error().code == Errc::invalid)) {
       refused_upgrade_ = opened.error();
       co_return opened;
     }

@@ -64,9 +64,23 @@ bool has_unencrypted_values(const StackRow& stack) {
   });
 }
 
-/// Adds to `after` the history of `before`, and an update for each service that changes.
-void record_rollout(const State& state, const StackRow& before, const DeployCause& cause,
+/// Spares a version that a container still runs, because holding that container needs its spec.
+void drop_oldest_version(const State& state, const std::string& stack, StackRow& row) {
+  std::set<core::Index> running;
+  for (const auto& [key, instance] : state.instances) {
+    if (key.stack == stack && instance.is_outdated) running.insert(instance.matched);
+  }
+  const auto unused = std::ranges::find_if(
+      row.history, [&running](const auto& one) { return !running.contains(one->version); });
+  const bool spares =
+      state.cluster.supports(feature::kComposeParity) && unused < row.history.end() - 1;
+  row.history.erase(spares ? unused : row.history.begin());
+}
+
+/// Adds to `after` the history of the deployed stack, and an update for each service that changes.
+void record_rollout(const State& state, const std::string& stack, const DeployCause& cause,
                     const std::set<std::string>& same, StackRow& after) {
+  const StackRow& before = state.stacks.at(stack);
   using Kind = DeployCause::Kind;
   after.history = before.history;
   // A series of scale commands must not push the deploys out of the history.
@@ -78,7 +92,7 @@ void record_rollout(const State& state, const StackRow& before, const DeployCaus
                                             before.variables, before.deployed_ms, before.inputs,
                                             before.cause});
   }
-  if (after.history.size() > kKeptVersions) after.history.erase(after.history.begin());
+  if (after.history.size() > kKeptVersions) drop_oldest_version(state, stack, after);
   for (const auto& [name, service] : after.spec.services) {
     const auto had = before.spec.services.find(name);
     if (had == before.spec.services.end()) continue;
@@ -141,7 +155,7 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
     }
   }
   if (state.cluster.supports(feature::kOperations)) {
-    record_rollout(state, before, command.cause, same, after);
+    record_rollout(state, command.name, command.cause, same, after);
   }
   for (auto at = first_of(state, command.name); at != state.instances.end(); ++at) {
     auto& [key, instance] = *at;

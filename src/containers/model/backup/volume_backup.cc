@@ -57,6 +57,7 @@ BackupJson saved_row_object(const VolumeKey& key, const VolumeRow& row) {
   add("seed_source", row.seed.source);
   add("seed_digest", row.seed.digest);
   if (row.is_inferred) object["inferred"] = true;
+  if (row.has_driver) object["driver"] = true;
   if (row.is_retired()) object["retired"] = true;
   return object;
 }
@@ -108,6 +109,7 @@ core::Result<VolumeRows::value_type> read_saved_row(const BackupJson& object, st
     in.expect(instance.has_value(), "users", "a list of instances such as shop.db.1");
     if (instance) row.users.push_back(*instance);
   }
+  row.has_driver = in.has("driver") && in.flag("driver");
   TRY_VOID(in.finish());
   return VolumeRows::value_type(key, std::move(row));
 }
@@ -151,7 +153,8 @@ VolumeTable saved_volumes(const VolumeTable& table) {
                        .target = row.target,
                        .image = row.image,
                        .is_inferred = row.is_inferred,
-                       .seed = {row.seed.source, row.seed.digest}};
+                       .seed = {row.seed.source, row.seed.digest},
+                       .has_driver = row.has_driver};
   }
   copy_aliases(table, saved);
   return saved;

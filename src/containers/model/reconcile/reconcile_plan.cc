@@ -165,7 +165,9 @@ class Planner {
     for (auto at = facts_.state.leaving.lower_bound({key, 0});
          at != facts_.state.leaving.end() && at->first.instance == key; ++at) {
       const auto is_left = [&](const Found* found) {
-        return found->run == at->first && !found->is_dead && found->state != Found::State::ended;
+        // An earlier process may have requested a rerun, which only the removal rules out.
+        const bool is_final = found->state == Found::State::ended && !may_have_rerun(key);
+        return found->run == at->first && !found->is_dead && !is_final;
       };
       if (at->second.node != facts_.self || is_busy(at->first)) continue;
       if (std::any_of(containers.begin(), containers.end(), is_left)) continue;
@@ -301,6 +303,16 @@ class Planner {
     if (facts_.now < tried.not_before) return look_again(tried.not_before);
     if (!may_rerun(run, found)) return end(found);
     plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id, .rerun = found.start});
+  }
+
+  bool may_have_rerun(const InstanceKey& key) const {
+    const auto stack = facts_.state.stacks.find(key.stack);
+    if (stack == facts_.state.stacks.end() || !stack->second.spec.has_compose_defaults)
+      return false;
+    const ServiceSpec* service = find_spec(facts_.state, key);
+    return service == nullptr ||
+           (service->restart.when != RestartWhen::never &&
+            std::ranges::count(service->mounts, MountKind::drive, &Mount::kind) == 0);
   }
 
   /// Whether the container starts again with its files and its host name, as under compose.

@@ -121,6 +121,10 @@ bool may_outlast_dependencies(const State& state, const std::string& stack, cons
       wanted.is_job || !before.services.contains(service)) {
     return false;
   }
+  // An earlier stack may rely on its old code to stop before a migration, unless it rolls back.
+  if (!after.has_compose_defaults && wanted.update.on_failure != OnUpdateFailure::roll_back) {
+    return false;
+  }
   const ServiceSpec& old = before.services.at(service);
   if (old.is_global != wanted.is_global || !keeps_networks(before, after, old)) return false;
   const auto data = mounted_data(stack, before, old);
@@ -130,7 +134,9 @@ bool may_outlast_dependencies(const State& state, const std::string& stack, cons
   const std::set<std::string> dependencies = dependencies_of(after, service);
   return std::ranges::none_of(after.services, [&](const auto& entry) {
     const auto& [name, other] = entry;
-    if (name == service || has_same_containers(before, after, name)) return false;
+    const bool stays =
+        has_same_containers(before, after, name) && !restarts_with_dependency(before, after, name);
+    if (name == service || stays) return false;
     // A migration of shared files expects that their user has stopped, as under docker compose.
     return takes_port_or_name(other, old) ||
            (dependencies.contains(name) &&

@@ -19,4 +19,10 @@ std::string seal_volume_options(const SecretBox& secrets, const std::string& nam
 core::Result<Texts> volume_options_of(const SecretBox& secrets, const std::string& name,
                                       const VolumeSpec& volume);
 
+/// Hides the options of a service's volumes in an error of Docker or of a driver, which can repeat
+/// them. Every viewer can read an instance's errors.
+std::string hide_volume_options(const SecretBox& secrets, const std::string& stack_name,
+                                const StackSpec& stack, const ServiceSpec& service,
+                                std::string text);
+
 }  // namespace container

@@ -101,6 +101,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "target?:str|null, source?:str|null, job?:{id:uint, kind:str, to:str|null}|null}"},
   {"SavedVolume", "{name:str, type:str, stack?:str, node?:str, drive?:str, path:str, "
     "users?:[str], target?:str, image?:str, seed_source?:str, seed_digest?:str, inferred?:bool, "
+    "driver?:bool, "
     "retired?:bool}"},
   {"VolumeJob", "{id:uint, kind:str, state:'running'|'switching'|'done'|'failed', worker:str, "
     "volumes:[{name:str, location:str, old_copy:str|null}], error:str|null, warnings:[str], "

@@ -19,6 +19,9 @@ class Endings {
   /// Asks the engine about those that are new. Any error: nothing of this list can be relied on.
   ports::Task<core::Result<void>> look(std::vector<ports::ContainerSeen> seen);
 
+  /// The container was started again, so its next exit has a cause of its own.
+  void forget(const std::string& id) { rows_.erase(id); }
+
   /// Of a container that has exited.
   bool is_by_engine(const std::string& id) const;
   bool is_certain(const std::string& id) const;

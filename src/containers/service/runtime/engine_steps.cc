@@ -249,8 +249,9 @@ Task<void> EngineSteps::renew_graces() {
 
 Task<Result<void>> EngineSteps::act(container::StartContainer step) {
   if (!step.rerun.empty()) co_await save_log(step.run, step.id);
-  const auto started = co_await ports_.engine.start(std::move(step.id));
+  const auto started = co_await ports_.engine.start(step.id);
   if (step.rerun.empty()) co_return started;
+  endings_.forget(step.id);
   reruns_[step.rerun] += 1;
   if (!started) failed_reruns_.insert(step.rerun);
   co_return started;

@@ -32,19 +32,6 @@ std::vector<Mount> seeded_mounts(const container::ServiceSpec& service) {
   return mounts;
 }
 
-/// A driver's error can repeat its options, and every viewer can read an instance's errors.
-std::string without_values(std::string text, const container::Texts& options) {
-  constexpr std::size_t kMinSecretLength = 4;  // Shorter values would match parts of words.
-  constexpr std::string_view kHidden = "***";
-  for (const auto& [name, value] : options) {
-    if (value.size() < kMinSecretLength) continue;
-    for (std::size_t at = text.find(value); at != std::string::npos; at = text.find(value, at)) {
-      text.replace(at, value.size(), kHidden);
-    }
-  }
-  return text;
-}
-
 }  // namespace
 
 Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr view,
@@ -129,10 +116,9 @@ Task<Result<void>> MountSources::provide_driver_volume(ports::VolumeConfig confi
   CO_TRY(config.driver_options, volume_options_of(ports_.secrets, config.name, declared));
   const auto created = co_await ports_.engine.ensure_volume(config);
   if (created) co_return Result<void>();
-  co_return core::fail(
-      created.error(),
-      fmt::format("cannot create volume {} with driver {}: {}", config.name, config.driver,
-                  without_values(created.error().context, config.driver_options)));
+  co_return core::fail(created.error(),
+                       fmt::format("cannot create volume {} with driver {}: {}", config.name,
+                                   config.driver, created.error().context));
 }
 
 /// Returns the mount's source if Docker mounts the subpath itself, and otherwise the path to bind.

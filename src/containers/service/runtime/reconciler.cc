@@ -9,6 +9,7 @@
 #include "base/ports/concurrency.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/labels.h"
+#include "containers/model/secret/volume_options.h"
 #include "containers/service/drives/mount_keeper.h"
 
 namespace drivers {
@@ -180,7 +181,13 @@ Task<void> Reconciler::carry_out(container::Step step) {
   const std::string started = start == nullptr ? "" : start->id;
   const bool is_rerun = start != nullptr && !start->rerun.empty();
   if (!started.empty()) tries_.on_start(run, started);
-  const auto done = co_await steps_.carry_out(std::move(step));
+  const StatePtr view = view_();
+  auto done = co_await steps_.carry_out(std::move(step));
+  if (const auto* service = find_spec(*view, run.instance); !done && service != nullptr) {
+    const std::string& stack = run.instance.stack;
+    done.error().context = hide_volume_options(ports_.secrets, stack, view->stacks.at(stack).spec,
+                                               *service, done.error().context);
+  }
   if (done && is_pull) tries_.on_image(run);
   if (done && is_rerun) exit_logs_.count_rerun(run);
   if (!done) {

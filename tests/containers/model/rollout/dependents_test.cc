@@ -21,6 +21,7 @@ class DependentsTest : public testing::Test {
   DependentsTest() {
     world_.upgrade();
     spec_ = tests::stack({tests::service("migrate"), tests::service("web")});
+    spec_.has_compose_defaults = true;
     migrate().image = web().image = "v1";
     web().depends_on = {{.service = "migrate", .until = AwaitUntil::completed}};
   }
@@ -110,7 +111,7 @@ TEST_F(DependentsTest, EveryReplicaKeepsRunningEvenIfTheUpdateIsToContinue) {
 
 TEST_F(DependentsTest, ARollbackKeepsTheContainerAndItsSuccessorDoesNotWaitForTheFailedJob) {
   web().update.on_failure = OnUpdateFailure::roll_back;
-  web().depends_on[0].restarts = spec_.has_compose_defaults = true;
+  web().depends_on[0].restarts = true;
   deploy();
   const std::uint64_t epoch = row().epoch;
   update("bad");
@@ -180,7 +181,7 @@ TEST_F(DependentsTest, BelowLevelTenADeployWithdrawsTheDependentAtOnce) {
 }
 
 TEST_F(DependentsTest, RestartReplacesTheDependentAfterItsDependencyAndSurvivesAScale) {
-  web().depends_on[0].restarts = spec_.has_compose_defaults = true;
+  web().depends_on[0].restarts = true;
   deploy();
   const std::uint64_t epoch = row().epoch;
   migrate().image = "v2";
@@ -192,8 +193,29 @@ TEST_F(DependentsTest, RestartReplacesTheDependentAfterItsDependencyAndSurvivesA
   EXPECT_EQ(phase(), "completed");
 }
 
+TEST_F(DependentsTest, AnEarlierStackHoldsItsContainerOnlyIfItRollsBack) {
+  spec_.has_compose_defaults = false;
+  deploy();
+  update("v2", 0);
+  EXPECT_EQ(row().node, core::NodeId{});
+  web().update.on_failure = OnUpdateFailure::roll_back;
+  deploy();
+  web().image = migrate().image = "v3";
+  deploy(0);
+  EXPECT_EQ(row().seen.container, "v2");
+}
+
+TEST_F(DependentsTest, TheOldContainerOutlastsMoreFailedDeploysThanTheHistoryKeeps) {
+  deploy();
+  for (std::size_t i = 0; i < kKeptVersions + 2; ++i) {
+    migrate().user = std::to_string(i);
+    update("bad");
+  }
+  EXPECT_EQ(row().seen.container, "v1");
+  EXPECT_EQ(stack().history.size(), kKeptVersions);
+}
+
 TEST_F(DependentsTest, WithoutRestartAnUnchangedDependentKeepsItsContainer) {
-  spec_.has_compose_defaults = true;
   deploy();
   const std::uint64_t epoch = row().epoch;
   migrate().image = "v2";

@@ -35,6 +35,16 @@ Words drop_formerly_ignored(container::ServiceSpec& service) {
   return keys;
 }
 
+/// A shared volume would confine such a service to one node.
+bool has_global_user(const container::StackSpec& spec, const std::string& key) {
+  const auto is_it = [&key](const Mount& mount) {
+    return mount.kind == MountKind::volume && mount.source == key;
+  };
+  return std::ranges::any_of(spec.services, [&](const auto& one) {
+    return one.second.is_global && std::ranges::any_of(one.second.mounts, is_it);
+  });
+}
+
 /// Gives each container its own tmpfs in place of the volume.
 void separate_tmpfs_volume(const std::string& key, std::uint64_t bytes,
                            container::StackSpec& spec) {
@@ -86,7 +96,9 @@ Words settle_docker_options(const container::State& state, const std::string& st
         fmt::join(ignored, ", ")));
   }
   for (const auto& [key, bytes] : parsed.volume_options.tmpfs_bytes) {
-    if ((spec.has_compose_defaults && !spec.is_swarm) || spec.volumes.erase(key) == 0) continue;
+    const bool is_shared =
+        spec.has_compose_defaults && !spec.is_swarm && !has_global_user(spec, key);
+    if (is_shared || spec.volumes.erase(key) == 0) continue;
     separate_tmpfs_volume(key, bytes, spec);
     warnings.push_back(fmt::format(
         "warning: volumes.{}: each container gets its own tmpfs with mode 1777, so containers do "

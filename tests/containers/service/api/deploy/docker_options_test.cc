@@ -105,6 +105,22 @@ TEST_F(DockerOptionsTest, DriverOptionsAreStoredEncryptedAndWarnedOfOnce) {
   EXPECT_EQ(options.value().at("o"), "password=hunter2");
 }
 
+TEST_F(DockerOptionsTest, AnErrorOfDockerLosesTheValuesOfTheOptions) {
+  raise_level();
+  deploy(kShare, {{"variables", {{"PASSWORD", "hunter2"}}}});
+  EXPECT_EQ(hide_volume_options(container::SecretBox(kSealingKey), "shop", spec(),
+                                spec().services.at("web"), "data: ip=1,pass=hunter2: refused"),
+            "data: ip=1,pass=***: refused");
+}
+
+TEST_F(DockerOptionsTest, AGlobalServiceKeepsItsOwnTmpfs) {
+  raise_level();
+  EXPECT_THAT(deploy("services: {web: {image: nginx, deploy: {mode: global}, volumes: ['t:/t']}}\n"
+                     "volumes: {t: {driver_opts: {type: tmpfs, device: tmpfs}}}"),
+              testing::StartsWith("200"));
+  EXPECT_EQ(mount_of("web").kind, container::MountKind::tmpfs);
+}
+
 TEST_F(DockerOptionsTest, ASubpathOnTheDefaultDriveIsPartOfItsVolume) {
   raise_level();
   EXPECT_THAT(deploy(kSubpaths, {{"variables", {{"CLOUDULER_VOLUMES", "shared/shop"}}}}),
