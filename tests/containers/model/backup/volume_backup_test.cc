@@ -34,7 +34,8 @@ VolumeTable saved_table() {
   table.rows[{"logs_state", "c"}] = {.phase = VolumePhase::missing,
                                      .storage = {"", "logs_state"},
                                      .stack = "logs",
-                                     .users = {{"logs", "agent", 0}}};
+                                     .users = {{"logs", "agent", 0}},
+                                     .has_driver = true};
   table.aliases = {{"drive:shared/shop/db", "shop_db"}, {"shop.db.1:/cache", "shop.db.1_01"}};
   return table;
 }
