@@ -58,7 +58,7 @@ TEST(VolumeBackupTest, RowsAliasesAndStopsAreReadBack) {
             R"({"stopped":false,"stopped_services":["db"],"follows_sources":true})");
   EXPECT_EQ(nlohmann::ordered_json::parse(files.at("volumes.json").content)["volumes"][0].dump(),
             R"({"name":"logs_state","type":"named","stack":"logs","node":"c","path":"logs_state",)"
-            R"("users":["logs.agent.0"]})");
+            R"("users":["logs.agent.0"],"driver":true})");
 }
 
 TEST(VolumeBackupTest, TheComposeDefaultsAreReadBack) {
