@@ -16,6 +16,7 @@ template <class T>
 std::vector<T> even_sample(const std::vector<T>& all) {
   if (all.size() <= kMaxProbeSample) return all;
   std::vector<T> sample;
+  sample.reserve(kMaxProbeSample);
   for (std::size_t i = 0; i < kMaxProbeSample; ++i) {
     sample.push_back(all[i * (all.size() - 1) / (kMaxProbeSample - 1)]);
   }
