@@ -141,7 +141,7 @@ def test_a_network_that_becomes_internal_is_recreated_or_the_deploy_is_refused(c
     assert has_cluster_network or homes[0] is homes[1]
     for home, service in zip(homes, ("app", "second"), strict=True):
         name, = json.loads(home.host.docker("inspect", f"closed-{service}-1"))[0]["NetworkSettings"]["Networks"]
-        assert name.startswith("closed_default.") if has_cluster_network else name == "closed_default"
+        assert name == "closed_default"
         assert json.loads(home.host.docker("network", "inspect", name))[0]["Internal"]
     refused = deploy(cluster, tmp_path, "closed", text("false", 2))
     assert refused.returncode != 0 and "must be recreated" in refused.stderr

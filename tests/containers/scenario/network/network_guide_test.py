@@ -30,13 +30,18 @@ def shell(node, script):
                          env=env | {"CLOUDULER_API": node.url}, timeout=120)
 
 
+def matches(step, output):
+    print(output)  # A failure then shows what the command printed instead.
+    return step.matches(output)
+
+
 def follow(cluster, step):
     def localized(text):
         return text and text.replace(PAGE_SUBNET, f"{cluster.network.prefix}.")
     step = dataclasses.replace(step, commands=localized(step.commands), expected=localized(step.expected))
     for node in cluster.nodes.values() if step.host == "all" else [cluster.nodes[step.host]]:
         if step.is_repeated:
-            wait_for(f"the output\n{step.expected}", lambda node=node: step.matches(shell(node, step.commands)))
+            wait_for(f"the output\n{step.expected}", lambda node=node: matches(step, shell(node, step.commands)))
         else:
             step.check(shell(node, step.commands))
 
