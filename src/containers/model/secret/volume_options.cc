@@ -50,7 +50,10 @@ std::string hide_volume_options(const SecretBox& secrets, const std::string& sta
     const Texts options = volume_options_of(secrets, volume_name(stack, stack_name, mount.source),
                                             stack.volumes.at(mount.source))
                               .value_or(Texts());
-    for (const auto& [name, value] : options) hide_option(value, text);
+    for (const auto& [name, value] : options) {
+      // These two say which share failed.
+      if (name != "device" && name != "type") hide_option(value, text);
+    }
   }
   return text;
 }
