@@ -153,9 +153,17 @@ def one_change(cluster: Any, rounds: int) -> None:
     report("200 services, 1,000 backends: from a deploy request until all nodes serve the change, s", times, 2)
 
 
+def neighbor_overflows() -> int:
+    """The last column has the count of each processor."""
+    return sum(int(line.split()[-1], 16) for line in pathlib.Path("/proc/net/stat/arp_cache").read_text().splitlines()[1:])
+
+
 def many_stacks(count: int = 200) -> None:
     """One node. Each stack has its own network and port, and a health check that resolves a name."""
-    check = {"test": ["CMD", "wget", "-qO-", "http://tasks.web"], "interval": "60s"}
+    check = {"test": ["CMD", "wget", "-qO-", "http://tasks.web"], "interval": "30s"}
+    for limit in ("fs/inotify/max_user_instances", "net/ipv4/neigh/default/gc_thresh3"):  # The defaults are 128 and 1024.
+        report(f"the limit {limit}", [float(pathlib.Path("/proc/sys", limit).read_text())], 0)
+    overflows = neighbor_overflows()
     with network_cluster("a", settings=SETTINGS | {"node_timeout": "10m", "fence_timeout": "5m"}) as cluster:
         host = cluster.first.host
         begun = time.monotonic()
@@ -165,6 +173,7 @@ def many_stacks(count: int = 200) -> None:
                  [one["state"] for one in cluster.first.get("/v1/instances")["instances"]] == ["running"] * count, 900)
         report(f"{count} stacks on one node: until all are healthy, s", [time.monotonic() - begun], 0)
         report("ports that respond", [sum(bool(fetch(host.address, 10000 + number)) for number in range(count))], 0)
+        report("overflows of the neighbor table", [neighbor_overflows() - overflows], 0)
         memory = host.run("sh", "-c", "for pid in $(pgrep -x 'clouduler-net|wireguard-go'); do cat /proc/$pid/smaps_rollup; done")
         for kind in ("Rss", "Pss"):
             report(f"the network's processes, {kind}, MiB", [sum(map(int, re.findall(rf"^{kind}:\s+(\d+)", memory, re.M))) / 1024])
