@@ -45,8 +45,8 @@ class FakeContainerService final : public drivers::ContainerService {
   std::optional<container::Command> overtaken_by;  // Gets into the log before the next proposal.
   bool has_leader = true;                          // Else proposals are refused as unavailable.
   std::map<std::string, std::string> digests;      // What registries say, by image.
-  /// What pull() returns, by node. Other nodes have every image.
   std::map<core::NodeId, core::Result<container::Words>> retagged;
+  /// What pull() returns, by node. Other nodes have every image.
   std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
   std::map<core::NodeId, drivers::StorageStates> stored;  // The storages that exist.
   std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().

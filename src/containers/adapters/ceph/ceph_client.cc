@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -13,7 +12,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "base/adapters/files/file.h"
+#include "base/adapters/files/socket.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/process/process.h"
 #include "base/core/encoding/number.h"
@@ -23,7 +22,7 @@ namespace adapters {
 namespace {
 
 constexpr std::uint32_t kMaxStatusBytes = 1 << 20;
-constexpr timeval kAdminSocketTimeout{.tv_sec = 1, .tv_usec = 0};
+constexpr std::chrono::seconds kAdminSocketTimeout{1};
 
 tl::unexpected<core::Error> no_kernel_identity(const std::string& source) {
   return core::fail(core::Errc::not_found,
@@ -69,17 +68,11 @@ std::string without_address_type(std::string_view address) {
 core::Result<CephClientStatus> fuse_client_status(const std::string& socket) {
   const auto failure =
       core::fail(core::Errc::unavailable, "ceph-fuse reports no address at " + socket);
-  const File link(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO}) {
-    ::setsockopt(link.fd(), SOL_SOCKET, option, &kAdminSocketTimeout, sizeof kAdminSocketTimeout);
-  }
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  socket.copy(address.sun_path, sizeof address.sun_path - 1);
+  const File link = connect_unix_socket(socket, kAdminSocketTimeout);
   // A request ends with a zero byte, and a response starts with its length.
   constexpr char kRequest[] = R"({"prefix": "status", "format": "json"})";
   std::uint32_t size = 0;
-  if (::connect(link.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      ::send(link.fd(), kRequest, sizeof kRequest, MSG_NOSIGNAL) < 0 ||
+  if (!link || ::send(link.fd(), kRequest, sizeof kRequest, MSG_NOSIGNAL) < 0 ||
       ::recv(link.fd(), &size, sizeof size, MSG_WAITALL) != sizeof size) {
     return failure;
   }

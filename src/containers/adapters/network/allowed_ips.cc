@@ -5,14 +5,14 @@
 #include <linux/genetlink.h>
 #include <linux/wireguard.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 
-#include "base/adapters/files/file.h"
+#include "base/adapters/files/socket.h"
 #include "base/core/encoding/hex.h"
+#include "containers/adapters/network/netlink.h"
 
 namespace adapters::network {
 namespace {
@@ -22,15 +22,10 @@ using container::Ipv4;
 // A netlink attribute has less than 64 KiB, and each address takes 28 bytes.
 constexpr std::size_t kMaxAddressesPerRequest = 1000;
 constexpr std::size_t kMaxControlResponseBytes = 8192;
-constexpr timeval kSocketTimeout{.tv_sec = 5, .tv_usec = 0};
+constexpr std::chrono::seconds kSocketTimeout{5};
 
 tl::unexpected<core::Error> request_failed(const std::string& reason) {
   return core::fail(core::Errc::unavailable, "a request to WireGuard failed: " + reason);
-}
-
-template <class T>
-std::string native_bytes(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
 }
 
 /// The value at `offset`. Missing bytes are zero.
@@ -41,22 +36,7 @@ T value_at(const std::string& bytes, std::size_t offset) {
   return value;
 }
 
-std::size_t netlink_aligned(std::size_t size) {
-  return (size + 3) / 4 * 4;
-}
-
-std::string attribute(int type, const std::string& value) {
-  const nlattr header{.nla_len = static_cast<std::uint16_t>(sizeof(nlattr) + value.size()),
-                      .nla_type = static_cast<std::uint16_t>(type)};
-  std::string bytes = native_bytes(header) + value;
-  bytes.resize(netlink_aligned(bytes.size()));
-  return bytes;
-}
-
 core::Result<std::string> send_and_receive(const File& socket, const std::string& request) {
-  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO}) {
-    (void)::setsockopt(socket.fd(), SOL_SOCKET, option, &kSocketTimeout, sizeof kSocketTimeout);
-  }
   const ssize_t sent = ::send(socket.fd(), request.data(), request.size(), MSG_NOSIGNAL);
   if (sent != static_cast<ssize_t>(request.size())) return request_failed(std::strerror(errno));
   std::string response(kMaxControlResponseBytes, '\0');
@@ -70,29 +50,14 @@ core::Result<std::string> send_and_receive(const File& socket, const std::string
 core::Result<std::string> call_netlink(std::uint16_t family, std::uint8_t command,
                                        const std::string& attributes) {
   const std::string body =
-      native_bytes(genlmsghdr{.cmd = command, .version = 1, .reserved = 0}) + attributes;
-  nlmsghdr header{};
-  header.nlmsg_len = static_cast<std::uint32_t>(sizeof header + body.size());
-  header.nlmsg_type = family;
-  header.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
+      raw_bytes(genlmsghdr{.cmd = command, .version = 1, .reserved = 0}) + attributes;
   const File socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC));
-  TRY(std::string response, send_and_receive(socket, native_bytes(header) + body));
+  set_socket_timeout(socket, kSocketTimeout);
+  TRY(std::string response, send_and_receive(socket, netlink_request(family, NLM_F_ACK, body)));
   const bool is_status = value_at<nlmsghdr>(response, 0).nlmsg_type == NLMSG_ERROR;
-  const int error = is_status ? -value_at<int>(response, sizeof header) : 0;
+  const int error = is_status ? -value_at<int>(response, sizeof(nlmsghdr)) : 0;
   if (error != 0) return request_failed(std::strerror(error));
   return response;
-}
-
-/// The control socket of wireguard-go. Closed if the kernel implements the interface.
-File connect_to_userspace(const std::string& interface) {
-  File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  fmt::format("/var/run/wireguard/{}.sock", interface)
-      .copy(address.sun_path, sizeof address.sun_path - 1);
-  if (::connect(socket.fd(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
-    socket.close();
-  return socket;
 }
 
 core::Result<void> add_in_userspace(const File& socket, const std::string& public_key,
@@ -111,8 +76,9 @@ core::Result<void> add_in_userspace(const File& socket, const std::string& publi
 }  // namespace
 
 core::Result<std::uint16_t> netlink_family(const std::string& name) {
-  TRY(const std::string response, call_netlink(GENL_ID_CTRL, CTRL_CMD_GETFAMILY,
-                                               attribute(CTRL_ATTR_FAMILY_NAME, name + '\0')));
+  TRY(const std::string response,
+      call_netlink(GENL_ID_CTRL, CTRL_CMD_GETFAMILY,
+                   netlink_attribute(CTRL_ATTR_FAMILY_NAME, name + '\0')));
   for (std::size_t at = sizeof(nlmsghdr) + sizeof(genlmsghdr); at < response.size();) {
     const auto header = value_at<nlattr>(response, at);
     if (header.nla_type == CTRL_ATTR_FAMILY_ID)
@@ -126,15 +92,15 @@ std::string allowed_ips_attributes(const std::string& interface, const std::stri
                                    std::span<const Ipv4> addresses) {
   std::string list;
   for (const Ipv4 address : addresses) {
-    list += attribute(NLA_F_NESTED,
-                      attribute(WGALLOWEDIP_A_FAMILY, native_bytes(std::uint16_t{AF_INET})) +
-                          attribute(WGALLOWEDIP_A_IPADDR, native_bytes(htonl(address))) +
-                          attribute(WGALLOWEDIP_A_CIDR_MASK, native_bytes(std::uint8_t{32})));
+    list += netlink_attribute(
+        NLA_F_NESTED, netlink_attribute(WGALLOWEDIP_A_FAMILY, raw_bytes(std::uint16_t{AF_INET})) +
+                          netlink_attribute(WGALLOWEDIP_A_IPADDR, raw_bytes(htonl(address))) +
+                          netlink_attribute(WGALLOWEDIP_A_CIDR_MASK, raw_bytes(std::uint8_t{32})));
   }
-  const std::string peer = attribute(WGPEER_A_PUBLIC_KEY, public_key) +
-                           attribute(NLA_F_NESTED | WGPEER_A_ALLOWEDIPS, list);
-  return attribute(WGDEVICE_A_IFNAME, interface + '\0') +
-         attribute(NLA_F_NESTED | WGDEVICE_A_PEERS, attribute(NLA_F_NESTED, peer));
+  const std::string peer = netlink_attribute(WGPEER_A_PUBLIC_KEY, public_key) +
+                           netlink_attribute(NLA_F_NESTED | WGPEER_A_ALLOWEDIPS, list);
+  return netlink_attribute(WGDEVICE_A_IFNAME, interface + '\0') +
+         netlink_attribute(NLA_F_NESTED | WGDEVICE_A_PEERS, netlink_attribute(NLA_F_NESTED, peer));
 }
 
 core::Result<void> add_allowed_ips(const std::string& interface, const std::string& public_key,
@@ -142,7 +108,9 @@ core::Result<void> add_allowed_ips(const std::string& interface, const std::stri
   while (!addresses.empty()) {
     const auto part = addresses.first(std::min(addresses.size(), kMaxAddressesPerRequest));
     addresses = addresses.subspan(part.size());
-    if (const File socket = connect_to_userspace(interface)) {
+    // Only wireguard-go has this socket.
+    const std::string control = fmt::format("/var/run/wireguard/{}.sock", interface);
+    if (const File socket = connect_unix_socket(control, kSocketTimeout)) {
       TRY_VOID(add_in_userspace(socket, public_key, part));
       continue;
     }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
-#include <linux/netlink.h>
 #include <netinet/ip.h>
 #include <netinet/ip_icmp.h>
 #include <netinet/tcp.h>
@@ -11,46 +10,36 @@
 
 #include "base/adapters/files/file.h"
 #include "containers/adapters/network/host_tools.h"
-#include "containers/adapters/network/raw_packets.h"
+#include "containers/adapters/network/netlink.h"
 
 namespace adapters::network {
 namespace {
 
 using container::Flow;
 
-std::string conntrack_attribute(int type, const std::string& value) {
-  const nlattr header{static_cast<std::uint16_t>(sizeof(nlattr) + value.size()),
-                      static_cast<std::uint16_t>(type)};
-  return raw_bytes(header) + value + std::string((4 - value.size() % 4) % 4, '\0');
-}
-
 /// The conntrack program would scan the whole table for each flow, in a process of its own.
 std::string flow_deletion(const Flow& flow) {
-  const std::string addresses = conntrack_attribute(CTA_IP_V4_SRC, raw_bytes(htonl(flow.client))) +
-                                conntrack_attribute(CTA_IP_V4_DST, raw_bytes(htonl(flow.server)));
-  std::string protocol = conntrack_attribute(CTA_PROTO_NUM, raw_bytes(flow.protocol));
+  const std::string addresses = netlink_attribute(CTA_IP_V4_SRC, raw_bytes(htonl(flow.client))) +
+                                netlink_attribute(CTA_IP_V4_DST, raw_bytes(htonl(flow.server)));
+  std::string protocol = netlink_attribute(CTA_PROTO_NUM, raw_bytes(flow.protocol));
   if (flow.protocol == container::kIcmpProtocol) {
-    protocol += conntrack_attribute(CTA_PROTO_ICMP_ID, raw_bytes(htons(flow.client_port))) +
-                conntrack_attribute(CTA_PROTO_ICMP_TYPE, std::string(1, ICMP_ECHO)) +
-                conntrack_attribute(CTA_PROTO_ICMP_CODE, std::string(1, '\0'));
+    protocol += netlink_attribute(CTA_PROTO_ICMP_ID, raw_bytes(htons(flow.client_port))) +
+                netlink_attribute(CTA_PROTO_ICMP_TYPE, std::string(1, ICMP_ECHO)) +
+                netlink_attribute(CTA_PROTO_ICMP_CODE, std::string(1, '\0'));
   } else {
-    protocol += conntrack_attribute(CTA_PROTO_SRC_PORT, raw_bytes(htons(flow.client_port))) +
-                conntrack_attribute(CTA_PROTO_DST_PORT, raw_bytes(htons(flow.server_port)));
+    protocol += netlink_attribute(CTA_PROTO_SRC_PORT, raw_bytes(htons(flow.client_port))) +
+                netlink_attribute(CTA_PROTO_DST_PORT, raw_bytes(htons(flow.server_port)));
   }
   const std::string body =
       raw_bytes(nfgenmsg{AF_INET, NFNETLINK_V0, 0}) +
-      conntrack_attribute(CTA_TUPLE_ORIG | NLA_F_NESTED,
-                          conntrack_attribute(CTA_TUPLE_IP | NLA_F_NESTED, addresses) +
-                              conntrack_attribute(CTA_TUPLE_PROTO | NLA_F_NESTED, protocol));
-  nlmsghdr header{};
-  header.nlmsg_len = static_cast<std::uint32_t>(sizeof header + body.size());
-  header.nlmsg_type = NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE;
-  header.nlmsg_flags = NLM_F_REQUEST;
-  return raw_bytes(header) + body;
+      netlink_attribute(CTA_TUPLE_ORIG | NLA_F_NESTED,
+                        netlink_attribute(CTA_TUPLE_IP | NLA_F_NESTED, addresses) +
+                            netlink_attribute(CTA_TUPLE_PROTO | NLA_F_NESTED, protocol));
+  return netlink_request(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0, body);
 }
 
 /// A reset needs the connection's sequence number, which conntrack does not list. The client
-/// answers this unexpected SYN-ACK with an ACK (RFC 5961), and whoever gets that sends the reset.
+/// responds to this unexpected SYN-ACK with an ACK (RFC 5961), whose receiver sends the reset.
 std::string stray_segment(const Flow& flow) {
   tcphdr segment{};
   segment.th_sport = htons(flow.server_port);

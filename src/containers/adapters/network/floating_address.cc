@@ -19,7 +19,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/adapters/files/file.h"
+#include "base/adapters/files/socket.h"
 #include "containers/adapters/network/host_check.h"
 
 namespace adapters::network {
@@ -149,12 +149,7 @@ void announce(const std::string& interface, Ipv4 address) {
 std::optional<HardwareAddress> await_arp(const File& socket, Ipv4 address) {
   const std::uint32_t bytes = htonl(address);
   const auto deadline = std::chrono::steady_clock::now() + kProbeWait;
-  for (;;) {
-    const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (left.count() <= 0) return std::nullopt;
-    pollfd readable{.fd = socket.fd(), .events = POLLIN, .revents = 0};
-    (void)::poll(&readable, 1, static_cast<int>(left.count()));
+  while (await_socket(socket, POLLIN, deadline)) {
     ether_arp packet{};
     if (::recv(socket.fd(), &packet, sizeof packet, 0) != static_cast<ssize_t>(sizeof packet) ||
         std::memcmp(packet.arp_spa, &bytes, sizeof bytes) != 0) {
@@ -164,6 +159,7 @@ std::optional<HardwareAddress> await_arp(const File& socket, Ipv4 address) {
     std::memcpy(sender.data(), packet.arp_sha, ETH_ALEN);
     return sender;
   }
+  return std::nullopt;
 }
 
 std::string hardware_text(const HardwareAddress& address) {

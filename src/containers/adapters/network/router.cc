@@ -39,7 +39,7 @@ core::Result<void> Router::open_router() {
   TRY_VOID(ensure_router());
   host_links_.open(ChangeWatch::Of::links);
   ingress_.reset();
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   router_links_.open(ChangeWatch::Of::links);
   router_rules_.open(ChangeWatch::Of::rules);
   probe_.open();
@@ -112,7 +112,7 @@ core::Result<void> Router::sync_agent(const NetworkPlan& plan, bool has_new_name
 core::Result<void> Router::sync_router_rules(const NetworkPlan& plan, bool is_forced) {
   std::string script = router_rules(plan);
   if (!is_forced && script == router_script_) return {};
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   TRY_VOID(load_rules(script));
   router_script_ = std::move(script);
   (void)router_rules_.take_change();
@@ -126,7 +126,7 @@ core::Result<void> Router::end_stale_flows(const NetworkPlan& plan, bool is_forc
       (is_other && !std::ranges::includes(routed_addresses(plan), routed_addresses(*plan_)));
   TRY_VOID(ingress_.end_stale_flows(plan, has_lost_addresses));
   if (!has_lost_addresses && (!is_other || plan.virtual_ips == plan_->virtual_ips)) return {};
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   TRY(auto flows, list_flows());
   return end_flows(stale_router_flows(plan, std::move(flows)));
 }

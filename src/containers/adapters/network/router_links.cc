@@ -46,7 +46,7 @@ std::vector<Cable> cables_of(const NetworkPlan& plan) {
 }
 
 core::Result<Links> list_router_links() {
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   return list_links();
 }
 
@@ -100,7 +100,7 @@ core::Result<void> sync_cables(const std::vector<Cable>& cables, const Links& ho
 
 core::Result<void> configure_router_links(const NetworkPlan& plan,
                                           const std::vector<Cable>& cables) {
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   TRY(const Links links, list_links());
   std::string lines = configure(links, "lo", "127.0.0.1/8");
   for (const Cable& cable : cables) {
@@ -169,7 +169,7 @@ core::Result<void> ensure_router() {
     (void)run_tool({"ip", "netns", "delete", kRouterNamespace});
     TRY_VOID(run_tool({"ip", "netns", "add", kRouterNamespace}));
   }
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   TRY_VOID(set_sysctl("ipv4/ip_forward", "1"));
   for (const std::string group : {"all", "default"}) {
     // A packet is accepted only on the interface that leads back to its source.
@@ -222,7 +222,7 @@ core::Result<void> sync_routes(const NetworkPlan& plan) {
       wanted.insert(fmt::format("{} dev {}", ipv4_text(address), interface));
     }
   }
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   TRY(const std::set<std::string> existing, list_own_routes());
   std::string lines;
   for (const std::string& route : existing) {
@@ -241,7 +241,7 @@ core::Result<void> remove_router() {
   if (host.contains(kTunnelInterface)) TRY_VOID(run_ip(remove_tunnel));
   if (router_namespace_id() == 0) return {};
   {
-    TRY(const InRouter inside, InRouter::enter());
+    TRY(const InNamespace inside, enter_router());
     TRY(const Links router, list_links());
     if (router.contains(kTunnelInterface)) TRY_VOID(run_ip(remove_tunnel));
   }

@@ -35,11 +35,10 @@ File open_router_namespace() {
   return File::open(namespace_path(), O_RDONLY | O_CLOEXEC);
 }
 
-core::Result<InRouter> InRouter::enter() {
+core::Result<InNamespace> enter_router() {
   const File router = open_router_namespace();
   if (!router) return disk_failure("cannot open the network namespace", namespace_path());
-  TRY(InNamespace inside, InNamespace::enter(router));
-  return InRouter(std::move(inside));
+  return InNamespace::enter(router);
 }
 
 core::Result<InNamespace> InNamespace::enter(const File& space) {

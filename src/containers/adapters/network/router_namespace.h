@@ -29,15 +29,8 @@ class InNamespace {
   File host_;
 };
 
-/// The same for the router's namespace.
-class InRouter {
- public:
-  static core::Result<InRouter> enter();
-
- private:
-  explicit InRouter(InNamespace inside) : inside_(std::move(inside)) {}
-  InNamespace inside_;
-};
+/// Enters the router's namespace.
+core::Result<InNamespace> enter_router();
 
 /// Notices changes in the network namespace in which it was opened.
 class ChangeWatch {

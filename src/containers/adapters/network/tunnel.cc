@@ -152,7 +152,7 @@ TunnelChange plan_tunnel_change(const std::string& dump, const container::Networ
 core::Result<void> sync_tunnel(const container::NetworkPlan& plan, const TunnelKey& key,
                                const std::map<std::string, std::string>& endpoints,
                                const std::vector<core::NodeId>& unreached) {
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   return configure_tunnel(kTunnelInterface, plan, key, endpoints, unreached);
 }
 

@@ -6,7 +6,7 @@
 
 namespace app {
 
-/// What a response of GET /v1/stacks/NAME/ports means for a deploy.
+/// The result of a deploy according to a response of GET /v1/stacks/NAME/ports.
 struct PortVerdict {
   std::string failure;   // About the ports that are open on no node. Empty: there is none.
   std::string warnings;  // Lines about the ports that are closed on some nodes.

@@ -191,7 +191,8 @@ Items port_rules(const IngressPort& port) {
           is_mixed ? from_outside + to(others) : "", to(port.backends)};
 }
 
-void add_ingress_ports(const std::vector<IngressPort>& ports, Ruleset& rules) {
+void add_ingress_ports(const std::vector<IngressPort>& ports, Items internal_bridges,
+                       Ruleset& rules) {
   Items open;
   Items closed;
   for (const IngressPort& port : ports) {
@@ -206,7 +207,8 @@ void add_ingress_ports(const std::vector<IngressPort>& ports, Ruleset& rules) {
   }
   rules.add_set("map", "open_ports", "inet_proto . inet_service : verdict", open);
   rules.add_set("set", "closed_ports", "inet_proto . inet_service", closed);
-  rules.add_set("set", "internal_bridges", "ifname", {});  // The adapter adds the elements.
+  for (std::string& bridge : internal_bridges) bridge = fmt::format("\"{}\"", bridge);
+  rules.add_set("set", "internal_bridges", "ifname", internal_bridges);
   const std::string balance = "fib daddr type local meta l4proto . th dport vmap @open_ports";
   // After Docker's chains, so that a port which Docker publishes on this host takes precedence.
   rules.add_chain("prerouting", {"type nat hook prerouting priority -90; policy accept;",
@@ -247,11 +249,12 @@ std::string router_rules(const NetworkPlan& plan) {
   return rules.script();
 }
 
-std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports) {
+std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports,
+                       const std::vector<std::string>& internal_bridges) {
   Ruleset rules;
   add_host_guard(subnets, rules);
   add_path_to_router(subnets, rules);
-  add_ingress_ports(ports, rules);
+  add_ingress_ports(ports, internal_bridges, rules);
   return rules.script();
 }
 

@@ -17,7 +17,9 @@ inline constexpr const char* kRulesTable = "ip clouduler";
 std::string router_rules(const NetworkPlan& plan);
 
 /// The rules in the host's namespace. They balance the ingress `ports`, and drop packets for the
-/// cluster's `subnets` that do not come from the subnet's bridge.
-std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports);
+/// cluster's `subnets` that do not come from the subnet's bridge. Clients on `internal_bridges`,
+/// whose names must have no quotes or wildcards, do not reach the ports.
+std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports,
+                       const std::vector<std::string>& internal_bridges = {});
 
 }  // namespace container

@@ -32,7 +32,7 @@ class FloatingIpKeeper {
   /// acknowledge shorter timeouts only then.
   bool keeps_to_settings() const;
 
-  /// What the node reports in NodeNetwork::floating.
+  /// The value of NodeNetwork::floating for this node.
   container::FloatingIpReport facts() const;
 
   std::function<void(const std::string&)> log_line = [](const std::string&) {};

@@ -138,7 +138,7 @@ void detach_agent() {
 }
 
 core::Result<DnsSockets> open_router_dns() {
-  TRY(const InRouter inside, InRouter::enter());
+  TRY(const InNamespace inside, enter_router());
   return open_dns_sockets(container::kDnsPort);
 }
 

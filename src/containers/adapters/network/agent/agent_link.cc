@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <array>
 #include <csignal>
 #include <filesystem>
 
+#include "base/adapters/files/socket.h"
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/number.h"
 #include "containers/adapters/network/host_tools.h"
@@ -22,7 +22,7 @@ namespace {
 // With this name, the agent therefore stops after a downgrade.
 constexpr std::string_view kDnsFolderPrefix = "dns-";
 constexpr std::string_view kAgentFolder = "dns-53";
-constexpr timeval kAgentTimeout{.tv_sec = 10, .tv_usec = 0};
+constexpr std::chrono::seconds kAgentTimeout{10};
 
 std::string agent_folder() {
   return fmt::format("{}/{}", kRunDirectory, kAgentFolder);
@@ -34,18 +34,6 @@ std::string agent_socket_path() {
   (void)::stat("/proc/self/exe", &program);
   return fmt::format("{}/agent-{}-{}-{}", agent_folder(), router_namespace_id(), program.st_ino,
                      program.st_mtim.tv_sec);
-}
-
-File connect_to_agent(const std::string& path) {
-  File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO}) {
-    (void)::setsockopt(socket.fd(), SOL_SOCKET, option, &kAgentTimeout, sizeof kAgentTimeout);
-  }
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  path.copy(address.sun_path, sizeof address.sun_path - 1);
-  if (::connect(socket.fd(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) return {};
-  return socket;
 }
 
 /// Kills an agent that does not respond, so that the next one can have its ports.
@@ -77,7 +65,7 @@ core::Result<std::string> call_agent(const File& socket, std::string_view reques
 void retire_agents() {
   for (const std::string& name : list_directory(agent_folder()).value_or(Words())) {
     const std::string path = agent_folder() + "/" + name;
-    const File socket = connect_to_agent(path);
+    const File socket = connect_unix_socket(path, kAgentTimeout);
     ::unlink(path.c_str());
     if (socket) (void)call_agent(socket, "");
   }
@@ -93,7 +81,7 @@ core::Result<File> replace_agent(const std::string& path) {
     ::chmod(one.c_str(), 0755);
   }
   TRY_VOID(run_tool({"/proc/self/exe", "network-agent", "--socket", path}));
-  File socket = connect_to_agent(path);
+  File socket = connect_unix_socket(path, kAgentTimeout);
   if (!socket) return disk_failure("cannot connect to the network agent at", path);
   return socket;
 }
@@ -105,7 +93,7 @@ core::Result<AgentResponse> AgentLink::update(const container::NamePlan& names, 
                                               std::vector<HeldPort> ports) {
   bool sends_names = std::exchange(sent_upstream_, std::nullopt) != upstream || has_new_names;
   const std::string path = agent_socket_path();
-  File socket = connect_to_agent(path);
+  File socket = connect_unix_socket(path, kAgentTimeout);
   if (!socket) {
     TRY(socket, replace_agent(path));
     sends_names = true;

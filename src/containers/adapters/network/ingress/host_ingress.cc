@@ -1,7 +1,5 @@
 #include "containers/adapters/network/ingress/host_ingress.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "containers/adapters/network/connections.h"
@@ -56,12 +54,7 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
   }
   if (may_be_flushed || ports != ports_ || plan.subnets != subnets_ ||
       internal != internal_bridges_) {
-    std::string script = host_rules(plan.subnets, ports);
-    for (const std::string& bridge : internal) {
-      script += fmt::format("add element {} internal_bridges {{ \"{}\" }}\n",
-                            container::kRulesTable, bridge);
-    }
-    TRY_VOID(load_rules(script));
+    TRY_VOID(load_rules(host_rules(plan.subnets, ports, internal)));
     internal_bridges_ = std::move(internal);
     (void)rules_.take_change();
     // Someone may have flushed the rules between the two calls above.

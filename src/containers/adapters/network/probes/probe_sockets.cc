@@ -14,6 +14,7 @@
 #include <functional>
 #include <thread>
 
+#include "base/adapters/files/socket.h"
 #include "base/core/encoding/number.h"
 #include "containers/adapters/network/host_tools.h"
 #include "containers/adapters/network/raw_packets.h"
@@ -41,12 +42,6 @@ int connect_socket(const File& socket, Ipv4 to, std::uint16_t port) {
   return ::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0
              ? 0
              : errno;
-}
-
-bool await_socket(const File& socket, short event, std::chrono::steady_clock::time_point deadline) {
-  const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
-  pollfd awaited{socket.fd(), event, 0};
-  return left.count() > 0 && ::poll(&awaited, 1, static_cast<int>(left.count())) > 0;
 }
 
 /// Sends the request on a connected socket, and waits for a packet that `is_reply` accepts.

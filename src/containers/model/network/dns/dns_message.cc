@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/core/encoding/ascii.h"
+
 namespace container {
 namespace {
 
@@ -110,9 +112,9 @@ std::optional<DnsQuery> parse_dns_query(std::string_view message) {
     const std::size_t length = static_cast<unsigned char>(message[at]);
     if (length > kMaxWireLabel) return std::nullopt;
     if (!query.name.empty()) query.name += '.';
-    for (const char c : message.substr(at + 1, length)) {
+    for (const char c : core::lower_case(message.substr(at + 1, length))) {
       if (c == '.') query.name += '\\';  // A dot inside a label must match no cluster name.
-      query.name += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+      query.name += c;
     }
     at += 1 + length;
   }

@@ -23,7 +23,7 @@ struct NameZone {
   bool operator==(const NameZone&) const = default;
 };
 
-/// What one container can resolve.
+/// The names that one container can resolve.
 struct NameView {
   std::vector<Ipv4> addresses;             // Of the container.
   std::vector<std::uint32_t> zones;        // Positions in NamePlan::zones, in order of precedence.

@@ -10,11 +10,6 @@
 #include "containers/service/api/asked.h"
 
 namespace drivers {
-namespace {
-
-using container::compose::shown;
-
-}  // namespace
 
 core::Result<void> set_requested_replicas(const ApiJson& asked, container::StackSpec& spec,
                                           container::StackInputs& inputs) {
@@ -25,10 +20,11 @@ core::Result<void> set_requested_replicas(const ApiJson& asked, container::Stack
     if (service == spec.services.end() || service->second.is_global ||
         !count.is_number_unsigned() ||
         count.get<std::uint64_t>() > container::compose::kMaxReplicas) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("invalid entry {} in 'replicas': map a replicated service of "
-                                    "the stack to a number from 0 to {}",
-                                    shown(name), container::compose::kMaxReplicas));
+      return core::fail(
+          core::Errc::invalid,
+          fmt::format("invalid entry {} in 'replicas': map a replicated service of "
+                      "the stack to a number from 0 to {}",
+                      container::compose::shown(name), container::compose::kMaxReplicas));
     }
     const auto replicas = count.get<std::uint32_t>();
     if (replicas > 1 && !service->second.container_name.empty()) {
