@@ -9,6 +9,7 @@
 
 #include "containers/model/apply/generation.h"
 #include "containers/model/reconcile/conditions.h"
+#include "containers/model/reconcile/one_off_start.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
@@ -20,24 +21,13 @@ using std::chrono::milliseconds;
 
 // A container that ended more often in a row is reported as such until it stays up (rule Q19).
 constexpr std::uint32_t kRestartsReported = 2;
-// Attempts to start a one-off run that fails for a lasting reason, such as a missing image.
-constexpr std::uint32_t kOneOffAttempts = 3;
-// The same for a reason that may pass, such as a restart of Docker. The back-offs add up to 51 s.
-constexpr std::uint32_t kTransientOneOffAttempts = 9;
-// How long the container of a one-off run waits for its client. It covers a restart of a daemon.
-constexpr std::chrono::seconds kClientWait{60};
 // Docker's default interval plus its default timeout of a health check.
 constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
 // The default of stop_grace_period under docker compose and Swarm.
 constexpr core::Time kComposeStopGrace = std::chrono::seconds(10);
 
-bool has_attempts_left(const Tries::Row& tried) {
-  return tried.failures < (tried.is_transient ? kTransientOneOffAttempts : kOneOffAttempts);
-}
-
-/// Whether the command of a one-off run has certainly not run, so that it may get a new container.
-bool has_never_run(const InstanceRow& row, const Tries::Row& tried) {
-  return row.seen.container.empty() || tried.is_unstarted(row.seen.container);
+bool has_drive_mount(const ServiceSpec& service) {
+  return std::ranges::count(service.mounts, MountKind::drive, &Mount::kind) > 0;
 }
 
 class Planner {
@@ -201,37 +191,12 @@ class Planner {
     }
   }
 
-  /// The command log gets the container's ID before the start, so that no later process of this
-  /// node creates a second container.
   void start_once(const Run& run, const InstanceRow& row, const Found& found) {
-    const Tries::Row& tried = tries_.of(run);
-    if (row.seen.container != found.id) {
-      if (!has_never_run(row, tried)) return end(found);
-      report(run, row, {.state = RunState::preparing, .container = found.id, .why = {}});
-    } else if (!tried.is_unstarted(found.id)) {
-      // A second request could start the container again after it has exited.
-      if (tried.failed_start == found.start) report(run, row, lost_run(row.seen, tried.why));
-    } else if (!has_attempts_left(tried)) {
-      report(run, row, lost_run(row.seen, tried.why));
-    } else if (!waits(run) && !waits_for_client(run, row, found)) {
-      plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id});
-    }
-  }
-
-  /// Ends a run whose client does not come, because the run may hold the service's data.
-  bool waits_for_client(const Run& run, const InstanceRow& row, const Found& found) {
-    if (!find_spec(facts_.state, run.instance)->awaits_client) return false;
-    if (facts_.attached != nullptr && facts_.attached->contains(found.id)) return false;
-    const core::Time waited = core::from_ms(facts_.at_ms) - core::from_ms(row.seen.at_ms);
-    if (waited < kClientWait) {
-      look_again(facts_.now + (kClientWait - waited));
-    } else {
-      report(run, row,
-             lost_run(row.seen, fmt::format("no client attached within {} s, so the command was "
-                                            "not started",
-                                            kClientWait.count())));
-    }
-    return true;
+    const OneOffStart next = plan_one_off_start(facts_, found, row, tries_.of(run));
+    if (next.starts) plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id});
+    if (next.removes) end(found);
+    if (next.report) report(run, row, *next.report);
+    if (next.wait_until) look_again(*next.wait_until);
   }
 
   bool is_broken(const Found& found) const {
@@ -305,14 +270,14 @@ class Planner {
     plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id, .rerun = found.start});
   }
 
+  /// Whether may_rerun() can have been true for an exited container of the instance.
   bool may_have_rerun(const InstanceKey& key) const {
     const auto stack = facts_.state.stacks.find(key.stack);
     if (stack == facts_.state.stacks.end() || !stack->second.spec.has_compose_defaults)
       return false;
     const ServiceSpec* service = find_spec(facts_.state, key);
     return service == nullptr ||
-           (service->restart.when != RestartWhen::never &&
-            std::ranges::count(service->mounts, MountKind::drive, &Mount::kind) == 0);
+           (service->restart.when != RestartWhen::never && !has_drive_mount(*service));
   }
 
   /// Whether the container starts again with its files and its host name, as under compose.
@@ -321,15 +286,14 @@ class Planner {
     if (!stack.has_compose_defaults || stack.is_swarm || has_lost_network(found)) return false;
     // Fencing relies on an exited container to stay exited. The links in a subpath are checked
     // only for a new container.
-    const auto needs_new = [](const Mount& mount) {
-      return mount.kind == MountKind::drive || !mount.subpath.empty();
-    };
+    const ServiceSpec& service = *find_spec(facts_.state, run.instance);
+    const auto has_subpath = [](const Mount& mount) { return !mount.subpath.empty(); };
+    if (has_drive_mount(service) || std::ranges::any_of(service.mounts, has_subpath)) return false;
     // The others would stay in the old network namespace. A new container replaces them too.
     const auto joins_it = [&run](const auto& other) {
       return network_owner(other.second) == run.instance.service;
     };
-    return std::ranges::none_of(find_spec(facts_.state, run.instance)->mounts, needs_new) &&
-           std::ranges::none_of(stack.services, joins_it) &&
+    return std::ranges::none_of(stack.services, joins_it) &&
            find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, false).empty();
   }
 
@@ -373,7 +337,7 @@ class Planner {
     }
     if (!find_spec(facts_.state, run.instance)->runs_once) return false;
     const Tries::Row& tried = tries_.of(run);
-    if (has_never_run(row, tried) && has_attempts_left(tried)) return false;
+    if (may_get_one_off_container(row, tried)) return false;
     report(run, row,
            lost_run(row.seen, tried.failures > 0 ? tried.why : "its node stopped the container"));
     return true;
