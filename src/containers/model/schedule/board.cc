@@ -60,9 +60,18 @@ void Board::move(std::uint32_t slot, const ServiceSpec& spec, std::uint32_t seat
   Slot& moved = slots_[slot];
   // What has completed needs nothing where it did so.
   const bool is_work = !is_completed(*moved.row);
-  if (is_work && moved.seat != kNowhere) unload(seats_[moved.seat], spec);
-  if (is_work && seat != kNowhere) load(seats_[seat], spec);
+  if (is_work && moved.seat != kNowhere) unload(seats_[moved.seat], spec, moved.key);
+  if (is_work && seat != kNowhere) {
+    load(seats_[seat], spec);
+    reserve_ports(slot, spec, seat);
+  }
   moved.seat = seat;
+}
+
+void Board::reserve_ports(std::uint32_t slot, const ServiceSpec& spec, std::uint32_t seat) {
+  for (const PublishedPort& port : spec.ports) {
+    if (port.host_port != 0) seats_[seat].ports.push_back({port, slots_[slot].key});
+  }
 }
 
 std::vector<std::uint32_t> Board::count(const ServiceSlots& service) const {
@@ -78,20 +87,14 @@ void Board::load(Seat& seat, const ServiceSpec& spec) {
   seat.reserved.nano_cpus += spec.reservations.nano_cpus;
   seat.reserved.memory_bytes += spec.reservations.memory_bytes;
   seat.reserved.pids += spec.reservations.pids;
-  for (const PublishedPort& port : spec.ports) {
-    if (port.host_port != 0) seat.ports.push_back(port);
-  }
 }
 
-void Board::unload(Seat& seat, const ServiceSpec& spec) {
+void Board::unload(Seat& seat, const ServiceSpec& spec, const InstanceKey* instance) {
   seat.instances -= 1;
   seat.reserved.nano_cpus -= spec.reservations.nano_cpus;
   seat.reserved.memory_bytes -= spec.reservations.memory_bytes;
   seat.reserved.pids -= spec.reservations.pids;
-  for (const PublishedPort& port : spec.ports) {
-    const auto taken = std::find(seat.ports.begin(), seat.ports.end(), port);
-    if (taken != seat.ports.end()) seat.ports.erase(taken);
-  }
+  std::erase_if(seat.ports, [instance](const TakenPort& one) { return one.holder == instance; });
 }
 
 }  // namespace container

@@ -14,12 +14,18 @@ namespace container {
 
 constexpr std::uint32_t kNowhere = std::numeric_limits<std::uint32_t>::max();
 
+/// A port with a fixed number on the host, and the instance that publishes it.
+struct TakenPort {
+  PublishedPort port;
+  const InstanceKey* holder = nullptr;
+};
+
 struct Seat {
   core::NodeId id{};
   const NodeRow* row = nullptr;
   std::uint32_t instances = 0;
   Resources reserved;
-  std::vector<PublishedPort> ports;  // Those with a number of their own on the host.
+  std::vector<TakenPort> ports;
   std::string network_problem = {};  // NetworkHealth::problem().
 };
 
@@ -55,12 +61,15 @@ class Board {
   /// Takes the instance away from where it is and gives it to `seat`, which may be kNowhere.
   void move(std::uint32_t slot, const ServiceSpec& spec, std::uint32_t seat);
 
+  /// Keeps the ports of an instance that cannot be placed yet from other instances.
+  void reserve_ports(std::uint32_t slot, const ServiceSpec& spec, std::uint32_t seat);
+
   /// How many instances of the service each seat has.
   std::vector<std::uint32_t> count(const ServiceSlots& service) const;
 
  private:
   void load(Seat& seat, const ServiceSpec& spec);
-  void unload(Seat& seat, const ServiceSpec& spec);
+  void unload(Seat& seat, const ServiceSpec& spec, const InstanceKey* instance);
 
   const State& state_;
   std::vector<Seat> seats_;

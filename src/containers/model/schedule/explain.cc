@@ -26,7 +26,7 @@ class Failures {
     for (const auto filters : {lasting_filters(), present_filters()}) {
       for (const Filter& filter : filters) {
         if (!filter.applies(need) || filter.fits(need, seat)) continue;
-        add(filter.explain(need));
+        add(filter.explain(need, seat));
         return false;
       }
     }
@@ -117,6 +117,8 @@ std::string explain_scattered_volumes(const State& state, const InstanceKey& ins
   }
   const auto apart = std::ranges::adjacent_find(volumes, std::not_equal_to(), &VolumeKey::node);
   if (apart == volumes.end()) return "";
+  // A volume cannot move to a node that has its own copy of it.
+  if (state.volumes.rows.contains({apart[1].name, apart[0].node})) std::swap(apart[0], apart[1]);
   return fmt::format(
       "; volume {0} is on node {1}, and volume {2} on node {3}: run `clouduler volume move {2} "
       "--to {1} --node {3}`",

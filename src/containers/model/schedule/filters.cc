@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "containers/model/network/host_routes.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -48,28 +49,28 @@ std::string text_of(const std::vector<Constraint>& constraints) {
 
 constexpr Filter kLasting[] = {
     {always, [](const Need&, const Seat& seat) { return seat.row->epoch != core::Epoch{}; },
-     [](const Need&) { return std::string("daemon has never started"); }},
+     [](const Need&, const Seat&) { return std::string("daemon has never started"); }},
     {always, [](const Need&, const Seat& seat) { return seat.row->is_reachable; },
-     [](const Need&) { return std::string("unreachable"); }},
+     [](const Need&, const Seat&) { return std::string("unreachable"); }},
     {always,
      [](const Need&, const Seat& seat) { return seat.row->availability == Availability::active; },
-     [](const Need&) { return std::string("paused or drained"); }},
+     [](const Need&, const Seat&) { return std::string("paused or drained"); }},
     {always, [](const Need&, const Seat& seat) { return seat.row->facts.has_engine; },
-     [](const Need&) { return std::string("Docker is not responding"); }},
+     [](const Need&, const Seat&) { return std::string("Docker is not responding"); }},
     {[](const Need& need) { return !need.lasting.constraints.empty(); },
      [](const Need& need, const Seat& seat) {
        return satisfies(seat.id, *seat.row, need.lasting.constraints);
      },
-     [](const Need& need) {
+     [](const Need& need, const Seat&) {
        return fmt::format("constraint {} is not met", text_of(need.lasting.constraints));
      }},
     {[](const Need& need) { return need.lasting.uses_cluster_network; },
      [](const Need&, const Seat& seat) { return seat.network_problem.empty(); },
-     [](const Need&) {
+     [](const Need&, const Seat&) {
        return std::string("the cluster network is down; see `clouduler network status`");
      }},
     {[](const Need& need) { return !need.lasting.drives.empty(); }, has_drives,
-     [](const Need& need) {
+     [](const Need& need, const Seat&) {
        return fmt::format("drive {} is missing; see `clouduler drive ls`",
                           fmt::join(need.lasting.drives, " or "));
      }},
@@ -77,14 +78,16 @@ constexpr Filter kLasting[] = {
      [](const Need& need, const Seat& seat) {
        return seat.row->facts.has_guard || !writes_replicated(need, seat);
      },
-     [](const Need&) {
+     [](const Need&, const Seat&) {
        return std::string("no guard, which is required to write to a replicated drive");
      }},
     {[](const Need& need) { return !need.lasting.written.empty(); },
      [](const Need& need, const Seat& seat) {
        return !seat.row->facts.has_stuck_run || !writes_replicated(need, seat);
      },
-     [](const Need&) { return std::string("a container did not stop when it was killed"); }},
+     [](const Need&, const Seat&) {
+       return std::string("a container did not stop when it was killed");
+     }},
 };
 
 // ---- what a node has to do already -----------------------------------------------------------
@@ -107,30 +110,66 @@ bool is_same_port(const PublishedPort& left, const PublishedPort& right) {
   return left.host_port == right.host_port && left.protocol == right.protocol && same_address;
 }
 
+const TakenPort* find_taken_port(const Need& need, const Seat& seat) {
+  for (const PublishedPort& port : need.ports) {
+    for (const TakenPort& taken : seat.ports) {
+      if (is_same_port(port, taken.port)) return &taken;
+    }
+  }
+  return nullptr;
+}
+
 bool has_ports(const Need& need, const Seat& seat) {
-  return std::none_of(need.ports.begin(), need.ports.end(), [&seat](const PublishedPort& port) {
-    return std::any_of(seat.ports.begin(), seat.ports.end(),
-                       [&port](const PublishedPort& taken) { return is_same_port(port, taken); });
-  });
+  return find_taken_port(need, seat) == nullptr;
+}
+
+std::string explain_ports(const Need& need, const Seat& seat) {
+  const TakenPort& taken = *find_taken_port(need, seat);
+  return fmt::format("port {} is in use by service {}.{}", taken.port.host_port,
+                     taken.holder->stack, taken.holder->service);
+}
+
+/// The one node whose address in the cluster is `address`; null: there is none, or it is loopback.
+const NodeRow* find_address_owner(const State& state, const std::string& address) {
+  const std::optional<Ipv4> wanted = parse_ipv4(address);
+  if (!wanted || address.starts_with("127.")) return nullptr;
+  const NodeRow* owner = nullptr;
+  for (const auto& [id, node] : state.nodes) {
+    if (ipv4_of_node(node) != wanted) continue;
+    if (owner != nullptr) return nullptr;
+    owner = &node;
+  }
+  return owner;
+}
+
+const NodeRow* find_other_address_owner(const Need& need, const Seat& seat) {
+  const auto other = std::ranges::find_if(need.address_owners,
+                                          [&seat](const NodeRow* one) { return one != seat.row; });
+  return other == need.address_owners.end() ? nullptr : *other;
 }
 
 constexpr Filter kPresent[] = {
+    {[](const Need& need) { return !need.address_owners.empty(); },
+     [](const Need& need, const Seat& seat) {
+       return find_other_address_owner(need, seat) == nullptr;
+     },
+     [](const Need& need, const Seat& seat) {
+       return "a port is bound to the address of node " +
+              find_other_address_owner(need, seat)->name;
+     }},
     {[](const Need& need) { return !need.only.empty(); },
      [](const Need& need, const Seat& seat) {
        return std::all_of(need.only.begin(), need.only.end(),
                           [&seat](core::NodeId id) { return id == seat.id; });
      },
-     [](const Need&) { return std::string("the instance's volumes are on another node"); }},
-    {[](const Need& need) { return need.reserved != Resources{}; }, has_resources,
-     [](const Need&) { return std::string("not enough unreserved CPU, memory or PIDs"); }},
-    {[](const Need& need) { return !need.ports.empty(); }, has_ports,
-     [](const Need& need) {
-       std::string ports;
-       for (const PublishedPort& port : need.ports) {
-         ports += fmt::format("{}{}", ports.empty() ? "" : " or ", port.host_port);
-       }
-       return fmt::format("port {} is in use", ports);
+     [](const Need&, const Seat&) {
+       return std::string("the instance's volumes are on another node");
      }},
+    {[](const Need& need) { return need.reserved != Resources{}; }, has_resources,
+     [](const Need&, const Seat&) {
+       return std::string("not enough unreserved CPU, memory or PIDs");
+     }},
+    {[](const Need& need) { return !need.ports.empty(); }, has_ports, explain_ports},
 };
 
 void insert(std::vector<std::string>& names, const std::string& name) {
@@ -162,6 +201,10 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
   need.reserved.pids += spec.reservations.pids;
   for (const PublishedPort& port : spec.ports) {
     if (port.host_port != 0 && port.mode != PortMode::ingress) need.ports.push_back(port);
+    const NodeRow* owner = find_address_owner(board.state(), port.host_ip);
+    if (owner != nullptr && board.state().stacks.at(slot.key->stack).spec.has_compose_defaults) {
+      need.address_owners.push_back(owner);
+    }
   }
 }
 

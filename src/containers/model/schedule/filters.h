@@ -24,7 +24,8 @@ struct Need {
   // Of what it has to do already.
   Resources reserved;
   std::vector<PublishedPort> ports;
-  std::vector<const ServiceSpec*> services;  // For their images.
+  std::vector<const NodeRow*> address_owners;  // The nodes to whose addresses ports are bound.
+  std::vector<const ServiceSpec*> services;    // For their images.
 };
 
 /// Adds what the instance in `slot` asks for.
@@ -35,7 +36,7 @@ struct Filter {
   bool (*applies)(const Need& need);
   bool (*fits)(const Need& need, const Seat& seat);
   /// What is wrong with nodes that do not fit, to stand behind their number.
-  std::string (*explain)(const Need& need);
+  std::string (*explain)(const Need& need, const Seat& seat);
 };
 
 /// Whether the node has all the images or may be able to fetch them (rule Q44). No filter: where no

@@ -1,6 +1,8 @@
 #include "containers/model/schedule/schedule.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <optional>
 
 #include "containers/model/apply/generation.h"
@@ -23,6 +25,7 @@ class Scheduler {
 
   std::vector<Command> run() {
     take_away();
+    for (const std::uint32_t service : returning_port_holders()) settle_service(service);
     for (std::uint32_t i = 0; i < board_.services().size(); ++i) settle_service(i);
     return std::move(commands_);
   }
@@ -43,6 +46,25 @@ class Scheduler {
         if (!may_stay && !drains_in_turn(state_, *at.key, *at.row)) withdraw({slot, i});
       }
     }
+  }
+
+  /// The services with published ports whose instances have run and wait for a node, the most
+  /// recently placed first. They go before the others, which may be waiting for the same ports.
+  std::vector<std::uint32_t> returning_port_holders() const {
+    std::map<std::uint64_t, std::uint32_t, std::greater<>> by_epoch;
+    for (std::uint32_t i = 0; i < board_.services().size(); ++i) {
+      const ServiceSlots& service = board_.services()[i];
+      if (service.spec->ports.empty()) continue;
+      std::uint64_t epoch = 0;
+      for (std::uint32_t slot = service.first; slot < service.end; ++slot) {
+        const Slot& at = board_.slots()[slot];
+        if (at.seat == kNowhere) epoch = std::max(epoch, at.row->epoch);
+      }
+      if (epoch != 0) by_epoch.emplace(epoch, i);
+    }
+    std::vector<std::uint32_t> services;
+    for (const auto& [epoch, service] : by_epoch) services.push_back(service);
+    return services;
   }
 
   void settle_service(std::uint32_t index) {
@@ -254,11 +276,14 @@ class Scheduler {
       const ServiceSpec& spec = *board_.services()[member.service].spec;
       const Slot& slot = board_.slots()[member.slot];
       const Seat& node = board_.seats()[seat];
-      if (!find_hold(state_, *slot.key).empty()) continue;
+      if (is_stopped(state_.stacks.at(slot.key->stack), slot.key->service)) continue;
       const std::vector<Claim> claims = claims_of(spec, node.row->facts.drives);
-      if (find_contested_drive(state_, claims) != nullptr) continue;
-      if (find_writer(state_.writers, claims) || find_writer(planned_, claims)) continue;
-      if (!reserve_addresses(board_.services()[member.service])) continue;
+      if (!find_hold(state_, *slot.key).empty() ||
+          find_contested_drive(state_, claims) != nullptr || find_writer(state_.writers, claims) ||
+          find_writer(planned_, claims) || !reserve_addresses(board_.services()[member.service])) {
+        if (slot.row->last == node.id) board_.reserve_ports(member.slot, spec, seat);
+        continue;
+      }
       for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, 0}});
       note_driver_volumes(member, node.id);
       commands_.push_back(PlaceInstance{.lead = state_.lead.index,

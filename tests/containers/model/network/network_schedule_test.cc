@@ -50,6 +50,17 @@ class NetworkScheduleTest : public testing::Test {
   tests::NetworkWorld world_;
 };
 
+TEST_F(NetworkScheduleTest, APortOnANodesAddressKeepsTheServiceOnThatNode) {
+  world_.change_facts(3, [](NodeFacts& facts) { facts.address = "192.0.2.3:8421"; });
+  StackSpec spec = cluster_stack({networked("web", 2)});
+  spec.services["web"].ports = {{.host_ip = "192.0.2.3", .host_port = 80, .container_port = 80}};
+  spec.has_compose_defaults = true;
+  world_.deploy("shop", spec);
+  settle();
+  EXPECT_THAT(nodes_of("shop"), ElementsAre(0, 3));
+  EXPECT_THAT(why("shop.web.2"), HasSubstr("a port is bound to the address of node c (2 nodes)"));
+}
+
 TEST_F(NetworkScheduleTest, OnlySingleNodeNetworksGroupServices) {
   const std::vector<ServiceSpec> services{networked("api"), networked("db"), networked("web")};
   world_.deploy("new", cluster_stack(services));

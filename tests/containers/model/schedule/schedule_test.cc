@@ -314,10 +314,28 @@ TEST(ScheduleTest, HostPortsAndReservationsAreCounted) {
   few.most_per_node = 1;
   world.deploy("a", tests::stack({web, big, few}));
   settle(world);
-  EXPECT_EQ(why(world, "a.web.3"), "no node fits: port 80 is in use (2 nodes)");
+  EXPECT_EQ(why(world, "a.web.3"), "no node fits: port 80 is in use by service a.web (2 nodes)");
   EXPECT_EQ(why(world, "a.big.3"),
             "no node fits: not enough unreserved CPU, memory or PIDs (2 nodes)");
   EXPECT_EQ(why(world, "a.few.3"), "no node fits: max_replicas_per_node is reached (2 nodes)");
+}
+
+TEST(ScheduleTest, AnInstanceThatWaitsForAPortDoesNotTakeItDuringItsHoldersRestart) {
+  for (ServiceSpec holder : {tests::service("web"), tests::writer("web", "data")}) {
+    ContainerWorld world(1);
+    ServiceSpec rival = tests::service("web");
+    rival.ports = holder.ports = {{.host_ip = "", .host_port = 80, .container_port = 80}};
+    world.deploy("shop", tests::stack({holder}));
+    settle(world);
+    world.deploy("blog", tests::stack({rival}));
+    world.withdraw("shop.web.1");
+    settle(world);  // A writer waits until its old container has stopped.
+    confirm_all(world);
+    settle(world);
+    EXPECT_EQ(node_of(world, "shop.web.1"), 1U);
+    EXPECT_EQ(why(world, "blog.web.1"),
+              "no node fits: port 80 is in use by service shop.web (1 node)");
+  }
 }
 
 // C04
