@@ -152,8 +152,8 @@ std::map<std::string, Drive> replicated_drives(const State& state) {
   return drives;
 }
 
-/// Rules Q28 and Q44: nobody but one instance writes to a path on a replicated drive, unless all
-/// who do say that they may.
+}  // namespace
+
 core::Result<void> check_writers(const State& state, const std::string& stack,
                                  const StackSpec& spec) {
   const std::map<std::string, Drive> drives = replicated_drives(state);
@@ -196,8 +196,6 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
   }
   return {};
 }
-
-}  // namespace
 
 core::Result<void> check(const State& state, const std::string& stack, const StackSpec& spec) {
   if (!is_stack_name(stack)) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "containers/model/apply/apply.h"
+#include "containers/model/apply/check_stack.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/schedule/drain.h"
 #include "containers/model/schedule/explain.h"
@@ -203,6 +204,17 @@ core::Result<State> forecast_job(State after, VolumeJob job) {
   return after;
 }
 
+/// A completed job has no claim, so only the next deploy would notice it as a second writer.
+core::Result<void> check_stack_stays_deployable(const State& before, const State& after,
+                                                const std::string& stack,
+                                                const VolumeTransfer& first) {
+  const auto checked = check_writers(after, stack, after.stacks.at(stack).spec);
+  if (checked || !check_writers(before, stack, before.stacks.at(stack).spec)) return {};
+  return refuse_job("volume {} cannot move to {}, because stack {} could not be deployed again: {}",
+                    first.volume.name, location_text(destination_of(first), first.to), stack,
+                    checked.error().context);
+}
+
 /// Users that run now must run again. After a move to a node, all users must be able to run there.
 core::Result<void> check_users_restart(const State& state, const VolumeJob& job) {
   State before = state;
@@ -232,6 +244,11 @@ core::Result<void> check_users_restart(const State& state, const VolumeJob& job)
     return refuse_job("{} could not run after the {} of volume {} ({}): {}", text_of(user),
                       name_of(job.kind), first.volume.name,
                       location_text(destination_of(first), first.to), why);
+  }
+  if (job.kind != JobKind::move || first.to.drive.empty()) return {};
+  for (const InstanceKey& user : current_users(state, first.volume)) {
+    if (find_spec(state, user)->runs_once) continue;
+    TRY_VOID(check_stack_stays_deployable(state, after, user.stack, first));
   }
   return {};
 }

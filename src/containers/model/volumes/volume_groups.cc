@@ -16,6 +16,7 @@ struct RankedPin : GroupPin {
   bool can_move = false;  // `volume move` accepts it before the change.
   bool is_placed = false;
   bool has_driver = false;
+  bool blocks_others = false;  // Its node has its own copy of another of the volumes.
 };
 
 /// Whether the scheduler would keep to an image volume's pin, and the volume has data.
@@ -70,8 +71,22 @@ std::vector<RankedPin> pins_of_group(const State& before, const State& state,
       pins.push_back({{member, pin}, can_move, is_placed, is_driver_volume(state, pin.volume)});
     }
   }
+  for (RankedPin& one : pins) {
+    one.blocks_others = std::ranges::any_of(pins, [&](const RankedPin& other) {
+      return other.pin.node != one.pin.node &&
+             state.volumes.rows.contains(
+                 {other.pin.volume.name, state.nodes.at(one.pin.node).name});
+    });
+    // A restored row is missing until a deploy has found its data, but a move finds it too.
+    const auto row = before.volumes.rows.find(one.pin.volume);
+    if (one.blocks_others && row != before.volumes.rows.end() &&
+        row->second.phase == VolumePhase::missing) {
+      one.can_move = true;
+    }
+  }
   std::ranges::stable_sort(pins, {}, [](const RankedPin& one) {
-    return std::tuple(one.can_move && !one.has_driver, one.pin.may_fail_over, !one.is_placed);
+    return std::tuple(one.can_move && !one.has_driver, one.blocks_others, one.pin.may_fail_over,
+                      !one.is_placed);
   });
   return pins;
 }

@@ -280,6 +280,19 @@ TEST_F(VolumeJobTest, AMoveToANodeTakesAlongTheVolumesOfAllThatShareIt) {
   EXPECT_EQ(volumes_holding(state(), core::NodeId{2}).size(), 3U);
 }
 
+TEST_F(VolumeJobTest, AVolumeThatACompletedJobAlsoWritesDoesNotMoveToAReplicatedDrive) {
+  spec.services["init"] = tests::service("init");
+  spec.services["init"].mounts = {named("data")};
+  spec.services["init"].restart.when = RestartWhen::never;
+  deploy();
+  world.apply(
+      ReportInstances{.life = world.life(1),
+                      .reports = {{world.run_of("shop.init.1"),
+                                   {.state = RunState::completed, .container = "c", .why = {}}}}});
+  ASSERT_TRUE(is_completed(world.row("shop.init.1")));
+  EXPECT_THAT(refusal(moving("drive:shared")), HasSubstr("could not be deployed again"));
+}
+
 // Seeds 3038 and 4063 of the volume histories.
 TEST_F(VolumeJobTest, TwoMovesDoNotTakeOneInstancesVolumesToDifferentNodes) {
   db().mounts.push_back(named("logs"));

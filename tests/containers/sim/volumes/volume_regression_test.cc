@@ -219,6 +219,29 @@ TEST_F(VolumeScriptTest, AServiceThatMissedItsGroupsMoveReturnsOnlyAfterAnotherM
   EXPECT_THAT(cluster.trace(), HasSubstr("shop.api.1 must run on node n1, where shop.worker.1"));
 }
 
+// Seed 665.
+TEST_F(VolumeScriptTest, TheAdvisedMoveAvoidsANodeThatHasItsOwnCopyOfTheVolume) {
+  Json project = marking_project({{"db", marking_service("shop", "db", {"anonymous"})},
+                                  {"worker", marking_service("shop", "worker", {"named"})}});
+  for (Json& service : project["services"]) service.erase("network_mode");
+  deploy_up(project);
+  move("/db/anonymous", "n1");
+  Json fewer = project;
+  fewer["services"].erase("db");
+  deploy_up(fewer);
+  EXPECT_EQ(post("/v1/volume-jobs", {{"kind", "move"}, {"volume", "shop_worker"}, {"to", "n2"}}),
+            "");
+  for (const std::string node : {"n2", "n3"}) {
+    EXPECT_EQ(post("/v1/nodes/" + node, {{"availability", "paused"}}), "");
+  }
+  EXPECT_EQ(post("/v1/services/shop.worker/scale", {{"replicas", 2}}), "");
+  ASSERT_EQ(cluster.get("/v1/instances/shop.worker.2").value().at("node"), "n1");
+  EXPECT_EQ(post("/v1/nodes/n2", {{"availability", "active"}}), "");
+  ASSERT_EQ(rebuild(), "");
+  deploy_up(project);
+  EXPECT_THAT(cluster.trace(), HasSubstr("shop.db.1 must run on node n2"));
+}
+
 // Seed 529.
 TEST_F(VolumeScriptTest, AServiceWithoutDataFollowsOneThatReturnsToItsImageVolume) {
   Json project = marking_project(
