@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "containers/model/apply/generation.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
@@ -53,6 +55,30 @@ bool is_excused_by_rollback(const StackRow& stack, const std::string& service,
          !lasting_failure(job.seen).empty();
 }
 
+bool is_completed_job(const State& state, const std::string& stack, const Dependency& dependency) {
+  const auto job = state.instances.find({stack, dependency.service, 1});
+  return dependency.until == AwaitUntil::completed && job != state.instances.end() &&
+         is_completed(job->second);
+}
+
+/// Docker compose runs a job again at each start, after the job's dependencies. A completed job
+/// does not run again here, so its dependents wait for those dependencies themselves.
+std::vector<Dependency> effective_dependencies(const State& state, const InstanceKey& instance) {
+  const StackRow& stack = state.stacks.at(instance.stack);
+  std::vector<Dependency> all = stack.spec.services.at(instance.service).depends_on;
+  if (!stack.spec.has_compose_defaults) return all;
+  std::set<std::string> jobs;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const Dependency job = all[i];
+    if (!is_completed_job(state, instance.stack, job) || !jobs.insert(job.service).second) continue;
+    for (Dependency inherited : stack.spec.services.at(job.service).depends_on) {
+      inherited.is_required = inherited.is_required && job.is_required;
+      all.push_back(std::move(inherited));
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 std::string lasting_failure(const Seen& seen) {
@@ -68,7 +94,7 @@ std::vector<UnmetDependency> unmet_dependencies(const State& state, const Instan
   std::vector<UnmetDependency> unmet;
   const StackRow& stack = state.stacks.at(instance.stack);
   const bool excuses_jobs = state.cluster.supports(feature::kComposeParity);
-  for (const Dependency& dependency : stack.spec.services.at(instance.service).depends_on) {
+  for (const Dependency& dependency : effective_dependencies(state, instance)) {
     // A stopped service is not waited for, like one without replicas.
     if (is_stopped(stack, dependency.service)) continue;
     const InstanceKey first{instance.stack, dependency.service, 0};

@@ -56,6 +56,29 @@ def stop_and_start(p):
     p.see_in("web", "get db", "db")
 
 
+@project(ci=True)
+def start_order_through_a_completed_job(p):
+    p.up("""
+        services:
+          web:
+            image: app
+            command: sh -c 'exec serve $$(get db)'
+            depends_on: {migrate: {condition: service_completed_successfully}}
+          migrate:
+            image: app
+            command: "true"
+            depends_on: {db: {condition: service_healthy}}
+          db:
+            image: app
+            command: sh -c 'sleep 2; exec serve db'
+            healthcheck: {test: get localhost | grep db, interval: 1s, retries: 30}
+        """)
+    p.do("stop")
+    p.do("start")
+    p.see_in("web", "get localhost", "db")
+    p.see("pending services", lambda: p.command(p.platform.ps(p.name)).stdout.count(b"pending"), "0")
+
+
 @project()
 def restart_with_dependency(p):
     p.up("""

@@ -103,9 +103,10 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"desired", container::is_completed(row) ? "completed"
                   : is_off                     ? "stopped"
                                                : "running"},
-      {"state", is_unknown(*moment.view, row) ? "unknown"
-                : is_off                      ? "stopped"
-                                              : name_of(seen.state)},
+      {"state", is_unknown(*moment.view, row)  ? "unknown"
+                : is_off                       ? "stopped"
+                : container::is_completed(row) ? "completed"
+                                               : name_of(seen.state)},
       {"ports", published_ports(*moment.view, key)},
       {"outdated", row.is_outdated || (!is_off && awaits_follow(*moment.view, key))},
       {"container", seen.container.empty() ? ApiJson(nullptr) : ApiJson(seen.container)},
