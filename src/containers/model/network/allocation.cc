@@ -74,7 +74,8 @@ std::string no_subnet_reason(const State& state) {
 }
 
 /// Takes a subnet for at least `addresses` that overlaps no network, and no route of any node
-/// unless that route is_overridden().
+/// unless that route is_overridden(). A removed network gets its subnet again if possible, so that
+/// the nodes can keep using a bridge that Docker has refused to remove.
 core::Result<Subnet> take_subnet(const State& state, NetworkState& network, const std::string& name,
                                  std::uint64_t addresses) {
   std::vector<Subnet> taken;
@@ -90,13 +91,23 @@ core::Result<Subnet> take_subnet(const State& state, NetworkState& network, cons
   const Subnet& range = network.settings.range;
   const auto bits = static_cast<std::uint32_t>(std::bit_width(addresses + kLocalAddresses));
   Subnet subnet{0, std::max(range.prefix, std::min(network.settings.subnet_prefix, 32 - bits))};
+  const auto is_free = [&taken](Subnet wanted) {
+    return std::ranges::none_of(taken, [wanted](Subnet one) { return one.overlaps(wanted); });
+  };
+  const auto removed = std::ranges::find(network.removed, name, &RemovedNetwork::name);
+  if (removed != network.removed.end()) {
+    const Subnet old = removed->subnet;
+    network.removed.erase(removed);
+    const bool is_in_range = range.contains(old.first) && range.contains(old.last());
+    if (old.prefix <= subnet.prefix && is_in_range && is_free(old)) return old;
+  }
   const std::uint64_t count = range.size() / subnet.size();
   const std::uint64_t start = range.contains(network.last_subnet)
                                   ? (network.last_subnet - range.first) / subnet.size() + 1
                                   : 0;
   for (std::uint64_t i = 0; i < count; ++i) {
     subnet.first = static_cast<Ipv4>(range.first + (start + i) % count * subnet.size());
-    if (std::ranges::any_of(taken, [&](Subnet one) { return one.overlaps(subnet); })) continue;
+    if (!is_free(subnet)) continue;
     network.last_subnet = subnet.last();
     return subnet;
   }
@@ -104,6 +115,14 @@ core::Result<Subnet> take_subnet(const State& state, NetworkState& network, cons
       "network.range ({}) has no free /{} subnet{} for network {}; choose another range with "
       "`clouduler settings set network.range`",
       text_of(range), subnet.prefix, no_subnet_reason(state), name);
+}
+
+void erase_network(NetworkState& state, const std::string& name) {
+  constexpr std::size_t kMaxRemovedNetworks = 256;  // As many as the default range has.
+  const auto erased = state.networks.extract(name);
+  if (!erased.mapped().has_compose_name) return;
+  if (state.removed.size() == kMaxRemovedNetworks) state.removed.erase(state.removed.begin());
+  state.removed.push_back({erased.key(), erased.mapped().subnet});
 }
 
 /// Whether Docker can know a new cluster network by this name. It cannot if it reserves the name,
@@ -269,7 +288,7 @@ void remove_if_unused(State& state, const std::string& network) {
   const bool is_kept = row.is_standalone || !row.virtual_ips.empty() ||
                        has_leases_in(state.leases, row.subnet) ||
                        !stacks_on(state, network).empty();
-  if (!is_kept) state.network.networks.erase(network);
+  if (!is_kept) erase_network(state.network, network);
 }
 
 core::Result<NetworkState> networks_after_deploy(const State& state, const std::string& stack,
@@ -284,11 +303,13 @@ core::Result<NetworkState> networks_after_deploy(const State& state, const std::
              (demand == demands.end() || !demand->second.balanced.contains(entry.first.service));
     });
   }
-  std::erase_if(next.networks, [&](const auto& entry) {
-    const auto& [name, row] = entry;
-    return !demands.contains(name) && !row.is_standalone && row.virtual_ips.empty() &&
-           !has_leases_in(state.leases, row.subnet) && !is_used_by_others(state, name, stack);
-  });
+  for (const auto& [name, row] : state.network.networks) {
+    if (!demands.contains(name) && !row.is_standalone &&
+        next.networks.at(name).virtual_ips.empty() && !has_leases_in(state.leases, row.subnet) &&
+        !is_used_by_others(state, name, stack)) {
+      erase_network(next, name);
+    }
+  }
   for (const auto& [name, demand] : demands) {
     TRY_VOID(provide_network(state, next, stack, name, demand));
     NetworkRow& row = next.networks.at(name);

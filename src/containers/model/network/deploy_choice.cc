@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "containers/model/network/address_layout.h"
 #include "containers/model/network/allocation.h"
 #include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
@@ -127,6 +128,33 @@ void avoid_cluster_names(const State& state, const std::string& stack, StackSpec
   }
 }
 
+bool has_label_value(const StackSpec& spec, const std::string& value) {
+  return std::ranges::any_of(spec.services, [&value](const auto& service) {
+    return std::ranges::any_of(service.second.labels,
+                               [&value](const auto& label) { return label.second == value; });
+  });
+}
+
+/// Warns if a network does not get its compose name in Docker, and while a label has that name.
+void warn_of_docker_names(const State& state, const std::string& stack, const StackSpec& spec,
+                          Words& warnings) {
+  if (!spec.has_compose_defaults) return;
+  const auto after = networks_after_deploy(state, stack, spec);
+  if (!after) return;
+  for (const auto& [key, network] : spec.networks) {
+    const std::string name = network_name(spec, stack, key);
+    const auto row = after->networks.find(name);
+    if (!network.is_cluster || row == after->networks.end() || row->second.has_compose_name)
+      continue;
+    if (state.network.networks.contains(name) && !has_label_value(spec, name)) continue;
+    warnings.push_back(fmt::format(
+        "warning: Docker knows network {0} as {1}, so labels such as traefik.docker.network and "
+        "`docker run --network` need that name. To get the name {0}, remove all stacks on the "
+        "network, and deploy the stack that creates it first",
+        name, docker_network_name(name, row->second)));
+  }
+}
+
 /// Whether the deploy takes a new subnet.
 bool creates_network(const State& state, const std::string& stack, const StackSpec& spec) {
   return std::ranges::any_of(spec.services, [&](const auto& service) {
@@ -213,7 +241,12 @@ class PortModes {
                        obstacle));
     }
     const auto other = others_.find(text);
-    if (other != others_.end() && other->second.is_ingress) {
+    if (other == others_.end() || !other->second.is_ingress) return false;
+    if (state_.nodes.size() == 1) {
+      warn(warnings, fmt::format("warning: service {} cannot start while service {} runs, because "
+                                 "both publish port {}; publish another port",
+                                 name, other->second.service, text));
+    } else {
       warn(warnings,
            fmt::format("warning: on the nodes that run service {}, port {} will no longer "
                        "reach service {}; publish another port to avoid that",
@@ -304,6 +337,7 @@ NetworkChoice choose_network(const State& state, const std::string& stack, Stack
   warn_of_split_networks(state, stack, spec, choice.warnings);
   avoid_cluster_names(state, stack, spec);
   if (!choice.is_on_cluster_network) return choice;
+  warn_of_docker_names(state, stack, spec, choice.warnings);
   if (const std::string shadowed = find_overridden_route(state);
       !shadowed.empty() && creates_network(state, stack, spec)) {
     choice.warnings.push_back("warning: " + shadowed);

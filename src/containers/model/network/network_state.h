@@ -60,6 +60,14 @@ struct FloatingIpRow {
   bool operator==(const FloatingIpRow&) const = default;
 };
 
+/// A network that had its compose name in Docker. Docker still has it if a foreign container uses
+/// it.
+struct RemovedNetwork {
+  std::string name;
+  Subnet subnet;
+  bool operator==(const RemovedNetwork&) const = default;
+};
+
 struct NetworkState {
   NetworkSettings settings;
   core::Index settings_version{};
@@ -70,7 +78,9 @@ struct NetworkState {
   /// Nodes that are unreachable because they announced a shutdown, with that entry.
   std::map<core::NodeId, core::Index> stopping;
   FloatingIpRow floating;
+  std::vector<RemovedNetwork> removed = {};  // The most recent ones, oldest first.
   bool operator==(const NetworkState&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
 /// A route of a node's main routing table.

@@ -1,5 +1,6 @@
 // The names under which Docker knows cluster networks and single-node networks.
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "containers/model/network/address_layout.h"
@@ -20,7 +21,7 @@ class DockerNamesTest : public testing::Test {
     StackSpec spec = tests::parsed_stack({tests::networked("web")});
     spec.networks["default"] = network;
     spec.has_compose_defaults = has_compose_defaults;
-    choose_network(world_.state(), stack, spec);
+    warnings_ = choose_network(world_.state(), stack, spec).warnings;
     EXPECT_TRUE(world_.run(tests::deploying(stack, spec)).holds());
     const std::string name = network_name(spec, stack, "default");
     return spec.networks["default"].is_cluster ? bridge(name).name : name;
@@ -40,6 +41,7 @@ class DockerNamesTest : public testing::Test {
   }
 
   tests::NetworkWorld world_;
+  Words warnings_;  // Of the latest deploy.
 };
 
 TEST_F(DockerNamesTest, ANewNetworkHasItsComposeNameAndABridgeThatFirewallsRecognize) {
@@ -57,6 +59,39 @@ TEST_F(DockerNamesTest, AnExistingNetworkKeepsItsNameUntilTheStackIsRecreated) {
   EXPECT_EQ(bridge("shop_default"), before);
   world_.apply(RemoveStack{.name = "shop"});
   EXPECT_EQ(deploy("shop"), "shop_default");
+}
+
+TEST_F(DockerNamesTest, ARecreatedNetworkHasItsOldSubnetSoThatItsBridgeCanStay) {
+  deploy("shop");
+  const Subnet before = world_.network("shop_default").subnet;
+  world_.apply(RemoveStack{.name = "shop"});
+  deploy("blog");
+  deploy("shop");
+  EXPECT_EQ(world_.network("shop_default").subnet, before);
+  EXPECT_THAT(world_.state().network.removed, testing::IsEmpty());
+}
+
+TEST_F(DockerNamesTest, ARecreatedNetworkGetsAnotherSubnetIfItsOldOneIsOutsideTheRange) {
+  deploy("shop");
+  world_.apply(RemoveStack{.name = "shop"});
+  world_.change_settings([](NetworkSettings& to) { to.range = tests::subnet("10.96.0.0/14"); });
+  deploy("shop");
+  EXPECT_EQ(world_.network("shop_default").subnet, tests::subnet("10.96.0.0/22"));
+}
+
+TEST_F(DockerNamesTest, ADeployWarnsIfANewNetworkDoesNotGetItsComposeName) {
+  deploy("blog", named("proxy", true));
+  deploy("edge", named("proxy"));
+  const auto warning = testing::Contains(testing::HasSubstr("network proxy as proxy.0a540000"));
+  EXPECT_THAT(warnings_, warning);
+  deploy("edge", named("proxy"));
+  EXPECT_THAT(warnings_, testing::Not(warning));
+
+  StackSpec spec = tests::parsed_stack({tests::networked("web")});
+  spec.networks["default"] = named("proxy", true);
+  spec.services["web"].labels["traefik.docker.network"] = "proxy";
+  spec.has_compose_defaults = true;
+  EXPECT_THAT(choose_network(world_.state(), "blog", spec).warnings, warning);
 }
 
 TEST_F(DockerNamesTest, NamesThatDockerReservesAreQualified) {

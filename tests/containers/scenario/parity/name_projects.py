@@ -260,3 +260,22 @@ def vpn_sidecar(p):
     p.up()
     p.see_in("downloader", "get localhost", "tunnel")
     p.see_port(0, "downloader")
+
+
+@project()
+def foreign_container_through_down_and_up(p):
+    """A container from `docker run` keeps Docker from removing the project's network."""
+    p.up("""
+        services:
+          web:
+            image: app
+            command: serve web
+            volumes: [data:/data]
+        volumes: {data: }
+        """)
+    host = p.find("web").host
+    guest = p.docker(host, "run", "--detach", f"--network={p.name}_default", "app")
+    p.do("down")
+    p.up()
+    p.see("the service for that container", lambda: p.docker(host, "exec", guest, "get", "web"), "web")
+    p.docker(host, "rm", "--force", guest)

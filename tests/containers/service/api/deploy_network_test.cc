@@ -167,7 +167,8 @@ TEST_F(DeployNetworkTest, MovingToTheNetworkAndBackProducesAWarning) {
   run("shop.web.1", 1);
   set_network({.is_enabled = true});
   EXPECT_TRUE(web_still_runs());
-  EXPECT_THAT(deploy(kPortFile), ElementsAre(HasSubstr("shop moves to the cluster network")));
+  EXPECT_THAT(deploy(kPortFile), ElementsAre(HasSubstr("Docker knows network shop_default as"),
+                                             HasSubstr("shop moves to the cluster network")));
   EXPECT_FALSE(web_still_runs());
 
   set_network(container::new_cluster_network_settings());
