@@ -263,6 +263,15 @@ Task<Result<void>> SimEngine::remove_view(std::string name) {
   co_return co_await ask(std::move(work), ports::kChangeLimit);
 }
 
+Task<Result<std::string>> SimEngine::image_user(std::string image) {
+  std::function<Result<std::string>()> work = [&machine = machine_,
+                                               image]() -> Result<std::string> {
+    if (!machine.images.contains(image)) return fail(Errc::not_found, "No such image: " + image);
+    return std::string();
+  };
+  co_return co_await ask(std::move(work), ports::kLookLimit);
+}
+
 Task<Result<std::vector<std::string>>> SimEngine::image_volumes(std::string image) {
   using Paths = Result<std::vector<std::string>>;
   std::function<Paths()> work = [&machine = machine_, image]() -> Paths {

@@ -55,6 +55,7 @@ class SimEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
       std::string label, std::string value) override;
   ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
+  ports::Task<core::Result<std::string>> image_user(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_log(
       std::string id, ports::LogRange range) override;

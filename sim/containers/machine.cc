@@ -126,6 +126,7 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   made.seen.id = id;
   made.seen.name = config.name.empty() ? "unnamed" + std::to_string(last_id_) : config.name;
   made.seen.labels = config.labels;
+  for (const auto& [network, aliases] : config.networks) made.seen.networks.push_back(network);
   made.seen.image_id = image_id(config.image);
   mount_volumes(made);
   return id;
@@ -280,8 +281,10 @@ std::vector<ports::ContainerSeen> SimMachine::list(const std::string& label,
   std::vector<ports::ContainerSeen> found;
   for (const auto& [id, container] : containers_) {
     const auto held = container.seen.labels.find(label);
-    if (held != container.seen.labels.end() && (value.empty() || held->second == value)) {
+    if (label.empty() ||
+        (held != container.seen.labels.end() && (value.empty() || held->second == value))) {
       found.push_back(container.seen);
+      if (container.seen.state == State::running) found.back().ports = container.config.ports;
       if (hides_exits && container.seen.state == State::exited) found.back().state = State::running;
       if (container.span) found.back().ran_for = world_.now() - spans_[*container.span].began;
     }

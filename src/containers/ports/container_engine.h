@@ -99,6 +99,8 @@ struct ContainerSeen {
   core::Time ran_for{};        // Until now or until it ended; at least, as far as the engine tells.
   std::map<std::string, std::string> volumes = {};  // Volume names by path in the container.
   std::string image_id = {};  // Of the image that it was created from; see image_id().
+  std::vector<ContainerConfig::Port> ports = {};  // Those that are published at present.
+  std::vector<std::string> networks = {};  // By name, sorted. A stopped container keeps them.
   bool operator==(const ContainerSeen&) const = default;
 };
 
@@ -172,6 +174,7 @@ class ContainerEngine : public ContainerLogs {
   virtual Task<core::Result<EngineFacts>> facts() = 0;
 
   /// All containers that have this label with this value (empty: with any), whatever their state.
+  /// An empty label selects all containers.
   virtual Task<core::Result<std::vector<ContainerSeen>>> list(std::string label,
                                                               std::string value) = 0;
 
@@ -237,6 +240,9 @@ class ContainerEngine : public ContainerLogs {
 
   /// The paths that an image declares as VOLUME. not_found: the image is not on this machine.
   virtual Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) = 0;
+
+  /// The USER of an image; empty: root. not_found: the image is not on this machine.
+  virtual Task<core::Result<std::string>> image_user(std::string image) = 0;
 
   /// Returns when something may have happened to a container with that label; at the latest when
   /// the engine closes the connection.

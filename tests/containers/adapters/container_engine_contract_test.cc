@@ -258,6 +258,9 @@ TEST_P(ContainerEngineContract, ANetworkIsMadeOnceAndRemoved) {
   inside.networks = {{"contract", {"web"}}};
   const auto id = run(engine().create(inside));
   ASSERT_TRUE(id) << id.error().context;
+  EXPECT_THAT(run(engine().list("", "")).value(),
+              testing::Contains(
+                  testing::Field(&ContainerSeen::networks, testing::ElementsAre("contract"))));
   ASSERT_TRUE(run(engine().start(*id)));
   EXPECT_EQ(run(engine().remove_network("contract")).error().code, Errc::conflict);
   ASSERT_TRUE(run(engine().remove(*id)));
@@ -372,6 +375,8 @@ TEST_P(ContainerEngineContract, OnlyAVolumeThatIsAViewOfADirectoryCanBeRemoved) 
 TEST_P(ContainerEngineContract, TheVolumesOfAMissingImageAreNotKnown) {
   EXPECT_TRUE(run(engine().image_volumes(config(Does::sleep).image)).value().empty());
   EXPECT_EQ(run(engine().image_volumes("contract/missing:1")).error().code, Errc::not_found);
+  EXPECT_EQ(run(engine().image_user(config(Does::sleep).image)).value(), "");
+  EXPECT_EQ(run(engine().image_user("contract/missing:1")).error().code, Errc::not_found);
 }
 
 // Rule Q13.

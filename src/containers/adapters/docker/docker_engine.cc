@@ -62,7 +62,8 @@ Task<Result<ports::EngineFacts>> DockerEngine::facts() {
 
 Task<Result<std::vector<ports::ContainerSeen>>> DockerEngine::list(std::string label,
                                                                    std::string value) {
-  std::string target = "/containers/json?all=1&filters=" + filters(label, value);
+  std::string target = "/containers/json?all=1";
+  if (!label.empty()) target += "&filters=" + filters(label, value);
   CO_TRY(const std::string body, co_await api_.get(std::move(target)));
   co_return containers_of(body, clock_.wall_now());
 }

@@ -136,6 +136,24 @@ core::Time run_time(std::string_view status, core::Time since_created) {
   return std::max(core::Time(0), since_created - age_in(status.substr(code + 2)).second);
 }
 
+std::vector<ContainerConfig::Port> published_ports_in(const simdjson::dom::element& container) {
+  std::vector<ContainerConfig::Port> ports;
+  simdjson::dom::array listed;
+  if (container["Ports"].get(listed) != simdjson::SUCCESS) return ports;
+  for (const simdjson::dom::element port : listed) {
+    std::uint64_t host_port = 0;  // A port that is only exposed has none.
+    if (port["PublicPort"].get(host_port) != simdjson::SUCCESS) continue;
+    std::string_view address;
+    if (port["IP"].get(address) != simdjson::SUCCESS) address = "";
+    ports.push_back(
+        {.host_ip = std::string(address),
+         .host_port = static_cast<std::uint16_t>(host_port),
+         .container_port = static_cast<std::uint16_t>(std::uint64_t(port["PrivatePort"])),
+         .protocol = std::string(std::string_view(port["Type"]))});
+  }
+  return ports;
+}
+
 ContainerSeen container_of(const simdjson::dom::element& json, core::WallMs now) {
   const auto text = [&json](const char* name) { return std::string_view(json[name]); };
   ContainerSeen seen;
@@ -159,6 +177,12 @@ ContainerSeen container_of(const simdjson::dom::element& json, core::WallMs now)
   }
   std::string_view image_id;
   if (json["ImageID"].get(image_id) == simdjson::SUCCESS) seen.image_id = image_id;
+  seen.ports = published_ports_in(json);
+  simdjson::dom::object networks;
+  if (json["NetworkSettings"]["Networks"].get(networks) == simdjson::SUCCESS) {
+    for (const auto& [name, settings] : networks) seen.networks.emplace_back(name);
+    std::ranges::sort(seen.networks);
+  }
   seen.state = state_named(text("State"));
   seen.health = health_in(text("Status"));
   seen.exit_code = exit_code_in(text("Status"));

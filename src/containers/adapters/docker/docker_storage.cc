@@ -70,6 +70,11 @@ std::vector<std::string> read_image_volumes(const Json& json) {
   return paths;
 }
 
+std::string read_image_user(const Json& json) {
+  const Json& user = member(member(json, "Config"), "User");
+  return user.is_string() ? user.get<std::string>() : "";
+}
+
 ports::NetworkConfig read_network(const Json& json) {
   ports::NetworkConfig network{.name = json.at("Name").get<std::string>(),
                                .is_internal = json.value("Internal", false),
@@ -136,6 +141,11 @@ Task<Result<std::map<std::string, Texts>>> DockerEngine::volumes(std::string lab
 Task<Result<std::vector<std::string>>> DockerEngine::image_volumes(std::string image) {
   CO_TRY(const std::string body, co_await api_.get("/images/" + encoded(image) + "/json"));
   co_return parse(body, read_image_volumes);
+}
+
+Task<Result<std::string>> DockerEngine::image_user(std::string image) {
+  CO_TRY(const std::string body, co_await api_.get("/images/" + encoded(image) + "/json"));
+  co_return parse(body, read_image_user);
 }
 
 Task<Result<ports::NetworkConfig>> DockerEngine::ensure_network(ports::NetworkConfig config) {

@@ -12,6 +12,7 @@ void take_source_mode(const Files& files, const SourceFile& source, FileUse& use
   const auto mode = files(config_mode_upload_name(source.path));
   const auto entry = mode ? parse_file_mode(mode->content) : std::nullopt;
   if (!entry) return;
+  use.has_source_mode = true;
   use.mode = entry->mode;
   use.uid = entry->uid;
   use.gid = entry->gid;

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "containers/model/compose/project/project_paths.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/service_fields.h"
 #include "containers/model/uploads/upload_refs.h"
@@ -94,11 +95,23 @@ void add_changed_parts(const StackSpec& before, const StackSpec& after, const Se
   settings.insert(settings.end(), parts.begin(), parts.end());
 }
 
+/// Names the inputs that hold the mode of a config's or a secret's file after that file.
+template <class File>
+std::map<std::string, File> by_shown_name(const std::map<std::string, File>& files) {
+  std::map<std::string, File> shown;
+  for (const auto& [name, file] : files) {
+    const compose::UploadName upload = compose::read_upload_name(name);
+    shown.emplace(upload.is_config_mode ? "the mode of " + upload.path : name, file);
+  }
+  return shown;
+}
+
 void add_input_changes(const StackVersion& before, const StackVersion& after, Words& lines) {
   if (!before.inputs || !after.inputs) return;
   const std::string variables = changed_keys(before.inputs->variables, after.inputs->variables);
   if (!variables.empty()) lines.push_back("variables: " + variables);
-  const std::string files = changed_keys(before.inputs->files, after.inputs->files);
+  const std::string files =
+      changed_keys(by_shown_name(before.inputs->files), by_shown_name(after.inputs->files));
   if (!files.empty()) lines.push_back("files: " + files);
 }
 

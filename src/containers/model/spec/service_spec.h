@@ -140,7 +140,9 @@ struct FileUse {
   std::uint32_t gid = 0;
   std::uint32_t mode = 0444;
   bool is_secret = false;
+  bool has_source_mode = false;  // The mode and the owner are those of the user's file.
   bool operator==(const FileUse&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 6;
 };
 
 struct Logging {

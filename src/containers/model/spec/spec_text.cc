@@ -76,6 +76,7 @@ std::string field_text(const FileUse& file) {
   std::string text =
       fmt::format("{} <- {} {}", file.target, file.is_secret ? "secret" : "config", file.source);
   if (file.uid != 0 || file.gid != 0) text += fmt::format(", of {}:{}", file.uid, file.gid);
+  if (file.has_source_mode) text += ", as its source file";
   return file.mode == FileUse().mode ? text : text + fmt::format(", mode {:04o}", file.mode);
 }
 

@@ -55,6 +55,9 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
     for (const Dependency& dependency : service.depends_on) {
       if (dependency.restarts) need(feature::kComposeParity.level);
     }
+    if (std::ranges::any_of(service.files, &FileUse::has_source_mode)) {
+      need(feature::kComposeParity.level);
+    }
     if (!network_owner(service).empty()) need(feature::kOperations.level);
   }
   for (const auto& [key, network] : deploy.spec.networks) {

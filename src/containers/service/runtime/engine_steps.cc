@@ -7,6 +7,7 @@
 
 #include "containers/model/network/allocation.h"
 #include "containers/model/quorum/timing.h"
+#include "containers/model/reconcile/file_mode.h"
 #include "containers/model/schedule/image_needs.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/parts.h"
@@ -60,10 +61,17 @@ Task<Result<ContainerPlace>> EngineSteps::put_files(container::StatePtr view,
                                                     ContainerPlace place) {
   const container::InstanceKey instance = place.labels.run.instance;
   const container::ServiceSpec& service = *find_spec(*view, instance);
+  std::string user = service.user;
+  if (user.empty() && std::ranges::any_of(service.files, &container::FileUse::has_source_mode)) {
+    CO_TRY(user, co_await ports_.engine.image_user(image_of(service)));
+  }
   std::vector<ports::MemoryFile> files;
   for (const container::FileUse& use : service.files) {
     CO_TRY(std::string text, text_of_file(*view, instance.stack, use));
-    files.push_back({.content = std::move(text), .uid = use.uid, .gid = use.gid, .mode = use.mode});
+    files.push_back({.content = std::move(text),
+                     .uid = use.uid,
+                     .gid = use.gid,
+                     .mode = file_mode_for(use, user)});
   }
   const bool has_resolver = needs_resolv_conf(view->stacks.at(instance.stack).spec, service, place);
   if (has_resolver) {

@@ -125,7 +125,7 @@ std::size_t count_fields() {
 TEST(ServiceFieldsTest, ANewFieldOfANestedStructIsNoticed) {
   EXPECT_EQ(count_fields<ServiceSpec>() - boost::pfr::tuple_size_v<ServiceSpec> -
                 boost::pfr::tuple_size_v<EngineOptions>,
-            72U)
+            73U)
       << "give the new field a level in format.cc and a text in spec_text.cc, then update this "
          "count";
 }
