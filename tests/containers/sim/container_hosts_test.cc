@@ -91,6 +91,9 @@ TEST_F(ContainerHostsTest, ANetworkOfTheSameNameThatIsInUseIsReportedAndNeverJoi
               HasSubstr("shop_default (172.18.0.0/16) has the same name and is in use"));
   EXPECT_EQ(host(1).machine().spans().size(), 1U);
   host(1).machine().end(id, 0);
+  EXPECT_TRUE(wait([&] { return why_web_waits().find("stopped container") != std::string::npos; }));
+  SimEngine engine(world_, host(1).machine(), world_.executor(NodeId{1}));
+  EXPECT_TRUE(world_.run(NodeId{1}, engine.remove(id)));
   EXPECT_TRUE(wait([&] { return nodes_of("web") == Nodes{1}; }));
 }
 

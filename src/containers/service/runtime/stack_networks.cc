@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,24 @@ tl::unexpected<core::Error> blocked_by(const ports::NetworkConfig& other,
                   other.name == wanted.name ? "the same name" : "an overlapping subnet", reason));
 }
 
+/// Docker removes a network that only stopped containers use, after which they cannot start.
+Task<Result<void>> check_no_foreign_user(ports::ContainerEngine& engine, std::string network) {
+  CO_TRY(const auto containers, co_await engine.list(std::string(), std::string()));
+  for (const ports::ContainerSeen& one : containers) {
+    if (one.labels.contains(container::kClusterLabel) ||
+        one.state == ports::ContainerSeen::State::running ||
+        std::ranges::count(one.networks, network) == 0) {
+      continue;
+    }
+    co_return core::fail(Errc::conflict,
+                         fmt::format("cannot replace Docker's network {}, because the stopped "
+                                     "container {} uses it; remove that container, for example "
+                                     "with `docker compose down`",
+                                     network, one.name));
+  }
+  co_return Result<void>();
+}
+
 /// Removes the networks that are in the way of `wanted`. Docker refuses to remove one that is in
 /// use. A network of another name is removed only if a Clouduler cluster created it.
 Task<Result<void>> remove_leftovers(ports::ContainerEngine& engine, ports::NetworkConfig wanted,
@@ -56,6 +75,9 @@ Task<Result<void>> remove_leftovers(ports::ContainerEngine& engine, ports::Netwo
     if (!is_in_the_way(other, wanted)) continue;
     if (other.name != wanted.name && !container::is_cluster_bridge(other.labels)) {
       co_return blocked_by(other, wanted, "is not a cluster network");
+    }
+    if (!container::is_cluster_bridge(other.labels)) {
+      CO_TRY_VOID(co_await check_no_foreign_user(engine, other.name));
     }
     const auto removed = co_await engine.remove_network(other.name);
     if (!removed && removed.error().code == Errc::conflict) {
