@@ -97,8 +97,10 @@ Task<void> AttachedRun::write(int descriptor, std::string bytes) {
   // A reader that goes away is no reason to interrupt a migration.
   const int error = co_await streams_.write(descriptor, std::move(bytes));
   if (error == 0) co_return;
+  const bool is_first = loss_.empty();
   loss_ = fmt::format("cannot write to {}: {}", descriptor == STDOUT_FILENO ? "stdout" : "stderr",
                       std::generic_category().message(error));
+  if (is_first) tell("warning: {}; waiting for the end of the run, which Ctrl-C stops\n", loss_);
 }
 
 Task<Result<void>> AttachedRun::print_frame(container::ExecFrame frame) {

@@ -125,6 +125,7 @@ def test_a_run_gets_all_the_input_that_its_lost_client_had_sent(cluster, tmp_pat
 
 def test_output_that_stdout_does_not_take_is_a_failure(cluster):
     with open("/dev/full", "wb") as full, started(cluster.first.url, "job.unlogged", "--", "echo", "x", stdout=full) as client:
+        assert b"waiting for the end of the run" in client.stderr.readline()
         assert b"exited with status 0, but its output is incomplete" in client.stderr.read()
         assert client.wait(PATIENCE_SEC) == LOST
 

@@ -67,7 +67,7 @@ ProbeResult probe_virtual_ips(const ProbePlan& plan, const Namespaces& spaces) {
       return {result.step, Outcome::failed,
               fmt::format("{} cannot ping the virtual IP {} of its service: {}", one.instance,
                           target, probe_error_text(error)),
-              std::string("check the tunnels, ") + kBridgeRemedy};
+              std::string("if the tunnel checks pass, ") + kBridgeRemedy};
     }
     result = {result.step, Outcome::ok, fmt::format("{} reached {}", one.instance, target)};
   }
@@ -103,7 +103,7 @@ ProbeResult probe_ports(const StoredProbes& stored, const File& router) {
     if (own_error != 0) {
       return {step, Outcome::failed,
               fmt::format("{}; the backend {} is unreachable too", problem, backend),
-              std::string("check the tunnels, ") + kBridgeRemedy};
+              std::string("if the tunnel checks pass, ") + kBridgeRemedy};
     }
     return {step, Outcome::failed, fmt::format("{}; the backend {} responds", problem, backend),
             "unless the port is closed on purpose, make the host's firewall forward it, as it does "
@@ -121,7 +121,8 @@ ProbeResult probe_tunnel(const ProbePlan& plan, const container::ProbedTunnel& p
   if (const int error = ping_from(router, peer.address)) {
     return {step, Outcome::failed,
             fmt::format("cannot ping node {}: {}", peer.node, probe_error_text(error)),
-            fmt::format("open UDP port {} between the nodes", plan.tunnel_port)};
+            fmt::format("if node {} is running, open UDP port {} between the nodes", peer.node,
+                        plan.tunnel_port)};
   }
   if (const int error = ping_from(router, peer.address, plan.mtu)) {
     return {step, Outcome::failed,
