@@ -10,6 +10,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/port_cells.h"
 #include "containers/model/logs/log_record.h"
 
 namespace app {
@@ -49,6 +50,7 @@ ApiJson with_short_cells(ApiJson instances) {
   constexpr std::size_t kShortId = 12;
   constexpr std::string_view kDigest = "sha256:";
   for (ApiJson& row : instances) {
+    row["ports"] = compact_ports(row["ports"]);
     row["age"] = age_cell(row["placed_at"]);
     if (auto* id = row["container"].get_ptr<std::string*>()) *id = id->substr(0, kShortId);
     auto* image = row["image"].get_ptr<std::string*>();

@@ -14,6 +14,7 @@
 #include "containers/cli/compose_folder.h"
 #include "containers/cli/deploy_progress.h"
 #include "containers/cli/images/deploy_images.h"
+#include "containers/cli/port_cells.h"
 #include "containers/cli/releases/deploy_binds.h"
 #include "containers/cli/releases/deploy_ports.h"
 #include "containers/cli/releases/dry_run_text.h"
@@ -312,6 +313,18 @@ CommandSpec stack_ls_command() {
           .run = shows(kContainerApi, {.target = "/v1/stacks"}, stack_table)};
 }
 
+AdminTask list_stack_instances(AdminCall& call) {
+  const std::string target = stack_target(call.arguments.at(0));
+  CO_TRY(const ApiJson stack, co_await call.client.get(target));
+  ApiJson shown = stack;
+  if (!call.json && lacks_host_ports(shown["instances"])) {
+    // Earlier releases lack the route.
+    const auto ports = co_await call.client.get(target + "/ports");
+    if (ports) add_assigned_ports(json_field::list(*ports, "assigned"), shown["instances"]);
+  }
+  co_return call.show(stack, instance_table(shown));
+}
+
 CommandSpec ps_command() {
   return {.path = "stack ps",
           .summary = "List a stack's instances with their node, state and any problem",
@@ -320,11 +333,7 @@ CommandSpec ps_command() {
           .examples =
               "  # Show where the instances of the stack named shop run\n"
               "  clouduler stack ps shop\n",
-          .run = [](const Invocation& invocation) {
-            return show_response(invocation, kContainerApi,
-                                 {.target = stack_target(invocation.arguments.at(0))},
-                                 instance_table);
-          }};
+          .run = calls(kContainerApi, list_stack_instances)};
 }
 
 AdminTask remove_stack(AdminCall& call) {

@@ -34,6 +34,7 @@ TEST(DeployPortsTest, ARangeOfPortsGivesAShortMessage) {
   for (int i = 0; i < 1000; ++i) ports.push_back(port(std::to_string(i), ApiJson::array(), {"a"}));
   const std::string failure = judge_ports({{"ports", ports}}).failure;
   EXPECT_THAT(failure, testing::HasSubstr("(and 990 more ports)"));
+  EXPECT_THAT(failure, testing::HasSubstr("has the port; port 1 of"));
   EXPECT_LT(failure.size(), 2000U);
 }
 

@@ -31,6 +31,7 @@ struct ImageOptions {
   bool pulls = false;
   /// Services with `build` and `image` whose image is neither in a registry nor in the cluster.
   std::set<std::string> unresolved;
+  container::Texts sent;  // For the others of them, the IDs of the images that deploys have sent.
 };
 
 Result<ImageOptions> image_options(const Flags& flags) {
@@ -49,26 +50,29 @@ bool is_always_built(const container::compose::BuildSpec& build, const ImageOpti
   return !build.has_image || build.is_forced || options.builds_all;
 }
 
-/// Sends a dry run to find ImageOptions::unresolved. The deploy itself reports any error.
-Task<std::set<std::string>> find_unresolved(AdminClient& client, const DeployImages& images,
-                                            ImageOptions options, ApiJson request) {
-  std::set<std::string> unresolved;
+/// Sends a dry run to fill in `unresolved` and `sent`. The deploy itself reports any error.
+Task<ImageOptions> find_image_sources(AdminClient& client, const DeployImages& images,
+                                      ImageOptions options, ApiJson request) {
   request["unbuilt"] = ApiJson::array();
   for (const auto& [service, build] : images.builds) {
     if (is_always_built(build, options)) request["unbuilt"].push_back(service);
   }
-  if (options.builds_none || request["unbuilt"].size() == images.builds.size())
-    co_return unresolved;
+  if (options.builds_none || request["unbuilt"].size() == images.builds.size()) co_return options;
   request["dry_run"] = true;
   const std::string target = "/v1/stacks/" + escaped(images.stack);
   const auto response = co_await client.change(HttpMethod::put, target, std::move(request));
-  if (!response) co_return unresolved;
-  for (const std::string& service : response->value("unresolved", container::Words())) {
+  if (!response) co_return options;
+  const auto may_be_built = [&](const std::string& service) {
     const auto build = images.builds.find(service);
-    if (build == images.builds.end() || is_always_built(build->second, options)) continue;
-    unresolved.insert(service);
+    return build != images.builds.end() && !is_always_built(build->second, options);
+  };
+  for (const std::string& service : response->value("unresolved", container::Words())) {
+    if (may_be_built(service)) options.unresolved.insert(service);
   }
-  co_return unresolved;
+  for (const auto& [service, id] : response->value("image_ids", container::Texts())) {
+    if (may_be_built(service)) options.sent[service] = id;
+  }
+  co_return options;
 }
 
 /// Finds or builds the images that a deploy sends.
@@ -99,7 +103,8 @@ class LocalImageSet {
   bool is_built(const std::string& service) const {
     const auto build = images_.builds.find(service);
     return build != images_.builds.end() &&
-           (is_always_built(build->second, options_) || options_.unresolved.contains(service));
+           (is_always_built(build->second, options_) || options_.unresolved.contains(service) ||
+            options_.sent.contains(service));
   }
 
   std::string tag_of(const std::string& service) const {
@@ -113,6 +118,12 @@ class LocalImageSet {
   Result<void> build(const std::string& service) {
     const container::compose::BuildSpec& spec = images_.builds.at(service);
     const std::string tag = tag_of(service);
+    if (options_.sent.contains(service)) {
+      // `docker compose build` may have moved the tag, but this machine's image may also be older.
+      const auto rebuilt = find_newer_local_image(tag, options_.sent.at(service));
+      if (rebuilt) ids_[service] = *rebuilt;
+      return {};
+    }
     if (options_.unresolved.contains(service)) {
       const auto present = find_local_image(tag);
       if (!present) {
@@ -271,7 +282,8 @@ Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, A
                                      bool is_dry_run) {
   CO_TRY(ImageOptions options, image_options(images.flags));
   if (options.pulls) request["pull"] = true;
-  options.unresolved = co_await find_unresolved(client, images, options, request);
+  options = co_await find_image_sources(client, images, options, request);
+  if (options.sends_local) options.sent.clear();
   LocalImageSet local(images, options, is_dry_run);
   CO_TRY_VOID(local.prepare());
   container::Texts ids = local.ids();

@@ -127,6 +127,17 @@ Result<std::optional<std::string>> find_local_image(const std::string& name) {
   return tl::unexpected(result.error());
 }
 
+std::optional<std::string> find_newer_local_image(const std::string& name,
+                                                  const std::string& older_id) {
+  const std::optional<std::string> id = find_local_image(name).value_or(std::nullopt);
+  if (!id) return std::nullopt;
+  const auto newer = adapters::run_program(
+      {"docker", "image", "ls", "--quiet", "--no-trunc", "--filter=since=" + older_id, "--", name},
+      adapters::tool_options(kInspectTimeout));
+  return newer && newer->succeeded() && newer->output.find(*id) != std::string::npos ? id
+                                                                                     : std::nullopt;
+}
+
 Result<SavedImage> save_local_image(const std::string& docker_id) {
   SavedImage saved;
   TRY(saved.file, temporary_file());

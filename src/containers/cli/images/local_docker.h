@@ -30,6 +30,10 @@ core::Result<std::string> build_local_image(const container::compose::BuildSpec&
 /// Docker's ID for the image; none if Docker does not have it.
 core::Result<std::optional<std::string>> find_local_image(const std::string& name);
 
+/// The ID of the image `name` if Docker also has the image `older_id`, and created it before.
+std::optional<std::string> find_newer_local_image(const std::string& name,
+                                                  const std::string& older_id);
+
 struct SavedImage {
   adapters::File file;  // Temporary.
   std::uint64_t size = 0;

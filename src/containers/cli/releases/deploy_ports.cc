@@ -20,13 +20,13 @@ std::string ports_target(const std::string& stack) {
   return "/v1/stacks/" + escaped(stack) + "/ports";
 }
 
-std::string listed_ports(std::vector<std::string> texts) {
+std::string listed_ports(std::vector<std::string> texts, const char* separator) {
   if (texts.size() > kMaxListedPorts) {
     const std::size_t more = texts.size() - kMaxListedPorts;
     texts.resize(kMaxListedPorts);
     texts.back() += fmt::format(" (and {} more ports)", more);
   }
-  return fmt::format("{}", fmt::join(texts, "\n"));
+  return fmt::format("{}", fmt::join(texts, separator));
 }
 
 }  // namespace
@@ -48,9 +48,18 @@ PortVerdict judge_ports(const ApiJson& response) {
                                is_open ? "not open on all nodes" : "open on no node",
                                fmt::join(reasons, "; ")));
   }
-  return {.failure = listed_ports(failures) +
-                     (failures.empty() ? "" : "; free the port, or publish another one"),
-          .warnings = listed_ports(warnings) + (warnings.empty() ? "" : "\n")};
+  std::string failure = listed_ports(failures, "; ");
+  if (!failure.empty()) failure += "; free the port, or publish another one";
+  for (const ApiJson& one : json_field::list(response, "disconnected")) {
+    const std::string instance = json_field::text(one, "instance");
+    failure += fmt::format(
+        "{}the container of {} was disconnected from network {}; run `clouduler service restart "
+        "{}`",
+        failure.empty() ? "" : "; ", instance, json_field::text(one, "network"),
+        instance.substr(0, instance.rfind('.')));
+  }
+  return {.failure = failure,
+          .warnings = listed_ports(warnings, "\n") + (warnings.empty() ? "" : "\n")};
 }
 
 ports::Task<core::Result<void>> await_open_ports(AdminClient& client, std::string stack) {

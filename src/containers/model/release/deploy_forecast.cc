@@ -10,6 +10,8 @@
 #include "containers/model/release/spec_changes.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/rollout/run_watch.h"
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -50,6 +52,34 @@ void forecast_restarts(const State& before, const State& after, const std::strin
   forecast.at_once = is_rolling ? pace.at_once : 0;
   if (pace.policy.is_start_first && !forecast.is_start_first) {
     forecast.stop_first_reason = stop_first_reason(wanted);
+  }
+}
+
+/// Adds the restarts that a service's own settings do not explain.
+void forecast_indirect_restarts(const State& before, const std::string& stack,
+                                const StackSpec& spec, std::vector<ServiceForecast>& forecasts) {
+  const auto restarts = [&forecasts](const std::string& name) {
+    const auto found = std::ranges::find(forecasts, name, &ServiceForecast::service);
+    return found != forecasts.end() && found->action == ServiceAction::restarted;
+  };
+  for (ServiceForecast& one : forecasts) {
+    if (one.action == ServiceAction::created || one.action == ServiceAction::removed) continue;
+    const ServiceSpec& service = spec.services.at(one.service);
+    for (const Dependency& dependency : service.depends_on) {
+      if (one.action == ServiceAction::restarted && dependency.restarts &&
+          restarts(dependency.service)) {
+        one.settings.push_back("dependency " + dependency.service);
+      }
+    }
+    const std::string owner = network_owner(service);
+    const auto row = before.instances.find({stack, one.service, 1});
+    if (!restarts(owner) || !one.restarts.empty() || row == before.instances.end() ||
+        !is_running(before, row->second)) {
+      continue;
+    }
+    one.settings.push_back("network of service " + owner);
+    one.restarts.push_back(row->first);
+    one.action = ServiceAction::restarted;
   }
 }
 
@@ -126,6 +156,7 @@ core::Result<std::vector<ServiceForecast>> forecast_deploy(const State& state,
     }
     forecasts.push_back(std::move(forecast));
   }
+  forecast_indirect_restarts(state, stack, command.spec, forecasts);
   return forecasts;
 }
 

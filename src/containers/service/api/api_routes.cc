@@ -295,7 +295,11 @@ Section network_section() {
      "and each tunnel. Takes up to 15 seconds.", {.response = "{checks:[NetworkCheck]}"}},
     {kRead, "/v1/stacks/{name}/ports", kViewer, kNoBody, with<show_stack_ports>,
      "Asks the reachable nodes where the stack's fixed published ports are open, and why they are "
-     "closed elsewhere.", {.response = "{ports:[StackPort]}"}},
+     "closed elsewhere. `assigned` has the host ports that Docker has chosen, and "
+     "`disconnected` the instances whose container is off one of its networks.",
+     {.response = "{ports:[StackPort], "
+                  "assigned:[{instance:str, node:str, target:str, published:uint}], "
+                  "disconnected:[{instance:str, network:str}]}"}},
     {kRead, "/v1/networks", kViewer, kNoBody, from_view<networks_json>,
      "Lists the networks that span the cluster. Single-node Docker networks are not listed.",
      {.response = "{networks:[Network]}"}},

@@ -52,7 +52,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Bind", "{volume:str, source:str, node:str, location:str, job:uint|null, error:str|null, "
     "placed:bool, state:'current'|'updating'|'awaiting-data'|'modified'|'outdated'}"},
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
-    "unresolved?:[str], "
+    "unresolved?:[str], image_ids?:{*:str}, "
     "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic], "
     "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, applied_index?:uint}"},
   {"Diagnostic", "{severity:str, file:str, line:uint, column:uint, path:str, text:str, "

@@ -81,10 +81,10 @@ def command(cluster, *words):
                           capture_output=True, text=True, timeout=120)
 
 
-def deploy(cluster, stack, services):
+def deploy(cluster, stack, services, *flags):
     file = cluster.first.dir / f"{stack}.yaml"
     file.write_text(json.dumps({"services": services}))
-    return command(cluster, "stack", "deploy", "--api", cluster.first.url, "-c", file, stack)
+    return command(cluster, "stack", "deploy", "--api", cluster.first.url, "-c", file, stack, *flags)
 
 
 def checks(cluster):
@@ -226,6 +226,60 @@ def test_a_deploy_fails_and_names_the_program_that_has_its_port(cluster, port):
     finally:
         program.kill()
         cluster.remove("taken")
+
+
+def test_a_dry_run_and_a_deploy_name_the_container_that_has_a_port(cluster):
+    holder = cluster.first.host.docker("ps", "--filter=publish=9080", "--format={{.Names}}")
+    services = {"web": web(ports=["9080:80"]), "other": web(ports=["8080:80"])}
+    warnings = deploy(cluster, "taken", services, "--dry-run").stderr
+    assert f"port 9080/tcp of service web cannot be opened on node a, because container {holder} has it" in warnings
+    assert "service other cannot start while service new.web runs" in warnings
+    done = deploy(cluster, "taken", {"web": services["web"]})
+    cluster.remove("taken")
+    assert done.returncode == 1 and f"container {holder} has the port" in done.stderr
+
+
+def test_a_deploy_fails_while_a_container_is_off_its_network(cluster):
+    services = {"web": web(ports=["8091:80"])}
+    assert deploy(cluster, "cut", services).returncode == 0
+    cluster.first.host.docker("network", "disconnect", "cut_default", "cut-web-1")
+    done = deploy(cluster, "cut", services)
+    cluster.remove("cut")
+    assert done.returncode == 1 and "run `clouduler service restart cut.web`" in done.stderr
+
+
+def test_a_deploy_leaves_a_stopped_compose_project_able_to_start(cluster):
+    docker = cluster.first.host.docker
+    docker("network", "create", "kept_default")
+    docker("run", "--name=kept-web-1", "--label=com.docker.compose.project=kept", "--network=kept_default", IMAGE, "true")
+    assert "docker compose still has container kept-web-1" in deploy(cluster, "kept", {"web": web()}, "--dry-run").stderr
+    done = deploy(cluster, "kept", {"web": web()})
+    cluster.remove("kept")
+    assert done.returncode == 1 and "the stopped container kept-web-1 uses it" in done.stderr
+    docker("start", "--attach", "kept-web-1")
+    docker("rm", "kept-web-1")
+
+
+def test_a_service_that_is_not_root_can_read_a_private_secret_file(cluster):
+    folder = cluster.first.dir
+    (folder / "password").write_text("secret")
+    (folder / "password").chmod(0o600)
+    services = {"root": web(secrets=["password"]), "nobody": web(secrets=["password"], user="65534", command="sleep 999")}
+    (folder / "private.yaml").write_text(json.dumps({"services": services, "secrets": {"password": {"file": "./password"}}}))
+    done = command(cluster, "stack", "deploy", "--api", cluster.first.url, "-c", folder / "private.yaml", "private")
+    assert done.returncode == 0, done.stderr
+    assert cluster.container("private.nobody.1").exec("cat /run/secrets/password") == "secret"
+    assert cluster.container("private.root.1").exec("stat -c %a /run/secrets/password") == "600"
+    cluster.remove("private")
+
+
+def test_stack_ps_shows_the_port_that_docker_chose(cluster):
+    services = {"web": web(ports=["80", {"published": 8090, "target": 81, "mode": "host"}])}
+    assert deploy(cluster, "any", services).returncode == 0
+    port = re.search(r" (\d+):80/tcp", command(cluster, "stack", "ps", "--api", cluster.first.url, "any").stdout)[1]
+    assert fetch(cluster.first.host.address, int(port)) == cluster.container("any.web.1").hostname
+    assert "cannot be opened" not in deploy(cluster, "any", services, "--dry-run").stderr
+    cluster.remove("any")
 
 
 def test_a_udp_session_survives_a_daemon_restart_and_leaves_an_unhealthy_backend(cluster):

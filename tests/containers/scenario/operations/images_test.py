@@ -183,6 +183,13 @@ def test_a_service_that_names_a_built_image_is_updated_with_it(cluster, tmp_path
         wait_for_text(cluster, "both.job", text)
     for flags in [], ["--build"]:
         assert cli(cluster, *words, *flags, "--dry-run").count(": unchanged") == 2
+    sent = cluster.first.host.docker("images", "-q", name).strip()
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT=three\n")
+    cluster.first.host.docker("build", "--tag", name, tmp_path)
+    cli(cluster, *words)
+    wait_for_text(cluster, "both.web", "three")
+    cluster.first.host.docker("tag", sent, name)
+    assert cli(cluster, *words, "--dry-run").count(": unchanged") == 2, "an older local image is not sent"
     cluster.remove("both")
 
 

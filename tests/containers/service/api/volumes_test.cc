@@ -81,6 +81,14 @@ TEST_F(DefaultDriveTest, ANodeThatHasNotHeardOfAStackDoesNotChooseAnewForIt) {
               HasSubstr("409 "));
 }
 
+TEST_F(DefaultDriveTest, ADeployPlansAgainIfItsVolumesChangeMeanwhile) {
+  set("shared");
+  container::ChangeVolumes other{.changes = {.seen = service.view()->applied}};
+  other.changes.put[{"db_data"}] = {.storage = {"shared", "db/data"}, .stack = "db"};
+  service.overtaken_by = other;
+  EXPECT_EQ(deploy("db"), "shared/db/data");
+}
+
 TEST_F(DefaultDriveTest, AnEmptyValueDoesNotMoveVolumesOffTheDrive) {
   set("shared");
   EXPECT_EQ(deploy("db"), "shared/db/data");

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/asio/this_coro.hpp>
 #include <map>
 #include <set>
@@ -69,6 +70,30 @@ bool keeps_local_name(const StackSpec& deployed, const StackSpec& spec, const st
   return before != nullptr && !is_pinned_image(*before);
 }
 
+/// Warns of each service in `retagged` that also runs on a node whose image has not changed.
+void warn_of_mixed_images(const container::State& state,
+                          const TaskGroup<core::NodeId, core::Result<Words>>::Results& responses,
+                          const std::set<std::string>& retagged, DeployRequest& draft) {
+  const std::string& stack = draft.command.name;
+  for (const std::string& name : retagged) {
+    std::set<std::string> behind;
+    for (auto at = state.instances.lower_bound({stack, name, 0});
+         at != state.instances.upper_bound({stack, name, ~std::uint64_t{0}}); ++at) {
+      const auto response = std::ranges::find_if(
+          responses, [at](const auto& one) { return one.first == at->second.node; });
+      if (response != responses.end() && response->second &&
+          std::ranges::count(*response->second, name) == 0) {
+        behind.insert(node_name(state, at->second.node));
+      }
+    }
+    if (behind.empty()) continue;
+    draft.warnings.push_back(fmt::format(
+        "warning: service {}: image {} has not changed on node {}, so the replicas may run "
+        "different images; to use one image on all nodes, deploy with --send-images",
+        name, draft.command.spec.services.at(name).image, fmt::join(behind, ", ")));
+  }
+}
+
 /// The services with a container whose image has lost its name to another local image.
 Task<std::set<std::string>> find_retagged(ContainerService& service, const StackSpec& deployed,
                                           DeployRequest& draft) {
@@ -99,6 +124,7 @@ Task<std::set<std::string>> find_retagged(ContainerService& service, const Stack
                     "a service's containers, run `clouduler service restart`",
                     node_name(*view, node), names.error().context));
   }
+  warn_of_mixed_images(*view, responses, retagged, draft);
   co_return retagged;
 }
 

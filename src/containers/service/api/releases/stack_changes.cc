@@ -26,6 +26,7 @@
 #include "containers/service/api/releases/image_pulls.h"
 #include "containers/service/api/releases/release_json.h"
 #include "containers/service/api/releases/release_requests.h"
+#include "containers/service/modules/network/network_module.h"
 #include "containers/service/uploads/inline_uploads.h"
 
 namespace drivers {
@@ -34,7 +35,7 @@ namespace {
 using container::DeployStack;
 using container::Words;
 
-constexpr int kMaxScaleAttempts = 5;  // Concurrent changes of the stack make one fail.
+constexpr int kMaxPlanAttempts = 5;  // Concurrent changes of the stack make one fail.
 // Below the request timeouts of the web UI and of earlier clients.
 constexpr core::Time kDefaultPullWait = std::chrono::seconds(40);
 
@@ -130,7 +131,17 @@ Words unresolved_services(const container::StackSpec& spec) {
   return names;
 }
 
-/// What pull_and_propose() would do with `draft`, as the `services` of a dry run. It pulls nothing,
+/// The images that the services keep from earlier deploys, unless the client sends others.
+container::Texts kept_image_ids(const container::StackSpec& spec) {
+  container::Texts ids;
+  for (const auto& [name, service] : spec.services) {
+    if (spec.has_compose_defaults && !spec.is_swarm && !service.image_id.empty())
+      ids[name] = service.image_id;
+  }
+  return ids;
+}
+
+/// The effect of pull_and_propose() on `draft`, as the `services` of a dry run. It pulls nothing,
 /// so only a missing image with `pull_policy: never` is an error.
 ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuilt) {
   const container::StatePtr view = call.service.view();
@@ -165,13 +176,20 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
       {"name", draft.command.name},
       {"change", definition_change(*call.service.view(), draft.command, call.options.secrets)},
       {"warnings", draft.warnings},
-      {"unresolved", unresolved_services(draft.command.spec)}};
+      {"unresolved", unresolved_services(draft.command.spec)},
+      {"image_ids", kept_image_ids(draft.command.spec)}};
   response.update(draft.volumes);
   if (!plan.settled) {
     response["refusal"] = plan.settled.error().context;
     co_return response;
   }
   const auto services = co_await preview_services(call, draft, options.unbuilt);
+  NetworkModule* network = call.options.modules.network;
+  if (network != nullptr && options.resolves_images) {
+    const Words taken =
+        co_await network->find_host_conflicts(draft.command.name, draft.command.spec);
+    draft.warnings.insert(draft.warnings.end(), taken.begin(), taken.end());
+  }
   response["warnings"] = draft.warnings;
   if (services) {
     response["services"] = *services;
@@ -283,12 +301,19 @@ ApiTask run_deploy(ApiCall& call, bool is_dry) {
   if (call.body.contains("saved_volumes")) {
     co_return core::fail(core::Errc::invalid, "'saved_volumes' is valid only in a dry run");
   }
-  DeployPlan plan = co_await plan_deploy(call, std::move(requested), false, Words());
-  CO_TRY_VOID(plan.settled);
-  DeployRequest& draft = plan.draft;
-  // A verdict has no reason, so the reason for a refusal is found here.
-  CO_TRY_VOID(check(*call.service.view(), draft.command.name, draft.command.spec));
-  co_return co_await pull_and_propose(call, std::move(draft), pull_wait);
+  for (int attempt = 1;; ++attempt) {
+    DeployPlan plan = co_await plan_deploy(call, requested, false, Words());
+    CO_TRY_VOID(plan.settled);
+    DeployRequest& draft = plan.draft;
+    // A verdict has no reason, so the reason for a refusal is found here.
+    CO_TRY_VOID(check(*call.service.view(), draft.command.name, draft.command.spec));
+    const container::VolumeChanges planned = draft.command.volumes;
+    auto response = co_await pull_and_propose(call, std::move(draft), pull_wait);
+    // Nodes report their volumes at any time, which outdates the plan.
+    const bool is_outdated = !response && response.error().code == core::Errc::conflict &&
+                             !is_current(call.service.view()->volumes, planned);
+    if (!is_outdated || attempt == kMaxPlanAttempts) co_return response;
+  }
 }
 
 ApiTask propose_scale(const ApiCall& call, ServiceAddress id, std::uint32_t replicas, bool is_dry) {
@@ -308,7 +333,7 @@ ApiTask propose_scale(const ApiCall& call, ServiceAddress id, std::uint32_t repl
       response["version"] = outcome.value;
       co_return response;
     }
-    if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxScaleAttempts) {
+    if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxPlanAttempts) {
       co_return tl::unexpected(refusal(outcome.verdict, "stack " + id.stack));
     }
   }

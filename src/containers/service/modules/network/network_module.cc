@@ -75,17 +75,32 @@ ApiTask NetworkModule::checks() {
 ApiTask NetworkModule::stack_ports(std::string stack) {
   const container::StatePtr view = context_.service.view();
   if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
-  const PortsRequest request{view->applied, published_ports_of(view->stacks.at(stack).spec)};
-  std::set<core::NodeId> nodes;
-  if (!request.ports.empty()) nodes = reachable_ids(*view);
-  auto polling =
-      poll_nodes(context_, nodes, NodeRequest::ports, core::encoded(request), kPortsRequestTimeout);
+  const container::StackSpec& spec = view->stacks.at(stack).spec;
+  PortsRequest request{view->applied, stack, published_ports_of(spec)};
+  PortsReports reports;
+  if (!request.ports.empty() || has_assigned_ports(spec)) {
+    reports = co_await ask_for_ports(view, std::move(request));
+  }
+  co_return stack_ports_json(*view, stack, reports);
+}
+
+Task<container::Words> NetworkModule::find_host_conflicts(std::string stack,
+                                                          container::StackSpec spec) {
+  const container::StatePtr view = context_.service.view();
+  PortsRequest request{view->applied, std::move(stack), published_ports_of(spec)};
+  const PortsReports reports = co_await ask_for_ports(view, std::move(request));
+  co_return host_conflict_warnings(*view, spec, reports);
+}
+
+Task<PortsReports> NetworkModule::ask_for_ports(container::StatePtr view, PortsRequest request) {
+  auto polling = poll_nodes(context_, reachable_ids(*view), NodeRequest::ports,
+                            core::encoded(request), kPortsRequestTimeout);
   const NodeResponses responses = co_await std::move(polling);
   PortsReports reports;
   for (const auto& [node, response] : responses) {
     reports.emplace(node, response.and_then(core::decoded<PortsReport>));
   }
-  co_return stack_ports_json(*view, stack, reports);
+  co_return reports;
 }
 
 Task<core::Result<std::string>> NetworkModule::on_probe() {
@@ -111,6 +126,8 @@ Task<core::Result<std::string>> NetworkModule::on_ports(std::string body) {
     return std::ranges::binary_search(report.open, one);
   });
   if (!request.ports.empty()) report.users = co_await probe_->port_users(request.ports);
+  const auto containers = co_await context_.engine.list(std::string(), std::string());
+  if (containers) add_containers(*context_.service.view(), request, *containers, report);
   co_return core::encoded(report);
 }
 

@@ -22,7 +22,11 @@ class NetworkModule final : public Module {
   ApiTask checks();
   ApiTask stack_ports(std::string stack);
 
+  /// The host_conflict_warnings() of a stack, which need not be deployed.
+  ports::Task<container::Words> find_host_conflicts(std::string stack, container::StackSpec spec);
+
  private:
+  ports::Task<PortsReports> ask_for_ports(container::StatePtr view, PortsRequest request);
   ports::Task<core::Result<std::string>> on_probe();
   ports::Task<void> run_probe();
   ports::Task<core::Result<std::string>> on_ports(std::string body);

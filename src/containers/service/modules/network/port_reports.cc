@@ -1,13 +1,18 @@
 #include "containers/service/modules/network/port_reports.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <set>
 
+#include "containers/model/reconcile/labels.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/project_container.h"
 #include "containers/service/api/names.h"
+#include "containers/service/api/network/network_json.h"
 
 namespace drivers {
 namespace {
@@ -46,7 +51,7 @@ class PortPlaces {
   ApiJson json(const std::string& service, const container::PublishedPort& port) const {
     return {{"port", host_port_text(port)},
             {"service", service},
-            {"mode", port.mode == container::PortMode::ingress ? "ingress" : "host"},
+            {"mode", port_mode_name(port)},
             {"open_on", open_},
             {"closed_on", closed_}};
   }
@@ -74,7 +79,114 @@ void add_host_mode_places(const State& state, const container::ServiceKey& servi
   }
 }
 
+bool is_assigned(const State& state, const container::InstanceKey& instance,
+                 const ports::ContainerConfig::Port& port) {
+  const container::ServiceSpec* service = find_spec(state, instance);
+  if (service == nullptr) return false;
+  const auto is_declared_as = [&](std::uint16_t host_port) {
+    return std::ranges::any_of(service->ports, [&](const container::PublishedPort& one) {
+      return one.host_port == host_port && one.container_port == port.container_port &&
+             one.protocol == port.protocol;
+    });
+  };
+  return is_declared_as(0) && !is_declared_as(port.host_port);
+}
+
+ApiJson assigned_ports_json(const State& state, const PortsReports& reports) {
+  ApiJson list = ApiJson::array();
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const AssignedPort& port : report->assigned) {
+      const ApiJson row{{"instance", text_of(port.instance)},
+                        {"node", node_name(state, node)},
+                        {"target", port.target},
+                        {"published", port.published}};
+      if (std::ranges::count(list, row) == 0) list.push_back(row);
+    }
+  }
+  return list;
+}
+
+ApiJson disconnected_json(const PortsReports& reports) {
+  ApiJson list = ApiJson::array();
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const auto& [instance, network] : report->disconnected) {
+      list.push_back(ApiJson{{"instance", text_of(instance)}, {"network", network}});
+    }
+  }
+  return list;
+}
+
 }  // namespace
+
+bool has_assigned_ports(const container::StackSpec& stack) {
+  return std::ranges::any_of(stack.services, [](const auto& service) {
+    return std::ranges::count(service.second.ports, 0, &container::PublishedPort::host_port) > 0;
+  });
+}
+
+void add_containers(const State& state, const PortsRequest& request,
+                    const std::vector<ports::ContainerSeen>& containers, PortsReport& report) {
+  const std::set<std::string> requested(request.ports.begin(), request.ports.end());
+  for (const ports::ContainerSeen& seen : containers) {
+    const container::RunLabels labels = container::from_labels(seen.labels);
+    const container::InstanceKey& instance = labels.run.instance;
+    const bool is_own = labels.cluster == state.cluster.identity && instance.stack == request.stack;
+    const auto project = seen.labels.find(container::kComposeProjectLabel);
+    if (project != seen.labels.end() && project->second == request.stack &&
+        !seen.labels.contains(container::kClusterLabel)) {
+      report.compose_containers.push_back(seen.name);
+    }
+    if (is_own && seen.state == ports::ContainerSeen::State::running) {
+      for (const std::string& network : labels.networks) {
+        if (std::ranges::count(seen.networks, network) == 0)
+          report.disconnected[instance] = network;
+      }
+    }
+    for (const ports::ContainerConfig::Port& port : seen.ports) {
+      const std::string text = fmt::format("{}/{}", port.host_port, port.protocol);
+      if (is_own) {
+        report.users.erase(text);
+      } else if (requested.contains(text)) {
+        report.users[text] = "container " + seen.name;
+      }
+      if (!is_own || !is_assigned(state, instance, port)) continue;
+      const AssignedPort assigned{
+          instance, fmt::format("{}/{}", port.container_port, port.protocol), port.host_port};
+      // Docker can choose another number for IPv6, and most clients use IPv4.
+      const bool is_ipv6 = port.host_ip.find(':') != std::string::npos;
+      report.assigned.insert(is_ipv6 ? report.assigned.end() : report.assigned.begin(), assigned);
+    }
+  }
+}
+
+container::Words host_conflict_warnings(const State& state, const container::StackSpec& stack,
+                                        const PortsReports& reports) {
+  constexpr std::size_t kMaxWarnings = 10;  // A range can have a thousand ports.
+  container::Words warnings;
+  for (const auto& [node, report] : reports) {
+    if (!report || report->compose_containers.empty()) continue;
+    warnings.push_back(fmt::format(
+        "warning: docker compose still has container {} of this project on node {}, which keeps "
+        "the stack from starting there; run `docker compose down` before the deploy",
+        report->compose_containers.front(), node_name(state, node)));
+  }
+  for (const auto& [name, service] : stack.services) {
+    for (const container::PublishedPort& port : service.ports) {
+      // The user of a port may have another address of the host.
+      if (!port.host_ip.empty()) continue;
+      for (const auto& [node, report] : reports) {
+        const std::string text = host_port_text(port);
+        if (!report || !report->users.contains(text) || warnings.size() >= kMaxWarnings) continue;
+        warnings.push_back(fmt::format(
+            "warning: port {} of service {} cannot be opened on node {}, because {} has it", text,
+            name, node_name(state, node), report->users.at(text)));
+      }
+    }
+  }
+  return warnings;
+}
 
 container::Words published_ports_of(const container::StackSpec& stack) {
   std::set<std::string> ports;
@@ -104,7 +216,9 @@ ApiJson stack_ports_json(const State& state, const std::string& stack,
       list.push_back(places.json(name, port));
     }
   }
-  return {{"ports", std::move(list)}};
+  return {{"ports", std::move(list)},
+          {"assigned", assigned_ports_json(state, reports)},
+          {"disconnected", disconnected_json(reports)}};
 }
 
 }  // namespace drivers

@@ -140,6 +140,16 @@ TEST_F(DeployImagesTest, ARetaggedLocalImageReplacesItsContainersOnce) {
   EXPECT_THAT(json_of(rollback)["warnings"].dump(), HasSubstr("the image that has the name now"));
 }
 
+TEST_F(DeployImagesTest, ARetagOnSomeNodesOnlyIsAWarning) {
+  upgrade();
+  const std::string replicated = "web: {image: app, pull_policy: never, deploy: {replicas: 2}}";
+  deploy(replicated);
+  run("shop.web.1", 2);
+  run("shop.web.2", 3);
+  service.retagged[NodeId{2}] = container::Words{"web"};
+  EXPECT_THAT(deploy(replicated)["warnings"].dump(), HasSubstr("has not changed on node c,"));
+}
+
 TEST_F(DeployImagesTest, ARetagThatCannotBeCheckedOrStoredIsAWarning) {
   upgrade_nodes();
   service.world.apply(

@@ -266,6 +266,16 @@ TEST_F(ReleasesApiTest, ADryRunReportsEachServiceAndPullsNothing) {
   EXPECT_THAT(service.pulled, IsEmpty());
 }
 
+TEST_F(ReleasesApiTest, ADryRunReportsAServiceThatRestartsWithItsNetworksOwner) {
+  const std::string app = "services: {app: {image: 'web:1', network_mode: 'service:vpn'}, ";
+  deploy(app + "vpn: {image: 'web:1'}}");
+  run("shop.vpn.1", 2);
+  run("shop.app.1", 2);
+  const ApiJson forecast = dry_run(app + "vpn: {image: 'web:2'}}")["services"][0];
+  EXPECT_EQ(forecast["action"], "restarted");
+  EXPECT_EQ(forecast["settings"], ApiJson::array({"network of service vpn"}));
+}
+
 TEST_F(ReleasesApiTest, ADryRunShowsAMovedTag) {
   service.digests["web:1"] = "sha256:moved";
   const ApiJson forecast = dry_run(kShop)["services"][0];
