@@ -64,7 +64,10 @@ def check_upgrade_restarts_only_the_daemon(system):
     new_daemon, new_containers, new_network = state()
     assert new_daemon != daemon
     assert new_containers == containers
-    assert new_network == network
+    assert new_network | {"agent": ""} == network | {"agent": ""}
+    if "agent" in network:  # The agent is a process of the upgraded program, so a new one takes over.
+        wait_for("one new agent", lambda: len(ids := network_parts(system)["agent"].split()) == 1 and ids != network["agent"].split())
+        system.sh(PORT_RESPONDS)
 
 
 @pytest.mark.parametrize("system", SYSTEMS, indirect=True)
