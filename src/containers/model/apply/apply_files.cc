@@ -1,6 +1,8 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/placement/runs.h"
+#include "containers/model/reconcile/conditions.h"
+#include "containers/model/rollout/dependents.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/files.h"
@@ -19,9 +21,17 @@ void renew_users(State& state, const FileKey& file) {
     if (row.node == core::NodeId{} || is_completed(row)) continue;
     const StackSpec& stack = state.stacks.at(key.stack).spec;
     const ServiceSpec& service = stack.services.at(key.service);
-    if (uses(stack, service, file)) {
-      renew(state, key, row, service, pace_of(state.stacks.at(key.stack), key.service));
-    }
+    if (!uses(stack, service, file)) continue;
+    // As after a deploy, the container stays while its replacement would wait for a dependency.
+    const StackRow& deployed = state.stacks.at(key.stack);
+    const core::Index matched = row.is_outdated ? row.matched : deployed.version;
+    const StackVersion* origin = find_version(deployed, matched);
+    const bool waits =
+        origin != nullptr &&
+        may_outlast_dependencies(state, key.stack, origin->spec, stack, key.service) &&
+        !unmet_dependencies(state, key).empty();
+    renew(state, key, row, service, pace_of(deployed, key.service), waits);
+    if (waits && row.is_outdated) row.matched = matched;
   }
 }
 

@@ -15,6 +15,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
+#include "containers/model/state/files.h"
 #include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_users.h"
@@ -113,6 +114,16 @@ void record_rollout(const State& state, const std::string& stack, const DeployCa
   }
 }
 
+/// Whether an external config or secret of the service has changed since the run was placed.
+bool has_old_file(const State& state, const StackSpec& stack, const ServiceSpec& service,
+                  const InstanceRow& instance) {
+  return state.cluster.supports(feature::kComposeParity) &&
+         std::ranges::any_of(service.files, [&](const FileUse& use) {
+           const auto file = state.files.find(kept_file(stack, use));
+           return file != state.files.end() && core::raw(file->second.version) > instance.epoch;
+         });
+}
+
 /// Renews a placed instance if it does not match `after`. `is_same`: it matches if it matched
 /// before.
 void carry_over(State& state, const InstanceKey& key, InstanceRow& instance, const StackRow& after,
@@ -131,6 +142,7 @@ void carry_over(State& state, const InstanceKey& key, InstanceRow& instance, con
   const bool is_restored = after.cause.kind == DeployCause::Kind::automatic_rollback &&
                            after.cause.service == key.service;
   if (may_stay && origin != nullptr && has_same_containers(origin->spec, after.spec, key.service) &&
+      !has_old_file(state, after.spec, wanted->second, instance) &&
       (is_restored || !restarts_with_dependency(origin->spec, after.spec, key.service))) {
     instance.is_outdated = false;  // A rollback: the update had not reached this instance.
     instance.matched = {};

@@ -100,6 +100,24 @@ TEST_F(DependentsTest, AFailedMigrationPausesTheUpdateUntilItIsCorrected) {
   EXPECT_EQ(phase(), "completed");
 }
 
+TEST_F(DependentsTest, AChangedSecretWaitsForAFailedMigrationAndAppliesAfterARollback) {
+  const FileKey key{true, "key"};
+  const core::Index first{world_.apply(PutFile{.file = key, .text = "first"})};
+  web().files = {{.source = "key", .target = "/key", .is_secret = true}};
+  spec_.secrets["key"].external = "key";
+  deploy();
+  const std::uint64_t epoch = row().epoch;
+  update("bad");
+  world_.apply(PutFile{.file = key, .text = "second", .seen = first});
+  pass(30);
+  EXPECT_EQ(row().epoch, epoch);
+  EXPECT_EQ(row().seen.container, "v1");
+  migrate().image = web().image = "v1";
+  deploy();
+  EXPECT_GT(row().epoch, epoch);
+  EXPECT_EQ(row().seen.container, "v1");
+}
+
 TEST_F(DependentsTest, EveryReplicaKeepsRunningEvenIfTheUpdateIsToContinue) {
   web().replicas = 2;
   web().update.on_failure = OnUpdateFailure::proceed;
