@@ -5,6 +5,7 @@
 
 #include "base/cli/client/client_flags.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/releases/deploy_ports.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/cli/releases/volume_choices.h"
 
@@ -36,6 +37,12 @@ AdminTask set_stopped(AdminCall& call, StopScope scope, bool stops) {
   } else {
     wait.is_release = true;
     CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
+    // Another stack or a program may have taken a port meanwhile.
+    if (is_stack) {
+      CO_TRY_VOID(co_await await_open_ports(call.client, name));
+    } else {
+      co_await print_taken_ports(call.client, name.substr(0, name.find('.')));
+    }
   }
   co_return call.show(response, name + (stops ? " is stopped\n" : " is up\n"));
 }

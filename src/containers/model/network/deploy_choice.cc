@@ -230,6 +230,14 @@ class PortModes {
   /// Whether the port is published on every node. Adds a warning if the user may expect otherwise.
   bool is_ingress(const std::string& name, const PublishedPort& port, bool is_on, Words& warnings) {
     const std::string text = host_port_text(port);
+    const Ipv4 floating = state_.network.settings.floating_ip;
+    if (floating != 0 && parse_ipv4(port.host_ip) == floating) {
+      warn(warnings,
+           fmt::format("warning: port {} of service {} is bound to the floating IP, which "
+                       "the service's node may not have; remove the address, so that "
+                       "the port is open on all nodes",
+                       text, name));
+    }
     const bool is_wanted = is_on && wants_ingress(spec_.services.at(name), port);
     const std::string obstacle = is_wanted ? find_port_obstacle(name, port) : "";
     if (is_wanted && obstacle.empty()) return true;
@@ -242,7 +250,14 @@ class PortModes {
     }
     const auto other = others_.find(text);
     if (other == others_.end() || !other->second.is_ingress) return false;
-    if (state_.nodes.size() == 1) {
+    const std::string& holder = other->second.service;
+    const std::size_t dot = holder.find('.');
+    if (is_stopped(state_.stacks.at(holder.substr(0, dot)), holder.substr(dot + 1))) {
+      warn(warnings, fmt::format("warning: the stopped service {} still publishes port {}; to open "
+                                 "the port for service {} on all nodes, remove the stopped "
+                                 "service and deploy this stack again",
+                                 holder, text, name));
+    } else if (state_.nodes.size() == 1) {
       warn(warnings, fmt::format("warning: service {} cannot start while service {} runs, because "
                                  "both publish port {}; publish another port",
                                  name, other->second.service, text));

@@ -211,6 +211,23 @@ TEST_F(DeployChoiceTest, APortThatTheStackPublishesTwiceStaysLocal) {
   EXPECT_FALSE(is_ingress());
 }
 
+TEST_F(DeployChoiceTest, TheWarningAboutThePortOfAStoppedStackHasTheRemedy) {
+  StackSpec spec = parsed_stack({publishing({published(80, PortMode::unspecified)})});
+  DeployStack stopped =
+      tests::deploying("old", cluster_stack({publishing({published(80, PortMode::ingress)})}));
+  stopped.stops = true;
+  world_.apply(stopped);
+  EXPECT_THAT(deploy(spec).warnings, testing::Contains(HasSubstr("the stopped service old.web")));
+}
+
+TEST_F(DeployChoiceTest, APortOnTheFloatingIpGetsAWarning) {
+  world_.change_settings([](NetworkSettings& to) { to.floating_ip = tests::ip("192.0.2.50"); });
+  PublishedPort port = published(80, PortMode::unspecified);
+  port.host_ip = "192.0.2.50";
+  EXPECT_THAT(deploy(parsed_stack({publishing({port})})).warnings,
+              ElementsAre(HasSubstr("is bound to the floating IP")));
+}
+
 TEST_F(DeployChoiceTest, TheFirstStackKeepsAnIngressPortThatASecondOnePublishes) {
   const StackSpec spec = parsed_stack({publishing({published(80, PortMode::unspecified)})});
   deploy(spec);

@@ -239,6 +239,16 @@ def test_a_dry_run_and_a_deploy_name_the_container_that_has_a_port(cluster):
     assert done.returncode == 1 and f"container {holder} has the port" in done.stderr
 
 
+def test_a_start_fails_if_another_stack_has_taken_the_port(cluster):
+    services, api = {"web": web(ports=["8092:80"])}, ["--api", cluster.first.url]
+    assert deploy(cluster, "before", services).returncode == command(cluster, "stack", "stop", *api, "before").returncode == 0
+    assert deploy(cluster, "after", services).returncode == 0
+    done = command(cluster, "stack", "start", *api, "before")
+    for stack in "before", "after":
+        cluster.remove(stack)
+    assert done.returncode == 1 and "container after-web-1 has the port" in done.stderr
+
+
 def test_a_deploy_fails_while_a_container_is_off_its_network(cluster):
     services = {"web": web(ports=["8091:80"])}
     assert deploy(cluster, "cut", services).returncode == 0

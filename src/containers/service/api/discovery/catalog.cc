@@ -46,7 +46,8 @@ std::string Catalog::choose_network(const Service& service, const std::string& w
   if (!wanted.empty() && rank > labelled_by_key) {
     warn(service.key,
          fmt::format("a label selects the network {}, which is not one of the service's cluster "
-                     "networks, so another network is used; add it to the service's `networks`",
+                     "networks, so the cluster's Traefik provider uses another one; if the service "
+                     "lacks that network, add it to its `networks`",
                      quoted_label(wanted)));
   }
   return name;
