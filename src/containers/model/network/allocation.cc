@@ -125,12 +125,42 @@ void erase_network(NetworkState& state, const std::string& name) {
   state.removed.push_back({erased.key(), erased.mapped().subnet});
 }
 
+bool uses_single_node_network(const std::string& stack, const StackSpec& spec,
+                              const std::string& name) {
+  for (const auto& [key, service] : spec.services) {
+    for (const NetworkUse& use : service.networks) {
+      if (!is_cluster_network(spec, use) && network_name(spec, stack, use.network) == name)
+        return true;
+    }
+  }
+  return false;
+}
+
+/// Whether a container of an earlier version, which may be waiting for its replacement, can be on a
+/// single-node network of that name.
+bool has_old_single_node_user(const State& state, const std::string& name) {
+  std::set<std::string> stacks;
+  for (const auto& [key, row] : state.instances) {
+    if (row.is_outdated) stacks.insert(key.stack);
+  }
+  for (const auto& [run, row] : state.leaving) {
+    if (row.is_serving && state.stacks.contains(run.instance.stack))
+      stacks.insert(run.instance.stack);
+  }
+  return std::ranges::any_of(stacks, [&](const std::string& stack) {
+    return std::ranges::any_of(state.stacks.at(stack).history, [&](const auto& version) {
+      return version && uses_single_node_network(stack, version->spec, name);
+    });
+  });
+}
+
 /// Whether Docker can know a new cluster network by this name. It cannot if it reserves the name,
 /// or if containers may still run on a single-node network of that name.
 bool is_free_in_docker(const State& state, const std::string& name) {
   const bool is_reserved =
       name == "host" || name == "bridge" || name == "none" || name == "default";
-  return !is_reserved && !has_single_node_network(state, name);
+  return !is_reserved && !has_single_node_network(state, name) &&
+         !has_old_single_node_user(state, name);
 }
 
 /// How a stack uses one cluster network.
@@ -238,15 +268,9 @@ Words stacks_on(const State& state, const std::string& network) {
 }
 
 bool has_single_node_network(const State& state, const std::string& name) {
-  for (const auto& [stack, row] : state.stacks) {
-    for (const auto& [key, service] : row.spec.services) {
-      for (const NetworkUse& use : service.networks) {
-        if (is_cluster_network(row.spec, use)) continue;
-        if (network_name(row.spec, stack, use.network) == name) return true;
-      }
-    }
-  }
-  return false;
+  return std::ranges::any_of(state.stacks, [&name](const auto& stack) {
+    return uses_single_node_network(stack.first, stack.second.spec, name);
+  });
 }
 
 std::uint64_t free_addresses(const State& state, const NetworkRow& network) {

@@ -109,6 +109,21 @@ TEST_F(DockerNamesTest, AClusterNetworkDoesNotTakeTheNameOfASingleNodeNetwork) {
   EXPECT_EQ(deploy("shop"), "shop_default.0a540400");
 }
 
+// Seed 584: the new replicas waited for the network, and the old ones for the new replicas.
+TEST_F(DockerNamesTest, AClusterNetworkDoesNotTakeTheNameThatAnOutdatedContainerUses) {
+  StackSpec spec = tests::parsed_stack({tests::networked("web", 2)});
+  spec.has_compose_defaults = true;
+  world_.deploy("shop", spec);
+  world_.start("shop.web.1", 1);
+  world_.start("shop.web.2", 1);
+  StackSpec without = spec;
+  without.services["web"].networks.clear();
+  without.networks.clear();
+  world_.deploy("shop", without);
+  ASSERT_TRUE(world_.row("shop.web.1").is_outdated);
+  EXPECT_EQ(deploy("shop"), "shop_default.0a540000");
+}
+
 TEST_F(DockerNamesTest, ASingleNodeNetworkDoesNotTakeTheNameOfAClusterNetwork) {
   deploy("shop", named("common"));
   enable(false);
