@@ -57,6 +57,8 @@ def memory_mib(node: Any) -> float:
 def power_off(cluster: Any, victim: Any, address: str) -> float:
     """Seconds from the power-off until the start of the last failed request."""
     with Load(address, 8080, interval_sec=0.02, timeout_sec=0.9) as load:
+        # A node that has just returned may not be in load balancing yet.
+        wait_for("a response from each node", lambda: len({body for _, body in load.results if body}) >= len(cluster.nodes))
         load.wait_steady()
         time.sleep(random.random())  # Anywhere between two probes.
         begun = time.monotonic()
