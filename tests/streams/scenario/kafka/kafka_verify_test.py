@@ -3,11 +3,15 @@ import json
 import shutil
 import signal
 import subprocess
+import time
 
 import pytest
+import requests
 
 from cluster import cluster  # noqa: F401
 from conftest import BINARY, free_port, wait_for
+from disk_full_test import TYPE, append_until_refused
+from faults import fill, small_disk
 from java_program import start_broker, start_java  # noqa: F401
 from kafka_test import new_kafka_node  # noqa: F401
 
@@ -74,6 +78,26 @@ def test_a_node_that_is_put_back_to_an_old_copy_is_found_out(new_kafka_node, tmp
     (tmp_path / "copy").rename(node.dir / "data")
     report = check(node.start().kafka, journal)
     assert report["lost"] > 0 and report["stale"] > 0, report
+
+
+def test_a_produce_is_retried_after_a_storage_error(new_kafka_node, tmp_path):  # noqa: F811
+    """Kafka defines KAFKA_STORAGE_ERROR as retriable. A node returns it while its disk is full."""
+    with small_disk(tmp_path / "disk", 320, "tmpfs") as disk:
+        node, journal = new_kafka_node(wal=f"chain+file://{disk}/wal").start(), tmp_path / "journal"
+        assert requests.put(node.stream("full"), headers=TYPE).status_code == 201
+        verify = start_verify(node.kafka, "--duration", 300, "--rate", 50, "--journal", journal)
+        try:
+            wait_for_commits(verify, journal)
+            ballast = fill(disk)
+            append_until_refused(node, [])
+            time.sleep(1)  # Each writer sends a batch every 20 ms.
+            ballast.unlink()
+            wait_for_commits(verify, journal)
+        finally:
+            verify.send_signal(signal.SIGINT)
+        report = report_of(verify)
+        node.kill9()
+    assert report["good"], report
 
 
 def test_a_good_run_leaves_no_topic(new_kafka_node):  # noqa: F811

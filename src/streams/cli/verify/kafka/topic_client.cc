@@ -127,6 +127,10 @@ TopicClient::Answer<std::int64_t> TopicClient::produce(std::string transactional
   const Hear hear = [&offset](std::string_view body) -> Heard {
     TRY(const auto answer, kafka::hear_produce(body));
     if (answer.error == ErrorCode::none) offset = answer.base_offset;
+    // Kafka's producers retry it too. A node returns it while its disk or its database fails.
+    if (answer.error == ErrorCode::kafka_storage_error) {
+      return core::fail(core::Errc::unavailable, name_of(answer.error));
+    }
     return answer.error == ErrorCode::duplicate_sequence ? ErrorCode::none : answer.error;
   };
   const kafka::Question question = kafka::ask_produce(topic_, partition, batch, transactional_id);
