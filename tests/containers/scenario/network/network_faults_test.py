@@ -179,7 +179,8 @@ def test_a_node_whose_tunnel_is_down_is_reported_and_gets_no_work(cluster):
         wait_for("the others to be up", lambda: [network_of(cluster, name)["state"] for name in "ac"] == ["up", "up"])
         assert "UDP port 8422" in network_of(cluster, "b")["problem"]
         tunnels = [one for one in cluster.first.get("/v1/network/checks")["checks"] if one["step"] == "tunnel" and one["node"] == "a"]
-        assert [(one["result"], one["remedy"]) for one in tunnels] == [("failed", "open UDP port 8422 between the nodes"), ("ok", None)]
+        remedy = "if node b is running, open UDP port 8422 between the nodes"
+        assert [(one["result"], one["remedy"]) for one in tunnels] == [("failed", remedy), ("ok", None)]
         cluster.up("new", {"web": web(replicas=3), "local": web(on="b", network_mode="bridge")})
         assert {one["node"] for one in cluster.instances("new.web")} == {"a", "c"}
     finally:
