@@ -143,11 +143,13 @@ need_conda() {
   need_venv
   .venv/bin/pip install --quiet --disable-pip-version-check py-rattler==0.28.0
   .venv/bin/python - "$1 ==$2" "$root" <<'PYTHON'
-import asyncio, sys, rattler
+import asyncio, os, sys, rattler
 async def install(package, root):
     records = await rattler.solve(["conda-forge"], [package], virtual_packages=rattler.VirtualPackage.detect())
     await rattler.install(records, root, show_progress=False)
 asyncio.run(install(*sys.argv[1:]))
+# rattler's threads cannot be stopped, and can crash the interpreter while it shuts down.
+os._exit(0)
 PYTHON
 }
 

@@ -189,6 +189,35 @@ def test_on_another_distribution_dev_lists_what_to_install(tmp_path):
         assert part in done.stderr
 
 
+RATTLER_THAT_CRASHES_AT_SHUTDOWN = """
+import atexit, os, pathlib, types
+
+atexit.register(os._exit, 134)
+VirtualPackage = types.SimpleNamespace(detect=list)
+
+async def solve(channels, packages, virtual_packages):
+    if packages != ["known ==1"]:
+        raise LookupError(f"cannot solve {packages}")
+
+async def install(records, root, show_progress):
+    pathlib.Path(root).mkdir(parents=True)
+"""
+
+
+@pytest.mark.parametrize("package", ["known", "unknown"])
+def test_a_conda_install_fails_only_if_the_package_was_not_installed(tmp_path, package):
+    (tmp_path / "rattler.py").write_text(RATTLER_THAT_CRASHES_AT_SHUTDOWN)
+    programs = tmp_path / ".venv" / "bin"
+    programs.mkdir(parents=True)
+    (programs / "python").symlink_to(sys.executable)
+    (programs / "pip").symlink_to("/bin/true")
+    script = f'set -e; source "$0"; say() {{ :; }}; need_venv() {{ :; }}; need_conda {package} 1'
+    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/packages.sh"], cwd=tmp_path, capture_output=True, text=True,
+                          timeout=60, check=False)
+    outcome = (done.returncode == 0, (tmp_path / "build" / "tools" / package).exists(), "cannot solve" in done.stderr)
+    assert outcome == {"known": (True, True, False), "unknown": (False, False, True)}[package], done.stderr
+
+
 def run_with_test_steps(script, cwd):
     """Runs a shell script in which $0 is the file that defines the steps of `./dev test`."""
     return subprocess.run(["bash", "-c", script, ROOT / "tools/dev/tests.sh"], cwd=cwd, capture_output=True, text=True,
