@@ -186,11 +186,14 @@ Task<Result<bool>> SimEngine::has_image(std::string image) {
   co_return co_await ask(std::move(look), ports::kLookLimit);
 }
 
-Task<Result<std::string>> SimEngine::image_id(std::string image) {
-  std::function<Result<std::string>()> look = [&machine = machine_, image] {
-    return machine.images.contains(image)
-               ? Result<std::string>(machine.image_id(image))
-               : Result<std::string>(fail(Errc::not_found, "no such image: " + image));
+Task<Result<ports::ImageFacts>> SimEngine::inspect_image(std::string image) {
+  using Facts = Result<ports::ImageFacts>;
+  std::function<Facts()> look = [&machine = machine_, image]() -> Facts {
+    if (!machine.images.contains(image)) return fail(Errc::not_found, "No such image: " + image);
+    ports::ImageFacts facts{.id = machine.image_id(image)};
+    const auto program = machine.programs.find(image);
+    if (program != machine.programs.end()) facts.volumes = program->second.volumes;
+    return facts;
   };
   co_return co_await ask(std::move(look), ports::kLookLimit);
 }
@@ -261,25 +264,6 @@ Task<Result<void>> SimEngine::remove_view(std::string name) {
     return machine.remove_view(name);
   };
   co_return co_await ask(std::move(work), ports::kChangeLimit);
-}
-
-Task<Result<std::string>> SimEngine::image_user(std::string image) {
-  std::function<Result<std::string>()> work = [&machine = machine_,
-                                               image]() -> Result<std::string> {
-    if (!machine.images.contains(image)) return fail(Errc::not_found, "No such image: " + image);
-    return std::string();
-  };
-  co_return co_await ask(std::move(work), ports::kLookLimit);
-}
-
-Task<Result<std::vector<std::string>>> SimEngine::image_volumes(std::string image) {
-  using Paths = Result<std::vector<std::string>>;
-  std::function<Paths()> work = [&machine = machine_, image]() -> Paths {
-    if (!machine.images.contains(image)) return fail(Errc::not_found, "No such image: " + image);
-    const auto program = machine.programs.find(image);
-    return program == machine.programs.end() ? std::vector<std::string>() : program->second.volumes;
-  };
-  co_return co_await ask(std::move(work), ports::kLookLimit);
 }
 
 Task<Result<bool>> SimEngine::has_volume(std::string name) {

@@ -98,7 +98,7 @@ struct ContainerSeen {
   std::int64_t exit_code = 0;  // If it has exited.
   core::Time ran_for{};        // Until now or until it ended; at least, as far as the engine tells.
   std::map<std::string, std::string> volumes = {};  // Volume names by path in the container.
-  std::string image_id = {};  // Of the image that it was created from; see image_id().
+  std::string image_id = {};  // Of the image that it was created from; see ImageFacts::id.
   std::vector<ContainerConfig::Port> ports = {};  // Those that are published at present.
   std::vector<std::string> networks = {};  // By name, sorted. A stopped container keeps them.
   bool operator==(const ContainerSeen&) const = default;
@@ -136,6 +136,12 @@ struct VolumeConfig {
   std::string driver = {};  // Empty: `local`.
   std::map<std::string, std::string> driver_options = {};
   bool operator==(const VolumeConfig&) const = default;
+};
+
+struct ImageFacts {
+  std::string id;
+  std::string user = {};                  // Its USER; empty: root.
+  std::vector<std::string> volumes = {};  // The paths that it declares as VOLUME.
 };
 
 /// What the engine says of itself and of its machine.
@@ -204,8 +210,8 @@ class ContainerEngine : public ContainerLogs {
   /// Whether the image is on this machine. Contacts no registry.
   virtual Task<core::Result<bool>> has_image(std::string image) = 0;
 
-  /// The engine's ID of the local image with that name. not_found: there is none.
-  virtual Task<core::Result<std::string>> image_id(std::string image) = 0;
+  /// Contacts no registry. not_found: the image is not on this machine.
+  virtual Task<core::Result<ImageFacts>> inspect_image(std::string image) = 0;
 
   /// Makes sure that the image is here; fetches it if it is not, or if `always`.
   virtual Task<core::Result<void>> pull(std::string image, bool always) = 0;
@@ -237,12 +243,6 @@ class ContainerEngine : public ContainerLogs {
   /// The labels of all volumes that have this label with this value, by volume name.
   virtual Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
       std::string label, std::string value) = 0;
-
-  /// The paths that an image declares as VOLUME. not_found: the image is not on this machine.
-  virtual Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) = 0;
-
-  /// The USER of an image; empty: root. not_found: the image is not on this machine.
-  virtual Task<core::Result<std::string>> image_user(std::string image) = 0;
 
   /// Returns when something may have happened to a container with that label; at the latest when
   /// the engine closes the connection.

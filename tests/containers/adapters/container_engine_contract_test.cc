@@ -202,14 +202,13 @@ TEST_P(ContainerEngineContract, ItReportsWhetherAnImageIsPresent) {
 TEST_P(ContainerEngineContract, AContainerHasTheIdOfItsImage) {
   const ContainerConfig sleeper = config(Does::sleep);
   const std::string id = run(engine().create(sleeper)).value();
-  const std::string image_id = run(engine().image_id(sleeper.image)).value();
+  const std::string image_id = run(engine().inspect_image(sleeper.image)).value().id;
   EXPECT_NE(image_id, "");
   const auto& [label, value] = *sleeper.labels.begin();
   const auto listed = run(engine().list(label, value)).value();
   const auto found = std::ranges::find(listed, id, &ports::ContainerSeen::id);
   ASSERT_NE(found, listed.end());
   EXPECT_EQ(found->image_id, image_id);
-  EXPECT_EQ(run(engine().image_id("clouduler/no-such-image:1")).error().code, Errc::not_found);
 }
 
 TEST_P(ContainerEngineContract, HealthIsInTheList) {
@@ -373,10 +372,10 @@ TEST_P(ContainerEngineContract, OnlyAVolumeThatIsAViewOfADirectoryCanBeRemoved) 
 }
 
 TEST_P(ContainerEngineContract, TheVolumesOfAMissingImageAreNotKnown) {
-  EXPECT_TRUE(run(engine().image_volumes(config(Does::sleep).image)).value().empty());
-  EXPECT_EQ(run(engine().image_volumes("contract/missing:1")).error().code, Errc::not_found);
-  EXPECT_EQ(run(engine().image_user(config(Does::sleep).image)).value(), "");
-  EXPECT_EQ(run(engine().image_user("contract/missing:1")).error().code, Errc::not_found);
+  const ports::ImageFacts image = run(engine().inspect_image(config(Does::sleep).image)).value();
+  EXPECT_TRUE(image.volumes.empty());
+  EXPECT_EQ(image.user, "");
+  EXPECT_EQ(run(engine().inspect_image("contract/missing:1")).error().code, Errc::not_found);
 }
 
 // Rule Q13.

@@ -242,11 +242,6 @@ Task<Result<bool>> DockerEngine::has_image(std::string image) {
   return api_.exists("/images/" + encoded(image) + "/json");
 }
 
-Task<Result<std::string>> DockerEngine::image_id(std::string image) {
-  CO_TRY(const std::string body, co_await api_.get("/images/" + encoded(image) + "/json"));
-  co_return text_in(body, "Id");
-}
-
 Task<Result<void>> DockerEngine::pull(std::string image, bool always) {
   if (!always) {
     CO_TRY(const bool is_here, co_await has_image(image));

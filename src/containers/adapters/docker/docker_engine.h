@@ -35,7 +35,7 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<void>> rename(std::string id, std::string name) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
   ports::Task<core::Result<bool>> has_image(std::string image) override;
-  ports::Task<core::Result<std::string>> image_id(std::string image) override;
+  ports::Task<core::Result<ports::ImageFacts>> inspect_image(std::string image) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<ports::NetworkConfig>> ensure_network(
       ports::NetworkConfig config) override;
@@ -46,8 +46,6 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<void>> remove_view(std::string name) override;
   ports::Task<core::Result<std::map<std::string, std::map<std::string, std::string>>>> volumes(
       std::string label, std::string value) override;
-  ports::Task<core::Result<std::vector<std::string>>> image_volumes(std::string image) override;
-  ports::Task<core::Result<std::string>> image_user(std::string image) override;
   ports::Task<core::Result<void>> wait(std::string label, std::string value) override;
   ports::Task<core::Result<std::unique_ptr<ports::OpenLog>>> open_log(
       std::string id, ports::LogRange range) override;

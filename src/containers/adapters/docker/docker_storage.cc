@@ -9,7 +9,7 @@
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/docker_response.h"
 
-// DockerEngine's calls for the objects that outlive a container: volumes and networks.
+// DockerEngine's calls for the objects that outlive a container: images, volumes and networks.
 
 namespace adapters {
 
@@ -62,17 +62,13 @@ bool read_is_view(const Json& json) {
   return texts_in(json, "Options")["o"] == "bind";
 }
 
-std::vector<std::string> read_image_volumes(const Json& json) {
-  std::vector<std::string> paths;
-  for (const auto& item : member(member(json, "Config"), "Volumes").items()) {
-    paths.push_back(item.key());
-  }
-  return paths;
-}
-
-std::string read_image_user(const Json& json) {
-  const Json& user = member(member(json, "Config"), "User");
-  return user.is_string() ? user.get<std::string>() : "";
+ports::ImageFacts read_image_facts(const Json& json) {
+  ports::ImageFacts image{.id = json.at("Id").get<std::string>()};
+  const Json& config = member(json, "Config");
+  const Json& user = member(config, "User");
+  if (user.is_string()) image.user = user.get<std::string>();
+  for (const auto& item : member(config, "Volumes").items()) image.volumes.push_back(item.key());
+  return image;
 }
 
 ports::NetworkConfig read_network(const Json& json) {
@@ -138,14 +134,9 @@ Task<Result<std::map<std::string, Texts>>> DockerEngine::volumes(std::string lab
   co_return parse(body, read_volumes);
 }
 
-Task<Result<std::vector<std::string>>> DockerEngine::image_volumes(std::string image) {
+Task<Result<ports::ImageFacts>> DockerEngine::inspect_image(std::string image) {
   CO_TRY(const std::string body, co_await api_.get("/images/" + encoded(image) + "/json"));
-  co_return parse(body, read_image_volumes);
-}
-
-Task<Result<std::string>> DockerEngine::image_user(std::string image) {
-  CO_TRY(const std::string body, co_await api_.get("/images/" + encoded(image) + "/json"));
-  co_return parse(body, read_image_user);
+  co_return parse(body, read_image_facts);
 }
 
 Task<Result<ports::NetworkConfig>> DockerEngine::ensure_network(ports::NetworkConfig config) {

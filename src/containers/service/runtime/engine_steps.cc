@@ -57,14 +57,11 @@ Result<std::string> EngineSteps::text_of_file(const container::State& view, cons
 
 /// The configs, secrets and resolv.conf of a container, in memory until it is removed. Returns
 /// `place` with their paths.
-Task<Result<ContainerPlace>> EngineSteps::put_files(container::StatePtr view,
-                                                    ContainerPlace place) {
+Task<Result<ContainerPlace>> EngineSteps::put_files(container::StatePtr view, ContainerPlace place,
+                                                    std::string image_user) {
   const container::InstanceKey instance = place.labels.run.instance;
   const container::ServiceSpec& service = *find_spec(*view, instance);
-  std::string user = service.user;
-  if (user.empty() && std::ranges::any_of(service.files, &container::FileUse::has_source_mode)) {
-    CO_TRY(user, co_await ports_.engine.image_user(image_of(service)));
-  }
+  const std::string& user = service.user.empty() ? image_user : service.user;
   std::vector<ports::MemoryFile> files;
   for (const container::FileUse& use : service.files) {
     CO_TRY(std::string text, text_of_file(*view, instance.stack, use));
@@ -107,15 +104,15 @@ Task<Result<void>> EngineSteps::find_volumes(container::StackSpec stack,
 
 /// Returns `place` with the sources of the container's mounts.
 Task<Result<ContainerPlace>> EngineSteps::provide_storage(container::StatePtr view,
-                                                          ContainerPlace place) {
+                                                          ContainerPlace place,
+                                                          container::Words image_volumes) {
   const container::Run run = place.labels.run;
   const container::ServiceSpec& service = *find_spec(*view, run.instance);
   const std::string& stack = run.instance.stack;
   CO_TRY_VOID(co_await find_volumes(view->stacks.at(stack).spec, service, stack));
-  CO_TRY(const container::Words declared, co_await ports_.engine.image_volumes(image_of(service)));
-  const container::Words targets = instance_volume_targets(service, declared);
+  const container::Words targets = instance_volume_targets(service, image_volumes);
   CO_TRY_VOID(co_await rows_.check(view, run, targets));
-  CO_TRY(place.sources, co_await sources_.prepare(view, run, declared));
+  CO_TRY(place.sources, co_await sources_.prepare(view, run, image_volumes));
   container::Texts recorded = recorded_instance_volumes(*view, run);
   CO_TRY(place.volumes, co_await volumes_.provide(run, view->instances.at(run.instance).arrived,
                                                   targets, std::move(recorded)));
@@ -158,7 +155,8 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     const container::NetworkRow& network = view->network.networks.at(name);
     place.endpoints[name] = {network.subnet, address, docker_network_name(name, network)};
   }
-  CO_TRY(place, co_await provide_storage(view, std::move(place)));
+  CO_TRY(const ports::ImageFacts image, co_await ports_.engine.inspect_image(image_of(*service)));
+  CO_TRY(place, co_await provide_storage(view, std::move(place), image.volumes));
   CO_TRY(container::Texts environment, environment_of(ports_.secrets, instance.stack, *service));
   const std::string start = place.labels.start;
   if (ports_.guard != nullptr) {
@@ -173,7 +171,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     if (parent) place.cgroup_parent = std::move(*parent);
   }
   made_.insert(start);
-  const auto prepared = co_await put_files(view, std::move(place));
+  const auto prepared = co_await put_files(view, std::move(place), image.user);
   if (!prepared) {
     co_await forget(start);
     co_return tl::unexpected(prepared.error());

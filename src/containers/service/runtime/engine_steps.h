@@ -107,11 +107,12 @@ class EngineSteps {
                                                container::ServiceSpec service,
                                                std::string stack_name);
   ports::Task<core::Result<ContainerPlace>> provide_storage(container::StatePtr view,
-                                                            ContainerPlace place);
+                                                            ContainerPlace place,
+                                                            container::Words image_volumes);
   core::Result<std::string> text_of_file(const container::State& view, const std::string& name,
                                          const container::FileUse& use) const;
   ports::Task<core::Result<ContainerPlace>> put_files(container::StatePtr view,
-                                                      ContainerPlace place);
+                                                      ContainerPlace place, std::string image_user);
   ports::Task<core::Result<std::string>> create(ports::ContainerConfig config);
   ports::Task<bool> clear_name(std::string name);
   ports::Task<core::Result<void>> kill(std::string start);

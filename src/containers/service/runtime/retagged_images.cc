@@ -22,9 +22,10 @@ ports::Task<core::Result<container::Words>> find_retagged_services(ports::Contai
     const container::ServiceSpec& service = *find_spec(*view, run.instance);
     if (is_pinned_image(service)) continue;
     if (!ids.contains(service.image)) {
-      const auto id = co_await engine.image_id(service.image);
-      if (!id && id.error().code != core::Errc::not_found) co_return tl::unexpected(id.error());
-      ids[service.image] = id.value_or("");
+      const auto image = co_await engine.inspect_image(service.image);
+      if (!image && image.error().code != core::Errc::not_found)
+        co_return tl::unexpected(image.error());
+      ids[service.image] = image ? image->id : "";
     }
     const std::string& id = ids.at(service.image);
     if (!id.empty() && id != seen.image_id) services.insert(service.name);
