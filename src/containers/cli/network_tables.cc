@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/cli/client/admin_table.h"
+#include "containers/model/spec/port_range.h"
 
 namespace app {
 namespace {
@@ -40,12 +41,9 @@ ApiJson floating_ip_cell(const ApiJson& floating) {
 ApiJson port_cells(const ApiJson& ports) {
   ApiJson cells = ApiJson::array();
   for (const ApiJson& port : ports) {
-    const std::string address = port.value("host_ip", "");
-    const int published = port.value("published", 0);
-    cells.push_back(fmt::format("{}{}{}:{}/{} ({})", address, address.empty() ? "" : ":",
-                                published == 0 ? "" : std::to_string(published),
-                                port.value("target", 0), port.value("protocol", ""),
-                                port.value("mode", "")));
+    const container::PortRange range{port.value("host_ip", ""), port.value("published", 0),
+                                     port.value("target", 0), port.value("protocol", "")};
+    cells.push_back(fmt::format("{} ({})", port_range_text(range), port.value("mode", "")));
   }
   return cells;
 }

@@ -4,50 +4,17 @@
 
 #include <algorithm>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "base/core/encoding/number.h"
+#include "containers/model/spec/port_range.h"
 
 namespace app {
 namespace {
 
-struct PortRange {
-  std::string address;
-  int published = 0;  // 0: Docker chooses the port.
-  int target = 0;
-  std::string protocol;
-  int count = 1;
-};
+using container::PortRange;
 
-/// Removes the last separator and the text after it, and returns that text.
-std::string_view take_last_part(std::string_view& text, char separator) {
-  const std::size_t at = text.rfind(separator);
-  const std::string_view part = text.substr(at + 1);
-  text = text.substr(0, at == std::string_view::npos ? 0 : at);
-  return part;
-}
-
-/// Parses `[ADDRESS:][PUBLISHED]:TARGET/PROTOCOL`.
 PortRange parse_port_cell(const ApiJson& port) {
-  std::string_view text = port.get_ref<const std::string&>();
-  PortRange range;
-  range.protocol = take_last_part(text, '/');
-  range.target = core::parse_number<int>(take_last_part(text, ':')).value_or(0);
-  range.published = core::parse_number<int>(take_last_part(text, ':')).value_or(0);
-  range.address = text;
-  return range;
-}
-
-std::string port_numbers_text(int first, int count) {
-  if (first == 0) return "";
-  return count == 1 ? std::to_string(first) : fmt::format("{}-{}", first, first + count - 1);
-}
-
-std::string port_range_text(const PortRange& range) {
-  return fmt::format("{}{}{}:{}/{}", range.address, range.address.empty() ? "" : ":",
-                     port_numbers_text(range.published, range.count),
-                     port_numbers_text(range.target, range.count), range.protocol);
+  return container::parse_port_text(port.get_ref<const std::string&>());
 }
 
 bool continues_range(const PortRange& range, const PortRange& next) {

@@ -11,6 +11,7 @@
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/spec/port_range.h"
 #include "containers/model/state/run_status.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -42,9 +43,8 @@ bool has_exit_code(RunState state) {
 ApiJson published_ports(const container::State& state, const InstanceKey& key) {
   ApiJson ports = ApiJson::array();
   for (const container::PublishedPort& port : find_spec(state, key)->ports) {
-    const std::string host = port.host_port == 0 ? "" : std::to_string(port.host_port);
-    ports.push_back(fmt::format("{}{}{}:{}/{}", port.host_ip, port.host_ip.empty() ? "" : ":", host,
-                                port.container_port, port.protocol));
+    ports.push_back(container::port_range_text(
+        {port.host_ip, port.host_port, port.container_port, port.protocol}));
   }
   return ports;
 }
