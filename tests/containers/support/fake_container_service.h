@@ -46,7 +46,7 @@ class FakeContainerService final : public drivers::ContainerService {
   bool has_leader = true;                          // Else proposals are refused as unavailable.
   std::map<std::string, std::string> digests;      // What registries say, by image.
   std::map<core::NodeId, core::Result<container::Words>> retagged;
-  /// What pull() returns, by node. Other nodes have every image.
+  /// The result of pull() for each node. A node without an entry has every image.
   std::map<core::NodeId, core::Result<drivers::PullStatus>> pull_results;
   std::map<core::NodeId, drivers::StorageStates> stored;  // The storages that exist.
   std::vector<std::string> pulled;  // `IMAGE on NODE` for each call of pull().

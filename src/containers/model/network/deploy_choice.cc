@@ -197,16 +197,20 @@ void warn_of_split_networks(const State& state, const std::string& stack, const 
 struct PortUser {
   std::string service;  // STACK.SERVICE
   bool is_ingress = false;
+  bool is_stopped = false;
 };
 using PortUsers = std::multimap<std::string, PortUser>;
 
-void add_port_users(const std::string& stack, const StackSpec& spec, bool is_deployed,
+/// `deployed` is null for the stack that is being deployed, whose port modes are not chosen yet.
+void add_port_users(const std::string& stack, const StackSpec& spec, const StackRow* deployed,
                     PortUsers& users) {
   for (const auto& [name, service] : spec.services) {
     for (const PublishedPort& port : service.ports) {
       if (port.host_port == 0) continue;
-      users.emplace(host_port_text(port), PortUser{fmt::format("{}.{}", stack, name),
-                                                   is_deployed && port.mode == PortMode::ingress});
+      users.emplace(host_port_text(port),
+                    PortUser{.service = fmt::format("{}.{}", stack, name),
+                             .is_ingress = deployed != nullptr && port.mode == PortMode::ingress,
+                             .is_stopped = deployed != nullptr && is_stopped(*deployed, name)});
     }
   }
 }
@@ -222,9 +226,9 @@ class PortModes {
   PortModes(const State& state, const std::string& stack, const StackSpec& spec)
       : state_(state), stack_(stack), spec_(spec) {
     for (const auto& [other, row] : state.stacks) {
-      if (other != stack) add_port_users(other, row.spec, true, others_);
+      if (other != stack) add_port_users(other, row.spec, &row, others_);
     }
-    add_port_users(stack, spec, false, own_);
+    add_port_users(stack, spec, nullptr, own_);
   }
 
   /// Whether the port is published on every node. Adds a warning if the user may expect otherwise.
@@ -251,8 +255,7 @@ class PortModes {
     const auto other = others_.find(text);
     if (other == others_.end() || !other->second.is_ingress) return false;
     const std::string& holder = other->second.service;
-    const std::size_t dot = holder.find('.');
-    if (is_stopped(state_.stacks.at(holder.substr(0, dot)), holder.substr(dot + 1))) {
+    if (other->second.is_stopped) {
       warn(warnings, fmt::format("warning: the stopped service {} still publishes port {}; to open "
                                  "the port for service {} on all nodes, remove the stopped "
                                  "service and deploy this stack again",
@@ -260,12 +263,12 @@ class PortModes {
     } else if (state_.nodes.size() == 1) {
       warn(warnings, fmt::format("warning: service {} cannot start while service {} runs, because "
                                  "both publish port {}; publish another port",
-                                 name, other->second.service, text));
+                                 name, holder, text));
     } else {
       warn(warnings,
            fmt::format("warning: on the nodes that run service {}, port {} will no longer "
                        "reach service {}; publish another port to avoid that",
-                       name, text, other->second.service));
+                       name, text, holder));
     }
     return false;
   }

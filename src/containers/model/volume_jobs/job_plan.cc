@@ -246,9 +246,12 @@ core::Result<void> check_users_restart(const State& state, const VolumeJob& job)
                       location_text(destination_of(first), first.to), why);
   }
   if (job.kind != JobKind::move || first.to.drive.empty()) return {};
+  std::set<std::string> stacks;
   for (const InstanceKey& user : current_users(state, first.volume)) {
-    if (find_spec(state, user)->runs_once) continue;
-    TRY_VOID(check_stack_stays_deployable(state, after, user.stack, first));
+    if (!find_spec(state, user)->runs_once) stacks.insert(user.stack);
+  }
+  for (const std::string& stack : stacks) {
+    TRY_VOID(check_stack_stays_deployable(state, after, stack, first));
   }
   return {};
 }

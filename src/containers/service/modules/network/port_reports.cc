@@ -92,6 +92,33 @@ bool is_assigned(const State& state, const container::InstanceKey& instance,
   return is_declared_as(0) && !is_declared_as(port.host_port);
 }
 
+bool is_compose_container(const ports::ContainerSeen& seen, const std::string& project) {
+  const auto label = seen.labels.find(container::kComposeProjectLabel);
+  return label != seen.labels.end() && label->second == project &&
+         !seen.labels.contains(container::kClusterLabel);
+}
+
+void add_disconnected_networks(const ports::ContainerSeen& seen, const container::RunLabels& labels,
+                               PortsReport& report) {
+  if (seen.state != ports::ContainerSeen::State::running) return;
+  for (const std::string& network : labels.networks) {
+    if (std::ranges::count(seen.networks, network) == 0)
+      report.disconnected[labels.run.instance] = network;
+  }
+}
+
+void add_assigned_ports(const State& state, const ports::ContainerSeen& seen,
+                        const container::InstanceKey& instance, PortsReport& report) {
+  for (const ports::ContainerConfig::Port& port : seen.ports) {
+    if (!is_assigned(state, instance, port)) continue;
+    const AssignedPort assigned{instance, fmt::format("{}/{}", port.container_port, port.protocol),
+                                port.host_port};
+    // Docker can choose another number for IPv6, and most clients use IPv4.
+    const bool is_ipv6 = port.host_ip.find(':') != std::string::npos;
+    report.assigned.insert(is_ipv6 ? report.assigned.end() : report.assigned.begin(), assigned);
+  }
+}
+
 ApiJson assigned_ports_json(const State& state, const PortsReports& reports) {
   ApiJson list = ApiJson::array();
   for (const auto& [node, report] : reports) {
@@ -131,19 +158,9 @@ void add_containers(const State& state, const PortsRequest& request,
   const std::set<std::string> requested(request.ports.begin(), request.ports.end());
   for (const ports::ContainerSeen& seen : containers) {
     const container::RunLabels labels = container::from_labels(seen.labels);
-    const container::InstanceKey& instance = labels.run.instance;
-    const bool is_own = labels.cluster == state.cluster.identity && instance.stack == request.stack;
-    const auto project = seen.labels.find(container::kComposeProjectLabel);
-    if (project != seen.labels.end() && project->second == request.stack &&
-        !seen.labels.contains(container::kClusterLabel)) {
-      report.compose_containers.push_back(seen.name);
-    }
-    if (is_own && seen.state == ports::ContainerSeen::State::running) {
-      for (const std::string& network : labels.networks) {
-        if (std::ranges::count(seen.networks, network) == 0)
-          report.disconnected[instance] = network;
-      }
-    }
+    const bool is_own =
+        labels.cluster == state.cluster.identity && labels.run.instance.stack == request.stack;
+    if (is_compose_container(seen, request.stack)) report.compose_containers.push_back(seen.name);
     for (const ports::ContainerConfig::Port& port : seen.ports) {
       const std::string text = fmt::format("{}/{}", port.host_port, port.protocol);
       if (is_own) {
@@ -151,13 +168,10 @@ void add_containers(const State& state, const PortsRequest& request,
       } else if (requested.contains(text)) {
         report.users[text] = "container " + seen.name;
       }
-      if (!is_own || !is_assigned(state, instance, port)) continue;
-      const AssignedPort assigned{
-          instance, fmt::format("{}/{}", port.container_port, port.protocol), port.host_port};
-      // Docker can choose another number for IPv6, and most clients use IPv4.
-      const bool is_ipv6 = port.host_ip.find(':') != std::string::npos;
-      report.assigned.insert(is_ipv6 ? report.assigned.end() : report.assigned.begin(), assigned);
     }
+    if (!is_own) continue;
+    add_disconnected_networks(seen, labels, report);
+    add_assigned_ports(state, seen, labels.run.instance, report);
   }
 }
 
