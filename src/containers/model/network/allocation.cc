@@ -258,9 +258,8 @@ Words cluster_networks_of(const StackSpec& stack, const std::string& stack_name,
 Words stacks_on(const State& state, const std::string& network) {
   Words stacks;
   for (const auto& [name, row] : state.stacks) {
-    const auto uses_it = [&, &name = name, &row = row](const auto& service) {
-      return std::ranges::binary_search(cluster_networks_of(row.spec, name, service.second),
-                                        network);
+    const auto uses_it = [&, &stack = name, &spec = row.spec](const auto& service) {
+      return std::ranges::binary_search(cluster_networks_of(spec, stack, service.second), network);
     };
     if (std::ranges::any_of(row.spec.services, uses_it)) stacks.push_back(name);
   }

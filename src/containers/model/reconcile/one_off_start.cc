@@ -27,7 +27,7 @@ bool has_never_run(const InstanceRow& row, const Tries::Row& tried) {
 
 /// Ends a run whose client does not attach, because the run may hold the service's data.
 OneOffStart await_client(const ReconcileFacts& facts, const InstanceRow& row) {
-  const core::Time waited = core::from_ms(facts.at_ms) - core::from_ms(row.seen.at_ms);
+  const core::Time waited = std::chrono::milliseconds(facts.at_ms - row.seen.at_ms);
   if (waited < kClientWait) return {.wait_until = facts.now + (kClientWait - waited)};
   const std::string reason = fmt::format(
       "no client attached within {} s, so the command was not started", kClientWait.count());
