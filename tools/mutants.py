@@ -39,6 +39,7 @@ NOTICED_BY = {
     "chain": ("streams_system_test", "ChainWalTest.*:ChainSimulationTest.*:Hedged*", 1),
     "drivers": ("streams_sim_test", "AdmissionTest.*:LeftoverWalTest.*:WalLookTest.*:CheckWalsTest.*:ForkedLogTest.*:Proposer*", 1),
     "quorum": ("containers_model_test", "FenceTest.*:ProbeTrackerTest.*", 1),
+    "placement": ("containers_model_test", "ScheduleTest.*:HomesTest.*", 1),
     "log": ("base_model_test", "SealedTest.*:EntryTest.*", 1),
 }
 PARTS = ("src", "sim", "tests", "bench", "fuzz", "cmake", "tools", "CMakeLists.txt",

@@ -64,6 +64,20 @@ TEST(FenceTest, NorDoesARecentOneThatIsOlderThanAShortTimeout) {
   EXPECT_EQ(fence.state(), FenceState::closed);
 }
 
+// Q33: an open fence renews the guard's deadline, which would give the writer more time.
+TEST(FenceTest, ItStaysClosedWhileAWriterUsesADriveThatWasNeverRead) {
+  Fence fence(seconds(102));
+  for (const core::Time now : {seconds(100), seconds(103), seconds(104)}) {
+    FenceFacts undated = facts(now);
+    undated.has_undated_writer = true;
+    fence.see({.as_of = now, .committed = Index{50}});
+    (void)fence.look(undated);
+    EXPECT_EQ(fence.state(), now <= seconds(102) ? FenceState::holding : FenceState::closed);
+  }
+  EXPECT_TRUE(fence.look(facts(seconds(104))));
+  EXPECT_EQ(fence.state(), FenceState::open);
+}
+
 // Q33.
 TEST(FenceTest, ItNeverOpensAgainOnceTheClusterGoesOnWithoutTheNode) {
   Fence fence = open_at(seconds(100));
