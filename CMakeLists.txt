@@ -54,7 +54,7 @@ clouduler_component(streams_verify PCH pure COLD DEPS streams_model
 clouduler_component(streams_cli PCH async COLD DEPS streams_server streams_verify
   DIRS src/streams/cli EXCLUDE ^src/streams/cli/server/)
 clouduler_component(containers_cli PCH async COLD DEPS base_cli containers_drivers containers_adapters
-  DIRS src/containers/cli)
+  DIRS src/containers/cli EXCLUDE src/containers/cli/storage/streams_file.cc)
 set(parser_files "^src/main/(command_line|help).cc")
 clouduler_component(main_parser PCH pure COLD DEPS base_cli DIRS src/main ONLY ${parser_files})
 clouduler_component(main_cli PCH async COLD DEPS main_parser streams_cli containers_cli
@@ -66,6 +66,11 @@ target_sources(base_cli PRIVATE src/base/web/page_files.cc)
 set_source_files_properties(src/base/web/page_files.cc PROPERTIES
   COMPILE_DEFINITIONS CLOUDULER_PAGE="${page}" SKIP_PRECOMPILE_HEADERS ON
   OBJECT_DEPENDS "${page}/index.html;${page}/page.js;${page}/page.css")
+
+# It also embeds the stack file of `storage deploy-streams`.
+target_sources(containers_cli PRIVATE src/containers/cli/storage/streams_file.cc)
+set_source_files_properties(src/containers/cli/storage/streams_file.cc PROPERTIES
+  SKIP_PRECOMPILE_HEADERS ON OBJECT_DEPENDS ${PROJECT_SOURCE_DIR}/packaging/streams-on-storage.yaml)
 
 set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
 add_custom_target(commit BYPRODUCTS ${commit_source} VERBATIM COMMAND ${CMAKE_COMMAND}

@@ -102,6 +102,7 @@ std::vector<CommandSpec> all_commands() {
         volume_move_commands, volume_archive_commands, drive_commands, registry_commands,
         network_commands, file_commands, backup_commands, settings_commands})
     add(list());
+  add({deploy_streams_command()});
   add({doctor_command(), openapi_command(), completion_command()});
   return commands;
 }

@@ -18,6 +18,7 @@ COPIED = {
     "packaging/add-user.sh": "lib/clouduler/add-user.sh",
     "packaging/install.sh": "install.sh",
     "packaging/streams-stack.yaml": f"{DOC}/examples/streams-stack.yaml",
+    "packaging/streams-on-storage.yaml": f"{DOC}/examples/streams-on-storage.yaml",
     "packaging/licenses/preact.txt": f"{DOC}/licenses/preact.txt",
     **{page: f"{DOC}/{page}" for page in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md")},
 }

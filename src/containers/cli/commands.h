@@ -44,6 +44,12 @@ CommandSpec drive_worker_command();
 CommandSpec guard_command();
 CommandSpec network_agent_command();
 CommandSpec stack_check_command();
+CommandSpec deploy_streams_command();
+
+/// Runs `stack deploy` and returns its exit status. The invocation has deploy_flags(), of which
+/// `api` replaces those of the connection.
+int deploy_stack(const Invocation& invocation, const AdminOptions& api);
+std::vector<FlagSpec> deploy_flags();
 
 /// What the daemon starts as a process of its own: git_worker_command().
 constexpr const char* kGitWorker = "git-worker";

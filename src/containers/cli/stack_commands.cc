@@ -223,10 +223,10 @@ core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const st
   return stack;
 }
 
-core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
+core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOptions& api) {
   const Flags& flags = invocation.flags;
   DeployWish deploying;
-  TRY(deploying.wish, admin_options(invocation, kContainerApi));
+  deploying.wish = api;
   TRY(deploying.wait, wait_options(flags));
   deploying.name = invocation.arguments.at(0);
   TRY(deploying.is_dry_run, flags.on("dry-run"));
@@ -265,24 +265,8 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation) {
 }
 
 int deploy(const Invocation& invocation) {
-  const auto deploying = deploy_wish(invocation);
-  if (!deploying) return complain(invocation.command, deploying.error());
-  return run_admin(invocation, deploying->wish,
-                   [&](AdminCall& call) { return run_deploy(call, *deploying); });
-}
-
-std::vector<FlagSpec> deploy_flags() {
-  std::vector<FlagSpec> flags = compose_flags();
-  flags.push_back(allow_outside_flag());
-  flags.push_back({"compose-defaults", "", "",
-                   "Give a stack from an earlier release the docker compose defaults that new "
-                   "stacks have; later deploys keep them"});
-  for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
-  flags.push_back(
-      {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
-  flags.push_back(timeout_flag("10m", "Maximum time to wait until all instances are up"));
-  return with_volume_choices(
-      api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags))));
+  const auto api = admin_options(invocation, kContainerApi);
+  return api ? deploy_stack(invocation, *api) : complain(invocation.command, api.error());
 }
 
 CommandSpec deploy_command() {
@@ -373,6 +357,27 @@ CommandSpec stack_rm_command() {
 }
 
 }  // namespace
+
+std::vector<FlagSpec> deploy_flags() {
+  std::vector<FlagSpec> flags = compose_flags();
+  flags.push_back(allow_outside_flag());
+  flags.push_back({"compose-defaults", "", "",
+                   "Give a stack from an earlier release the docker compose defaults that new "
+                   "stacks have; later deploys keep them"});
+  for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
+  flags.push_back(
+      {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
+  flags.push_back(timeout_flag("10m", "Maximum time to wait until all instances are up"));
+  return with_volume_choices(
+      api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags))));
+}
+
+int deploy_stack(const Invocation& invocation, const AdminOptions& api) {
+  const auto deploying = deploy_wish(invocation, api);
+  if (!deploying) return complain(invocation.command, deploying.error());
+  return run_admin(invocation, deploying->wish,
+                   [&](AdminCall& call) { return run_deploy(call, *deploying); });
+}
 
 std::string stack_table(const ApiJson& answer) {
   return table_of(answer["stacks"], {"name", "service_count", "instance_count", "up", "deployed_at",

@@ -12,8 +12,9 @@
 
 namespace adapters {
 
-std::string make_private_key() {
-  const OpensslPtr<EVP_PKEY> key(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"));
+namespace {
+
+std::string private_key_pem(const OpensslPtr<EVP_PKEY>& key) {
   const OpensslPtr<BIO> bio(BIO_new(BIO_s_mem()));
   CHECK(key && bio);
   CHECK(PEM_write_bio_PKCS8PrivateKey(bio.get(), key.get(), nullptr, nullptr, 0, nullptr,
@@ -21,6 +22,16 @@ std::string make_private_key() {
   char* bytes = nullptr;
   const long size = BIO_get_mem_data(bio.get(), &bytes);
   return {bytes, static_cast<std::size_t>(size)};
+}
+
+}  // namespace
+
+std::string make_private_key() {
+  return private_key_pem(OpensslPtr<EVP_PKEY>(EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519")));
+}
+
+std::string make_server_key() {
+  return private_key_pem(OpensslPtr<EVP_PKEY>(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")));
 }
 
 core::Result<std::string> public_key_of(std::string_view private_key) {

@@ -12,6 +12,9 @@ namespace adapters {
 
 std::string make_private_key();
 
+/// A P-256 key for a server's certificate, because browsers do not accept Ed25519.
+std::string make_server_key();
+
 /// invalid: this is no private key.
 core::Result<std::string> public_key_of(std::string_view private_key);
 

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <ctime>
+#include <utility>
 
 #include "base/adapters/tls/keys.h"
 #include "base/adapters/tls/openssl.h"
@@ -76,33 +77,101 @@ bool take_number(const std::string& text, T& number) {
   return number != 0;
 }
 
-}  // namespace
+/// Ed25519 signs without a separate digest.
+const EVP_MD* digest_for(const EVP_PKEY* signer) {
+  return EVP_PKEY_get_base_id(signer) == EVP_PKEY_ED25519 ? nullptr : EVP_sha256();
+}
 
-Authority make_authority(core::ClusterIdentity cluster, core::WallMs now) {
+Authority self_signed_authority(std::string private_key, const std::string& organization,
+                                core::WallMs now) {
   Authority authority;
-  authority.key = make_private_key();
+  authority.key = std::move(private_key);
   const auto key = read_private_key(authority.key);
   CHECK(key);
   const OpensslPtr<X509> certificate = begin_certificate(key->get(), now, kAuthorityLife);
   X509_NAME* name = X509_get_subject_name(certificate.get());
-  add_name(name, "O", text_of(cluster));
+  add_name(name, "O", organization);
   add_name(name, "CN", "clouduler authority");
   CHECK(X509_set_issuer_name(certificate.get(), name) == 1);
   add_extension(certificate.get(), certificate.get(), NID_basic_constraints, "critical,CA:TRUE");
   add_extension(certificate.get(), certificate.get(), NID_key_usage, "critical,keyCertSign");
   add_extension(certificate.get(), certificate.get(), NID_subject_key_identifier, "hash");
-  CHECK(X509_sign(certificate.get(), key->get(), nullptr) > 0);
+  CHECK(X509_sign(certificate.get(), key->get(), digest_for(key->get())) > 0);
   authority.certificate = pem_of(certificate.get());
   return authority;
 }
 
-core::Result<std::string> issue_certificate(const Authority& authority, CertificateSubject subject,
-                                            std::string_view public_key, core::WallMs now) {
-  TRY(const OpensslPtr<EVP_PKEY> signer, read_private_key(authority.key));
-  TRY(const OpensslPtr<X509> issuer, read_x509(authority.certificate));
-  if (X509_check_private_key(issuer.get(), signer.get()) != 1) {
+struct Issuer {
+  OpensslPtr<EVP_PKEY> key;
+  OpensslPtr<X509> certificate;
+};
+
+core::Result<Issuer> read_issuer(const Authority& authority) {
+  Issuer issuer;
+  TRY(issuer.key, read_private_key(authority.key));
+  TRY(issuer.certificate, read_x509(authority.certificate));
+  if (X509_check_private_key(issuer.certificate.get(), issuer.key.get()) != 1) {
     return core::fail(Errc::invalid, "the CA key does not match the CA certificate");
   }
+  return issuer;
+}
+
+std::string sign_leaf(X509* certificate, const Issuer& issuer) {
+  X509* const ca = issuer.certificate.get();
+  CHECK(X509_set_issuer_name(certificate, X509_get_subject_name(ca)) == 1);
+  add_extension(certificate, ca, NID_basic_constraints, "critical,CA:FALSE");
+  add_extension(certificate, ca, NID_key_usage, "critical,digitalSignature");
+  add_extension(certificate, ca, NID_authority_key_identifier, "keyid");
+  CHECK(X509_sign(certificate, issuer.key.get(), digest_for(issuer.key.get())) > 0);
+  return pem_of(certificate);
+}
+
+bool is_ip_address(const std::string& host) {
+  ASN1_OCTET_STRING* const address = a2i_IPADDRESS(host.c_str());
+  const bool is_address = address != nullptr;
+  ASN1_OCTET_STRING_free(address);
+  return is_address;
+}
+
+}  // namespace
+
+Authority make_authority(core::ClusterIdentity cluster, core::WallMs now) {
+  return self_signed_authority(make_private_key(), text_of(cluster), now);
+}
+
+Authority make_server_authority(core::WallMs now) {
+  // A trust store finds a CA by its name, so each CA gets another one.
+  return self_signed_authority(make_server_key(), make_secret().substr(0, 16), now);
+}
+
+core::Result<std::string> issue_server_certificate(const Authority& authority, std::string_view key,
+                                                   const std::vector<std::string>& hosts,
+                                                   core::WallMs now) {
+  TRY(const Issuer issuer, read_issuer(authority));
+  TRY(const OpensslPtr<EVP_PKEY> own, read_private_key(key));
+  const OpensslPtr<X509> certificate = begin_certificate(own.get(), now, kAuthorityLife);
+  CHECK(X509_set1_notAfter(certificate.get(), X509_get0_notAfter(issuer.certificate.get())) == 1);
+  add_name(X509_get_subject_name(certificate.get()), "CN", "clouduler server");
+  std::string names;
+  for (const std::string& host : hosts) {
+    names +=
+        fmt::format("{}{}:{}", names.empty() ? "" : ",", is_ip_address(host) ? "IP" : "DNS", host);
+  }
+  add_extension(certificate.get(), issuer.certificate.get(), NID_subject_alt_name, names.c_str());
+  add_extension(certificate.get(), issuer.certificate.get(), NID_ext_key_usage, "serverAuth");
+  return sign_leaf(certificate.get(), issuer);
+}
+
+bool names_host(std::string_view certificate, const std::string& host) {
+  const auto x509 = read_x509(certificate);
+  if (!x509) return false;
+  if (is_ip_address(host)) return X509_check_ip_asc(x509->get(), host.c_str(), 0) == 1;
+  return X509_check_host(x509->get(), host.data(), host.size(), 0, nullptr) == 1;
+}
+
+core::Result<std::string> issue_certificate(const Authority& authority, CertificateSubject subject,
+                                            std::string_view public_key, core::WallMs now) {
+  TRY(const Issuer issuer, read_issuer(authority));
   const auto* at = reinterpret_cast<const unsigned char*>(public_key.data());
   const OpensslPtr<EVP_PKEY> key(d2i_PUBKEY(nullptr, &at, static_cast<long>(public_key.size())));
   // Only what nodes make: nobody signs keys of kinds that they have not thought about.
@@ -114,12 +183,7 @@ core::Result<std::string> issue_certificate(const Authority& authority, Certific
   add_name(name, "O", text_of(subject.cluster));
   add_name(name, "OU", std::to_string(subject.generation));
   add_name(name, "CN", std::to_string(core::raw(subject.node)));
-  CHECK(X509_set_issuer_name(certificate.get(), X509_get_subject_name(issuer.get())) == 1);
-  add_extension(certificate.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
-  add_extension(certificate.get(), issuer.get(), NID_key_usage, "critical,digitalSignature");
-  add_extension(certificate.get(), issuer.get(), NID_authority_key_identifier, "keyid");
-  CHECK(X509_sign(certificate.get(), signer.get(), nullptr) > 0);
-  return pem_of(certificate.get());
+  return sign_leaf(certificate.get(), issuer);
 }
 
 core::Result<CertificateFacts> read_certificate(std::string_view certificate) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/core/identity.h"
 #include "base/core/ids.h"
@@ -44,6 +45,18 @@ Authority make_authority(core::ClusterIdentity cluster, core::WallMs now);
 /// public_key_of gives. invalid: it is none, or the authority's parts do not belong together.
 core::Result<std::string> issue_certificate(const Authority& authority, CertificateSubject subject,
                                             std::string_view public_key, core::WallMs now);
+
+/// A CA for servers that browsers and Kafka clients connect to. Lasts for ten years.
+Authority make_server_authority(core::WallMs now);
+
+/// A certificate for the public part of the private `key`, which expires with the CA. `hosts` are
+/// IPv4 addresses and DNS names. invalid: a key or the CA is malformed.
+core::Result<std::string> issue_server_certificate(const Authority& authority, std::string_view key,
+                                                   const std::vector<std::string>& hosts,
+                                                   core::WallMs now);
+
+/// Whether the certificate is valid for this IP address or DNS name. False if it is malformed.
+bool names_host(std::string_view certificate, const std::string& host);
 
 /// invalid: no certificate of a node. Says nothing of who signed it.
 core::Result<CertificateFacts> read_certificate(std::string_view certificate);

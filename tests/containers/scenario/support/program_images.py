@@ -14,6 +14,7 @@ POSTGRES_ENTRYPOINT = """\
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
   initdb --username=postgres --auth=scram-sha-256 --pwfile="$POSTGRES_PASSWORD_FILE" --no-locale
   echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
+  if [ -n "${POSTGRES_DB:-}" ]; then echo "CREATE DATABASE $POSTGRES_DB" | postgres --single postgres; fi
 fi
 exec postgres -c 'listen_addresses=*' -c unix_socket_directories=
 """

@@ -1,0 +1,223 @@
+#include <fmt/format.h>
+
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "base/adapters/files/directory_lock.h"
+#include "base/cli/client/client_flags.h"
+#include "base/cli/client/client_loop.h"
+#include "base/cli/tell.h"
+#include "containers/cli/commands.h"
+#include "containers/cli/storage/streams_directory.h"
+#include "containers/cli/storage/streams_image.h"
+#include "containers/model/stream_stack/stream_stack.h"
+
+namespace app {
+namespace {
+
+namespace stream_stack = container::stream_stack;
+
+constexpr std::chrono::seconds kBucketRetryDelay(2);
+constexpr std::uint64_t kMaxStreamReplicas = 100;  // Far more than the machines of one cluster.
+
+core::Result<stream_stack::Options> streams_options(const Invocation& invocation) {
+  const Flags& flags = invocation.flags;
+  const std::string name = invocation.arguments.empty() ? "streams" : invocation.arguments.front();
+  stream_stack::Options options{
+      .name = name,
+      .directory = flags.text("directory").empty() ? name : flags.text("directory"),
+      .image = flags.text("image"),
+      .postgres_image = flags.text("postgres-image"),
+      .wal = flags.text("wal"),
+      .advertise = flags.list("advertise")};
+  if (flags.is_set("replicas")) {
+    TRY(options.replicas, flags.count("replicas", 0, kMaxStreamReplicas));
+  }
+  TRY_VOID(stream_stack::check_options(options));
+  TRY_VOID(flags.seconds("timeout", core::Time(1)));
+  return options;
+}
+
+stream_stack::Database database_in(const ApiJson& volumes, const std::string& drive,
+                                   const std::string& path) {
+  for (const ApiJson& volume : json_field::list(volumes, "volumes")) {
+    const std::string phase = json_field::text(volume, "phase");
+    if (json_field::text(volume, "drive") != drive || json_field::text(volume, "path") != path) {
+      continue;
+    }
+    if (phase == "retired") continue;
+    return phase == "missing" ? stream_stack::Database::missing : stream_stack::Database::present;
+  }
+  return stream_stack::Database::none;
+}
+
+ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClient& client,
+                                                                      std::string name) {
+  const auto storage = co_await client.get("/v1/storage");
+  if (!storage && storage.error().status != 404) co_return tl::unexpected(storage.error());
+  if (!storage || !json_field::flag(*storage, "configured")) {
+    co_return core::fail(core::Errc::conflict,
+                         "the cluster has no storage of its own; run `clouduler storage init`");
+  }
+  CO_TRY(const ApiJson network, co_await client.get("/v1/network"));
+  if (!json_field::flag(network, "enabled")) {
+    co_return core::fail(core::Errc::conflict,
+                         "the stack needs the cluster network; run `clouduler settings set "
+                         "network.enabled=true`");
+  }
+  stream_stack::Cluster cluster{.drive = json_field::text(*storage, "drive"), .nodes = {}};
+  CO_TRY(const ApiJson nodes, co_await client.get("/v1/nodes"));
+  for (const ApiJson& node : json_field::list(nodes, "nodes")) {
+    cluster.nodes.push_back({.id = json_field::number(node, "id"),
+                             .name = json_field::text(node, "name"),
+                             .address = json_field::text(node, "address")});
+  }
+  const auto stack = co_await client.get("/v1/stacks/" + name);
+  if (!stack && stack.error().status != 404) co_return tl::unexpected(stack.error());
+  if (stack) cluster.compose = json_field::text(*stack, "compose");
+  CO_TRY(const ApiJson volumes, co_await client.get("/v1/volumes"));
+  cluster.database = database_in(volumes, cluster.drive, stream_stack::database_path(name));
+  co_return cluster;
+}
+
+ports::Task<core::Result<ApiJson>> create_streams_bucket(AdminCall& call, std::string name) {
+  CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(1)));
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  ApiJson request = ApiJson::object();
+  request["name"] = name;
+  for (;;) {
+    auto bucket = co_await call.client.post("/v1/storage/buckets", request);
+    if (bucket || !may_pass(bucket.error()) || bucket.error().status == 401 ||
+        bucket.error().status == 403) {
+      co_return bucket;
+    }
+    if (std::chrono::steady_clock::now() >= deadline) {
+      co_return core::fail(bucket.error(),
+                           fmt::format("--timeout expired before bucket {} was ready: {}; check "
+                                       "`clouduler storage status`, and repeat the command",
+                                       name, bucket.error().context));
+    }
+    call.progress(fmt::format("waiting for bucket {}: {}", name, bucket.error().context));
+    co_await pause_for(kBucketRetryDelay);
+  }
+}
+
+/// Plans again under the lock, because the directory may have changed during the wait.
+core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Options& options,
+                                                        const stream_stack::Cluster& cluster,
+                                                        const ApiJson& response) {
+  TRY(const adapters::DirectoryLock lock, adapters::DirectoryLock::take(options.directory));
+  TRY(const auto project, read_streams_directory(options.directory));
+  TRY(stream_stack::Plan plan, plan_project(options, cluster, project));
+  const stream_stack::Bucket bucket{.name = json_field::text(response, "name"),
+                                    .port = json_field::number(response, "port"),
+                                    .region = json_field::text(response, "region"),
+                                    .access_key = json_field::text(response, "access_key")};
+  TRY(auto variables, plan_bucket(options, cluster, project, bucket));
+  plan.variables.merge(variables);
+  if (plan.builds_image) {
+    TRY(plan.variables["STREAMS_IMAGE"], build_stream_image());
+  }
+  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  TRY_VOID(write_streams_directory(options.directory, plan,
+                                   json_field::text(response, "secret_key"),
+                                   static_cast<core::WallMs>(now.count())));
+  return plan;
+}
+
+AdminTask prepare_streams(AdminCall& call, const stream_stack::Options& options,
+                          stream_stack::Plan& plan) {
+  CO_TRY(const auto cluster, co_await read_streams_cluster(call.client, options.name));
+  CO_TRY(const auto project, read_streams_directory(options.directory));
+  CO_TRY_VOID(plan_project(options, cluster, project));
+  CO_TRY(const ApiJson bucket, co_await create_streams_bucket(call, options.name));
+  CO_TRY(plan, update_streams_project(options, cluster, bucket));
+  co_return kDone;
+}
+
+/// The `stack deploy` of the files that a deploy from inside the directory would use.
+Invocation streams_deploy_invocation(const Invocation& invocation,
+                                     const stream_stack::Options& options) {
+  std::string files = options.directory + "/compose.yaml";
+  const std::string changes = options.directory + "/compose.override.yaml";
+  std::error_code ignored;
+  if (std::filesystem::exists(changes, ignored)) files += '\0' + changes;
+  const std::map<std::string, std::string> given{{"compose-file", files},
+                                                 {"send-images", "true"},
+                                                 {"timeout", invocation.flags.text("timeout")}};
+  const auto no_variables = [](const std::string&) { return std::optional<std::string>(); };
+  return {.arguments = {options.name},
+          .flags = Flags(deploy_flags(), given, no_variables),
+          .command = invocation.command};
+}
+
+std::string streams_usage_text(const stream_stack::Options& options,
+                               const stream_stack::Plan& plan) {
+  const std::string keep = fmt::format(
+      "The directory {0} has the stack's files and secrets. Keep it, and copy it to a safe "
+      "place.\n",
+      options.directory);
+  if (plan.variables.at("STREAMS_REPLICAS") == "0") {
+    return keep + "No stream node runs. To start them, repeat this command with --replicas 3.\n";
+  }
+  return fmt::format(
+      "{0}Clients trust {1}/ca.pem, and use these addresses, which {1}/client.env also has:\n{2}"
+      "To create an access token for HTTP and for Kafka (SASL_SSL), run:\n"
+      ". {1}/client.env\n"
+      "clouduler token create app --grant manage: --grant read: --token-file {1}/admin.token\n",
+      keep, options.directory, stream_endpoint_lines(plan));
+}
+
+int deploy_streams(const Invocation& invocation) {
+  const auto options = streams_options(invocation);
+  if (!options) return complain(invocation.command, options.error());
+  const auto api = admin_options(invocation, kContainerApi);
+  stream_stack::Plan plan;
+  int status = run_admin(invocation, api,
+                         [&](AdminCall& call) { return prepare_streams(call, *options, plan); });
+  if (status == kDone) status = deploy_stack(streams_deploy_invocation(invocation, *options), *api);
+  if (status != kDone || api->json) return status;
+  return finish(invocation.command, print(printable(streams_usage_text(*options, plan))));
+}
+
+}  // namespace
+
+CommandSpec deploy_streams_command() {
+  return {
+      .path = "storage deploy-streams",
+      .summary = "Deploy a stream cluster on the cluster's own storage",
+      .arguments = {"NAME?"},
+      .flags = api_flags(
+          {without_variable(
+               {"directory", "DIR", "",
+                "Project directory for the stack's files and secrets (default: ./NAME)"}),
+           without_variable({"image", "IMAGE", "",
+                             "Image of the stream nodes (default: built from this program)"}),
+           {"postgres-image", "IMAGE", "", "Image of PostgreSQL (default: postgres:17)"},
+           without_variable({"replicas", "N", "",
+                             "Number of stream nodes; use 0 before a restore (default: 3)"}),
+           without_variable(
+               {"wal", "STORE", "", "Store of the write-ahead logs: s3 or postgres (default: s3)"}),
+           without_variable(repeatable(
+               {"advertise", "NODE=HOST", "",
+                "Host name or IPv4 address at which clients and other stream nodes reach a node "
+                "(default: the node's address)"})),
+           {"timeout", "DURATION", "10m",
+            "Maximum time to wait for the bucket, and then until all instances are up"}}),
+      .examples =
+          "  # Deploy the stack named streams, with its files in ./streams\n"
+          "  clouduler storage deploy-streams\n",
+      .run = deploy_streams,
+      .details =
+          "The command creates a bucket, secrets, a certificate and an image, and deploys the "
+          "stack "
+          "NAME, which defaults to streams. It needs the admin role and Docker. Run it again after "
+          "an interruption, an upgrade or a change of nodes: it keeps the secrets and the values "
+          "of earlier flags."};
+}
+
+}  // namespace app
